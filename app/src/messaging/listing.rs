@@ -1,12 +1,12 @@
 //! Describes the deliveries of one range for an operator. It only reads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::ReadError;
 use treewarden_persistence::actor::CodecError;
-use treewarden_persistence::outbox::plumbing::{Letter, take_number};
+use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, take_number};
 use treewarden_runtime::Failure;
 use treewarden_sharding::internal::payload_json;
 
@@ -50,7 +50,7 @@ pub(crate) struct Listed {
     timer: Option<String>,
     period_ms: Option<u64>,
     /// When it was sent or, for a timer, when it is due, in Unix milliseconds.
-    at: u64,
+    pub(crate) at: u64,
     attempts: u32,
     error: Option<String>,
     trace: Option<String>,
@@ -191,18 +191,7 @@ impl RangeState {
         entity: &str,
         has_content: bool,
     ) -> Result<Listing, Failure> {
-        self.messages.catch_up().await?;
-        let mut ids = Vec::new();
-        for id in self
-            .messages
-            .with(|ledger, _| Vec::from_iter(ledger.queue.ids()))
-        {
-            tokio::task::coop::consume_budget().await;
-            if let Some(queued) = payload(&self.messages, id).await? {
-                let message = records::letter(&queued).and_then(|it| Message::of_letter(&it));
-                ids.extend((message.map_err(Failure::boxed)?.from == entity).then_some(id));
-            }
-        }
+        let ids = self.messages_from(entity).await?;
         let mut listing = self.list(&self.messages, ids, has_content).await?;
         let name = name_of(entity);
         for outbox in self.ledgers() {
@@ -222,6 +211,42 @@ impl RangeState {
             listing.add(self.dead_letters_of(&kind, &name, has_content).await?);
         }
         Ok(listing)
+    }
+
+    /// The ledger does not index the senders of messages, so this reads their journal once.
+    async fn messages_from(&self, entity: &str) -> Result<Vec<u64>, Failure> {
+        let (messages, mut ids) = (&self.messages, BTreeSet::new());
+        'start: loop {
+            messages.catch_up().await?;
+            let (from, to) = messages.with(|ledger, read| (ledger.queue.first_needed(read), read));
+            let mut replay = messages.journal.replay(from..=to);
+            loop {
+                tokio::task::yield_now().await;
+                let events = match replay.next().await {
+                    // A compaction has overtaken the replay.
+                    Err(ReadError::Gone { .. })
+                        if messages.with(|it, read| it.queue.first_needed(read) > from) =>
+                    {
+                        continue 'start;
+                    }
+                    events => events?,
+                };
+                let Some(events) = events else { break 'start };
+                for event in events.iter().filter(|event| event.name == QUEUED) {
+                    let unreadable = |cause| messages.unreadable(event.sequence, &cause);
+                    let letter = records::letter(event.payload).map_err(unreadable)?;
+                    if Message::of_letter(&letter).map_err(unreadable)?.from == entity {
+                        ids.insert(if letter.id == 0 {
+                            event.sequence
+                        } else {
+                            letter.id
+                        });
+                    }
+                }
+            }
+        }
+        messages.with(|ledger, _| ids.retain(|&id| ledger.queue.contains(id)));
+        Ok(ids.into_iter().collect())
     }
 
     async fn dead_letters_of(

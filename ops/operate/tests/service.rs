@@ -21,7 +21,7 @@ use treewarden_supervisor::Supervisor;
 use treewarden_test_support::{lease_server::Server, temp_dir, until_async, until_some};
 
 use crate::common::{
-    Worker,
+    CLUSTER, Worker,
     app::{MailServer, build},
     browser::Browser,
     get, node_config, serve, shop,
@@ -120,6 +120,7 @@ async fn cluster_assembled_by_hand_shows_its_entities_and_collapses_internal_act
             .contains("not a valid key")
     );
     assert_eq!(get(page, "/api/entity?type=fast&key=7").await.status, 404);
+    assert!(service["whole"].is_null() && service["entity_pages"] == json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -143,6 +144,7 @@ const EVIL: &str = "<img src=x onerror=\"document.title='evil'\">\u{1b}[2J";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dashboard_and_top_show_a_healthy_cluster_and_then_its_lost_node() {
+    let _alone = CLUSTER.lock().await;
     let Some(browser) = Browser::start(1200).await else {
         return;
     };
@@ -178,7 +180,7 @@ async fn dashboard_and_top_show_a_healthy_cluster_and_then_its_lost_node() {
         json!(key)
     );
     browser.run(&find).await;
-    browser.until_text("#entity-summary", "Owned by node").await;
+    browser.until_text("#entity-summary", "Owned by").await;
     browser.run("history.back()").await;
     browser.until_text("#work", "on all 3 nodes").await;
     assert!(!browser.text("#tree tbody").await.contains('$'));

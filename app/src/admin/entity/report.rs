@@ -10,6 +10,8 @@ use crate::ranges::Range;
 
 /// A command that has run for this long is listed as a problem, because all others wait for it.
 const SLOW_MS: u64 = 5000;
+/// So is a delivery that is this late, although it has not failed itself.
+const LATE_MS: u64 = 30_000;
 
 fn action(path: &str, verb: &str, value: &str) -> Value {
     json!({ "path": path, "verb": verb, "value": value })
@@ -136,6 +138,15 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             if listing.is_some_and(|it| it.listed.iter().any(|it| it.stage == stage)) {
                 add(format!("{subject} {problem}."), None);
             }
+        }
+        let listed = listing.iter().flat_map(|it| &it.listed);
+        let pending = listed.filter(|it| matches!(it.stage, Stage::Running | Stage::Waiting));
+        if let Some(late @ LATE_MS..) = pending.map(|it| now_ms().saturating_sub(it.at)).max() {
+            let cause = "Its receiver is slow, or an earlier delivery holds it up.";
+            add(
+                format!("{subject} is {} s late. {cause}", late / 1000),
+                None,
+            );
         }
     }
     problems

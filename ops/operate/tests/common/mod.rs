@@ -26,6 +26,9 @@ use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 use treewarden_test_support::{TempDir, free_port, skip, soon, this_test};
 
+/// Held by each test with a real-time app cluster. Two of them at once starve a small machine.
+pub(crate) static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 /// An answer of a server.
 #[derive(Debug)]
 pub(crate) struct Answer {

@@ -100,7 +100,10 @@ impl Basket {
         for step in steps {
             match step {
                 Step::Note(text) => {
-                    assert!(cx.resource::<Script>().run(&text), "no such <img> item");
+                    if !cx.resource::<Script>().run(&text) {
+                        // Unlike `panic!`, this prints no backtrace at each attempt.
+                        std::panic::resume_unwind(Box::new("no such <img> item"));
+                    }
                     self.notes.push(text);
                 }
                 Step::Send(to, steps) => cx.send(cx.of::<Self>(to).work(steps)),

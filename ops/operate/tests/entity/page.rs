@@ -6,13 +6,19 @@ use treewarden_cli::{entity, top};
 use treewarden_operate::Operate;
 
 use super::*;
-use crate::common::{anywhere, browser::Browser, get, serve};
+use crate::common::{CLUSTER, anywhere, browser::Browser, get, serve};
 
 const EVIL: &str = "<img src=x>&#/\u{1b}[2J";
 
+/// The pause leaves the CPU to the nodes.
+async fn poll_state(page: SocketAddr) -> Value {
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    get(page, "/api/state").await.body.parse().unwrap()
+}
+
 async fn until_top(page: SocketAddr, parts: &[&str]) {
     until_async(&format!("top shows {parts:?}"), async || {
-        let state = get(page, "/api/state").await.body.parse().unwrap();
+        let state = poll_state(page).await;
         let text = top::render(&state, &mut top::Before::default());
         let words = Vec::from_iter(text.split_whitespace()).join(" ");
         parts.iter().all(|part| words.contains(part))
@@ -62,6 +68,7 @@ async fn until_page(browser: &Browser, has_content: bool, text: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_shows_a_stuck_message_and_names_a_silent_node() {
+    let _alone = CLUSTER.lock().await;
     let (cluster, _) = start(3).await;
     let (from, to) = (
         key_on(&cluster, 1, "a").await,
@@ -76,7 +83,7 @@ async fn every_node_shows_a_stuck_message_and_names_a_silent_node() {
         )
         .await;
         let has_error = async || {
-            let state: Value = get(*page, "/api/state").await.body.parse().unwrap();
+            let state = poll_state(*page).await;
             let has_failures =
                 state["service"]["whole"]["entities"][0]["failed"].as_u64() > Some(0);
             has_failures && state["verdict"].to_string().contains("no such <img> item")
@@ -165,7 +172,7 @@ async fn operator_follows_the_verdict_to_an_entity_and_discards_its_message() {
     )
     .await;
     browser.open(&format!("http://{page}/")).await;
-    browser.until_text("#verdict", "message to").await;
+    browser.until_text("#verdict .error a", "carts/7").await;
     browser.until_text("#verdict", "dead letters").await;
     browser
         .run("document.querySelector('#verdict .error a').click()")

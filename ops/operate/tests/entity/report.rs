@@ -5,6 +5,13 @@ use treewarden::testkit::NodeFault;
 use super::*;
 use crate::common::app;
 
+/// Returns a long key in the range of another one.
+fn key_beside(other: &str) -> String {
+    let range = |key: &String| treewarden::sharding::range_of(key);
+    let mut keys = (0..).map(|number| format!("{number}{}", "é".repeat(400)));
+    keys.find(|key| range(key) == range(&other.into())).unwrap()
+}
+
 #[test]
 fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
     simulate(async || {
@@ -121,11 +128,7 @@ fn unreadable_entity_shows_its_error_and_its_latest_events() {
 fn one_of_many_dead_letters_is_found_by_its_sender_and_retried_alone() {
     simulate(async || {
         let (mut cluster, script) = start(1).await;
-        let range = |key: &String| treewarden::sharding::range_of(key);
-        let mut keys = (0..).map(|number| format!("{number}{}", "é".repeat(400)));
-        let key = keys
-            .find(|key| range(key) == range(&"noisy".into()))
-            .unwrap();
+        let key = key_beside("noisy");
         work(&cluster, "noisy", &vec![mail("bad noise"); 120]).await;
         pass(5).await;
         work(&cluster, &key, &[mail("bad one")]).await;
@@ -155,5 +158,29 @@ fn one_of_many_dead_letters_is_found_by_its_sender_and_retried_alone() {
             (&noise["total"], noise["listed"].as_array().unwrap().len()),
             (&json!(120), 20)
         );
+    });
+}
+
+#[test]
+fn message_behind_that_of_another_sender_is_reported_as_late() {
+    simulate(async || {
+        let (cluster, _) = start(1).await;
+        let key = key_beside("first");
+        work(&cluster, "first", &[send("stock", note("bad"))]).await;
+        work(
+            &cluster,
+            &key,
+            &[send("free", note("done")), send("stock", note("good"))],
+        )
+        .await;
+        pass(1).await;
+        assert_eq!(
+            inspect(cluster.system(0), &key).await["problems"],
+            json!([])
+        );
+        pass(30).await;
+        let report = inspect(cluster.system(0), &key).await;
+        assert_has(&report["problems"], &["A delivery from it is", "late"]);
+        assert_eq!(report["outgoing"]["total"], 1);
     });
 }

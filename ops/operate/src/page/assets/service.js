@@ -136,8 +136,7 @@ function showCluster(nodes, shardings, volumes, silent) {
   const color = (index) => ["alive", "suspect"].includes(nodes[index]?.state) ? `color-${index % 8}` : "lost";
   showRows(section, nodes.map((node, index) => [
     cell(null, shardings.length ? make("i", { class: `swatch ${color(index)}` }) : null, node.name, " ", node.is_local ? make("small", {}, "this node") : null),
-    cell(null, badge(node.state, node.state === "alive"), " ",
-      ...silent.filter((it) => it.node === node.name).map((it) => make("small", { title: it.why }, "no answer"))),
+    cell(null, node.state === "alive" && silent.some((it) => it.node === node.name) ? badge("no answer") : badge(node.state, node.state === "alive")),
     cell("wide role", node.role ?? "–"),
     cell("number ranges", count(node.ranges)),
     cell(`number replicas${node.replicas_unavailable ? " full" : ""}`,
