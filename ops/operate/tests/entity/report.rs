@@ -15,18 +15,20 @@ fn key_beside(other: &str) -> String {
 #[test]
 fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
     simulate(async || {
-        let (mut cluster, _) = start(3).await;
+        let (mut cluster, script) = start(3).await;
         let (key, other) = (
             key_on(&cluster, 1, "a").await,
             key_on(&cluster, 2, "b").await,
         );
         let steps = [
             note("secret state"),
+            send(&other, mail("far")),
             send(&other, note("bad secret")),
             mail("bad secret mail"),
             Step::Every(3_600_000, vec![note("secret timer")]),
         ];
-        work(&cluster, &key, &steps).await;
+        let request = trace::request(cluster.node(0).clone(), key.clone(), steps.into());
+        cluster.spawn(0, request).await.unwrap();
         work(
             &cluster,
             &other,
@@ -34,6 +36,8 @@ fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
         )
         .await;
         pass(6).await;
+        // The trace has crossed all three nodes.
+        assert_eq!(trace::traced(&script, "far"), [true]);
 
         let system = &cluster.system(0).clone();
         let report = inspect(system, &key).await;
@@ -64,7 +68,7 @@ fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
         choose(system, &report["incoming"]["listed"][0], "discard").await;
         choose(system, &report["running"], "cancel").await;
         choose(system, &report["timers"]["listed"][0], "discard").await;
-        pass(2).await;
+        pass(1).await;
         choose(system, &report, "pause").await;
         let report = inspect(system, &key).await;
         assert_has(&report["stored"], &["later"]);

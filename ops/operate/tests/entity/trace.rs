@@ -11,7 +11,7 @@ use super::*;
 
 const TRACE: &str = "fbf92f3577b34da6a3ce929d0e0e4736";
 
-async fn request(baskets: Entities<Basket>, key: String, steps: Vec<Step>) {
+pub(super) async fn request(baskets: Entities<Basket>, key: String, steps: Vec<Step>) {
     let context = MessageContext::new().with_request_id(NonZeroU64::MAX);
     let context = context.with_trace_parent(format!("00-{TRACE}-00f067aa0ba902b7-01"));
     context
@@ -21,7 +21,7 @@ async fn request(baskets: Entities<Basket>, key: String, steps: Vec<Step>) {
 }
 
 /// Returns whether each run was part of the request.
-fn traced(script: &Script, text: &str) -> Vec<bool> {
+pub(super) fn traced(script: &Script, text: &str) -> Vec<bool> {
     let is_traced = |it: &MessageContext| {
         it.request_id() == Some(NonZeroU64::MAX)
             && it.trace_parent().is_some_and(|it| it.contains(TRACE))
@@ -30,20 +30,16 @@ fn traced(script: &Script, text: &str) -> Vec<bool> {
 }
 
 #[test]
-fn trace_reaches_other_nodes_and_ends_in_loops() {
+fn trace_ends_in_a_loop_and_after_the_first_tick() {
     simulate(async || {
-        let (cluster, script) = start(3).await;
-        let (key, other) = (
-            key_on(&cluster, 1, "a").await,
-            key_on(&cluster, 2, "b").await,
-        );
+        let (cluster, script) = start(1).await;
         let timer = Step::Every(1000, vec![mail("tick")]);
-        let steps = vec![send(&other, timer), Step::Loop(70)];
+        let steps = vec![send("b", timer), Step::Loop(70)];
         cluster
-            .spawn(0, request(cluster.node(0).clone(), key, steps))
+            .spawn(0, request(cluster.node(0).clone(), "a".into(), steps))
             .await
             .unwrap();
-        work(&cluster, &other, &[mail("unrelated")]).await;
+        work(&cluster, "b", &[mail("unrelated")]).await;
         pass(5).await;
         until("the loop has ended", || script.runs("loop").len() == 70).await;
         assert_eq!(traced(&script, "tick")[..2], [true, false]);
