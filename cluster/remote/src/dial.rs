@@ -36,12 +36,12 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) 
             links.counters.add(LinkCount::DialsFailed, 1);
             why
         }
-        Ok(greeted) => {
+        Ok(mut greeted) => {
             links.counters.add(LinkCount::LinksDialed, 1);
             let room_for = peer.clone();
             let has_room = move || room_for.has_room();
             let reading = async {
-                match receive(&peer, greeted.reader, greeted.decoder, &links.config).await {
+                match receive(&peer, &mut greeted.reader, greeted.decoder, &links.config).await {
                     Err(why) => why,
                 }
             };
@@ -55,6 +55,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) 
             )
             .await;
             note_end(&links.counters, &why);
+            pipe::linger(greeted.reader, &why, &links.config).await;
             why
         }
     };
@@ -94,7 +95,7 @@ async fn dial(peer: &Peer, links: &Shared, pause: Duration) -> Result<Greeted, L
 /// Reads answers. Nothing here waits for anything but the socket.
 async fn receive(
     peer: &Peer,
-    mut half: Reader,
+    half: &mut Reader,
     mut decoder: Decoder,
     config: &LinkConfig,
 ) -> Result<std::convert::Infallible, LinkError> {
@@ -110,7 +111,7 @@ async fn receive(
         patience.heard(now, has_whole, decoder.has_part());
         patience.check(now)?;
         match alarm
-            .before(|| patience.ends_at(), decoder.read_from(&mut half))
+            .before(|| patience.ends_at(), decoder.read_from(half))
             .await
         {
             Some(Ok(0)) => {

@@ -26,12 +26,15 @@ use super::{
     outbox::Batch,
     queue::Queue,
 };
-use crate::transport::Writer;
+use crate::transport::{Reader, Writer};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::YieldNow;
 
 /// How many pieces are given to the operating system at once. It takes up to 1024; the gain ends much earlier.
 const SLICES_AT_ONCE: usize = 64;
+
+/// The longest wait for a peer to close its end of a link.
+const LINGER_MAX: Duration = Duration::from_secs(1);
 
 /// Tells a link to end, and why.
 pub(crate) type StopSender = watch::Sender<Option<LinkError>>;
@@ -211,6 +214,18 @@ pub(crate) async fn run(
         let _ = writing.await;
     }
     why
+}
+
+/// After a shutdown, discards the input until the peer has read the last frame and closed its end.
+///
+/// Otherwise the last frames could be lost in two ways. A closed socket answers input with a reset,
+/// and the gossip that this node has left can overtake them.
+pub(crate) async fn linger(mut reader: Reader, why: &LinkError, config: &LinkConfig) {
+    if let LinkError::ShutDown = why {
+        let limit = LINGER_MAX.min(config.close_timeout / 2);
+        // The link ends in any case.
+        let _ = timeout(limit, tokio::io::copy(&mut reader, &mut tokio::io::sink())).await;
+    }
 }
 
 /// Resolves when the link is told to stop.

@@ -53,7 +53,7 @@ pub(crate) struct LinkEnvironment<'h> {
 
 /// Serves a link until it ends, and says why it did. When this returns, nothing of the link is at work any more.
 pub(crate) async fn serve(
-    greeted: Greeted,
+    mut greeted: Greeted,
     environment: &LinkEnvironment<'_>,
     caller: &NodeId,
     stop: &mut StopReceiver,
@@ -74,7 +74,7 @@ pub(crate) async fn serve(
         tasks: JoinSet::new(),
     };
     let reading = async {
-        match link.read(greeted.reader, greeted.decoder).await {
+        match link.read(&mut greeted.reader, greeted.decoder).await {
             Err(why) => why,
         }
     };
@@ -89,6 +89,7 @@ pub(crate) async fn serve(
     .await;
     pipe.end();
     link.tasks.shutdown().await;
+    pipe::linger(greeted.reader, &why, environment.config).await;
     why
 }
 
@@ -114,7 +115,7 @@ const TURN_MESSAGES: usize = 512;
 impl InboundLink<'_> {
     async fn read(
         &mut self,
-        mut half: Reader,
+        half: &mut Reader,
         mut decoder: Decoder,
     ) -> Result<std::convert::Infallible, LinkError> {
         let mut patience = Patience::new(self.config, Instant::now());
@@ -168,7 +169,7 @@ impl InboundLink<'_> {
                 patience.looked_away(since.elapsed());
             }
             tokio::select! {
-                read = alarm.before(|| patience.ends_at(), decoder.read_from(&mut half)) => {
+                read = alarm.before(|| patience.ends_at(), decoder.read_from(half)) => {
                     match read {
                         Some(Ok(0)) => return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into()),
                         Some(Ok(read)) => has_read = Some(read),

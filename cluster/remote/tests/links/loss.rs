@@ -173,3 +173,17 @@ async fn a_shutdown_writes_what_is_queued_and_ends_everything() {
     .await;
     assert_eq!(b.count(LinkCount::LinksLost), 0, "the goodbye was heard");
 }
+
+#[tokio::test]
+async fn shutdown_gives_the_peer_time_to_read_the_last_frames() {
+    let (a, b, r) = pair().await;
+    let wire = Wire::to(&b).await;
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
+    wire.freeze();
+    tokio::task::yield_now().await;
+    for node in [a, b] {
+        let begun = std::time::Instant::now();
+        soon(node.links.shutdown()).await;
+        assert!(begun.elapsed() >= Spec::default().config.close_timeout / 2);
+    }
+}
