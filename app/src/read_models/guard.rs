@@ -11,7 +11,9 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use tokio::time::timeout;
 use treewarden_persistence::Store;
-use treewarden_persistence::follow::{Cursor, EventId, FollowError, Followed, Projection};
+use treewarden_persistence::follow::{
+    Cursor, EventId, FollowError, Followed, Projection, Undecoded,
+};
 use treewarden_runtime::Failure;
 
 use super::parts::home;
@@ -170,12 +172,17 @@ impl<P: Projection> Projection for Guarded<P> {
         events: Vec<Followed<P::Event>>,
         cursor: &Cursor,
     ) -> Result<(), Failure> {
+        self.0.handle(events, cursor).await.map_err(Into::into)
+    }
+
+    async fn handle_undecoded(
+        &mut self,
+        events: Undecoded,
+        cursor: &Cursor,
+    ) -> Result<(), Failure> {
         let Self(projection, guard) = self;
-        let first = events
-            .first()
-            .map(|it| EventId::new(it.journal.clone(), it.sequence));
-        let count = events.len();
-        let work = async { projection.handle(events, cursor).await.map_err(Into::into) };
+        let (first, count) = (events.first(), events.count());
+        let work = projection.handle_undecoded(events, cursor);
         guard.run(first, count, Box::pin(work)).await
     }
 

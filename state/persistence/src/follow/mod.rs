@@ -65,7 +65,7 @@ pub use self::follower::Follower;
 pub use self::lag::Lag;
 #[cfg(feature = "actors")]
 #[doc(hidden)]
-pub use self::projection::BatchTooLarge;
+pub use self::projection::{BatchTooLarge, Undecoded};
 #[cfg(feature = "actors")]
 pub use self::projection::{
     EventId, Projection, ProjectionChild, ProjectionError, ProjectionFailure, ProjectionHandle,

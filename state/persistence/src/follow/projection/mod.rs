@@ -23,7 +23,7 @@ pub use self::handle::{ProjectionError, ProjectionHandle};
 use self::host::Host;
 use self::runner::Runner;
 pub use self::status::{EventId, ProjectionFailure};
-use super::{Cursor, Follow, FollowError, Followed};
+use super::{Batch, Cursor, Follow, FollowError, Followed};
 use crate::Store;
 use crate::actor::Stored;
 
@@ -75,6 +75,20 @@ pub trait Projection: Send + 'static {
         cursor: &Cursor,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
+    /// Decodes and handles a batch, so that a wrapper can supervise both steps. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    fn handle_undecoded(
+        &mut self,
+        events: Undecoded,
+        cursor: &Cursor,
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        async move {
+            let events = events.decode()?;
+            self.handle(events, cursor).await.map_err(Into::into)
+        }
+    }
+
     /// Returns how many events the next batch may have. A transaction is never split. Not part of
     /// the public API.
     #[doc(hidden)]
@@ -86,6 +100,31 @@ pub trait Projection: Send + 'static {
     /// public API.
     #[doc(hidden)]
     fn on_caught_up(&self) {}
+}
+
+/// The events that a projection is about to decode. Not part of the public API.
+pub struct Undecoded {
+    batch: Arc<Batch>,
+    indices: Vec<usize>,
+}
+
+impl Undecoded {
+    /// Returns the ID of the first event.
+    #[must_use]
+    pub fn first(&self) -> Option<EventId> {
+        Some(skipped::Skip::at(&self.batch, *self.indices.first()?).id)
+    }
+
+    /// Returns the number of events.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.indices.len()
+    }
+
+    fn decode<E: Stored>(self) -> Result<Vec<Followed<E>>, FollowError> {
+        let indices = self.indices.into_iter();
+        indices.map(|index| self.batch.decode(index)).collect()
+    }
 }
 
 /// The error with which a projection that has changed nothing asks for at most this many events at

@@ -21,9 +21,9 @@ use super::host::Host;
 use super::isolation::{Suspects, shorten};
 use super::skipped::Skip;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
-use super::{BatchTooLarge, Projection, ProjectionOptions, report, skipped};
+use super::{BatchTooLarge, Projection, ProjectionOptions, Undecoded, report, skipped};
 use crate::follow::existing::find_deleted;
-use crate::follow::{Batch, Cursor, Follow, FollowError, Followed, Follower};
+use crate::follow::{Batch, Cursor, Follow, FollowError, Follower};
 use crate::{AppendError, Journal, Store};
 
 /// The delay before a retry doubles between these bounds.
@@ -288,9 +288,9 @@ impl Runner {
                 range: start..end,
             };
             self.delivering = Some(part.clone());
-            let events = self.decode(&part)?;
+            let events = self.unskipped(&part);
             // The box keeps the future of an idle projection small.
-            let handling = Box::pin(async { projection.handle(events, &cursor).await });
+            let handling = Box::pin(async { projection.handle_undecoded(events, &cursor).await });
             let handled = self
                 .call("Projection::handle", Some(part.clone()), handling)
                 .await;
@@ -313,11 +313,8 @@ impl Runner {
         }
     }
 
-    /// Decodes the events of `part`, except those to skip.
-    fn decode<E: crate::actor::Stored>(
-        &self,
-        part: &Part,
-    ) -> Result<Vec<Followed<E>>, FollowError> {
+    /// Returns the events of `part`, except those to skip.
+    fn unskipped(&self, part: &Part) -> Undecoded {
         let has_skips = !self.status.to_skip.locked().is_empty();
         let is_skipped = |index| {
             let event = Skip::at(&part.batch, index);
@@ -325,7 +322,10 @@ impl Runner {
         };
         let indices = part.range.clone();
         let wanted = indices.filter(|index| !(has_skips && is_skipped(*index)));
-        wanted.map(|index| part.batch.decode(index)).collect()
+        Undecoded {
+            batch: part.batch.clone(),
+            indices: wanted.collect(),
+        }
     }
 
     fn count_skipped(&self, part: &Part) {
