@@ -14,7 +14,7 @@ pub(super) fn default_budget() -> u64 {
 }
 
 /// Returns the memory that this process uses, on Linux.
-pub(super) fn resident() -> Option<u64> {
+pub(crate) fn resident() -> Option<u64> {
     field(&fs::read_to_string("/proc/self/status").ok()?, "VmRSS:")
 }
 

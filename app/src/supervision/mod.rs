@@ -28,6 +28,7 @@ use self::admission::Admission;
 pub(crate) use self::calls::Calls;
 use self::handlers::Handlers;
 pub(crate) use self::handlers::{Command, Running, Source};
+pub(crate) use self::memory::resident;
 use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;
 use crate::App;

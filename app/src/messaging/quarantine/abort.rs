@@ -40,16 +40,17 @@ thread_local! {
 /// The work that a thread is polling, and a number that changes with each poll.
 type Slot = Mutex<(Option<Arc<Work>>, u64)>;
 
-struct Work<S: ?Sized = dyn Fn() -> Subject + Send + Sync> {
-    holds: Arc<Holds>,
-    runtime: Handle,
-    subject: S,
+pub(super) struct Work<S: ?Sized = dyn Fn() -> Subject + Send + Sync> {
+    pub(super) holds: Arc<Holds>,
+    pub(super) runtime: Handle,
+    pub(super) subject: S,
 }
 
 impl App {
     /// Makes this process record the command, delivery or event inside which it aborts, for example
     /// after a stack overflow or a failed allocation. That work then does not run on the next node
-    /// until the cluster can afford to lose it. [`App::run`] calls this.
+    /// until the cluster can afford to lose it. An app that starts afterwards also warns its peers of
+    /// work that is exhausting its memory. [`App::run`] calls this.
     ///
     /// It installs a handler for `SIGABRT`, which delays the end of the process by about 100 ms, and
     /// by at most 2 seconds. The runtime needs two or more worker threads to store the record. It
@@ -107,6 +108,12 @@ impl Drop for Polling {
     fn drop(&mut self) {
         publish(self.0.take());
     }
+}
+
+/// Returns the work that is being polled.
+pub(super) fn polled_work() -> Vec<Arc<Work>> {
+    let current = |slot: &Weak<Slot>| slot.upgrade()?.locked().0.clone();
+    SLOTS.locked().iter().filter_map(current).collect()
 }
 
 /// Returns the work whose current poll does not end.

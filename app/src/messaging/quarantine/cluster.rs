@@ -110,7 +110,7 @@ impl Cluster {
         Ok(replicas.find_map(|(node, lag)| lag.is_none().then_some(node)))
     }
 
-    /// Sends the record of an abort to all peers. One that does not get it relies on the store.
+    /// Sends a suspect to all peers. One that does not get it relies on the store.
     pub(super) async fn announce(&self, range: Range, suspect: &Suspect) {
         let (mut peers, suspect) = (self.node.members(), &Bytes::from(suspect.encode()));
         peers.retain(|peer| peer.state.is_reachable());
@@ -127,7 +127,7 @@ impl Record for Suspect {
     const NAME: &str = "suspect";
 }
 
-/// A [`Suspect`] as CBOR, which has aborted the owner of this range.
+/// A [`Suspect`] as CBOR, which has aborted or may kill the owner of this range.
 #[derive(Serialize, Deserialize)]
 struct Notice(Range, Bytes, Reply<()>);
 
@@ -145,9 +145,14 @@ impl Actor for Server {
     async fn handle(&mut self, notice: Notice, _: &mut Context<Self>) -> Result<(), Infallible> {
         let Notice(range, suspect, reply) = notice;
         if let Ok(suspect) = Suspect::decode(Suspect::NAME, 1, &suspect) {
+            let doing = if suspect.has_aborted {
+                "aborting"
+            } else {
+                "allocating much memory"
+            };
             tracing::warn!(
                 target: "treewarden::app",
-                what = %suspect.subject, "another node is aborting inside this work"
+                what = %suspect.subject, "another node is {doing} inside this work"
             );
             self.0.keep_notice(range, suspect);
             reply.send(());
@@ -191,6 +196,9 @@ pub(super) fn install(app: &mut App, quarantine: &Arc<Quarantine>) {
                     "with one worker thread, a stack overflow cannot be recorded and may also kill \
                      the next node; set TOKIO_WORKER_THREADS=2"
                 );
+            }
+            if super::is_watching() {
+                super::growth::watch()?;
             }
             cx.ready();
             cx.cancelled().await;

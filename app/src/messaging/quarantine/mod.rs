@@ -5,11 +5,14 @@
 //! that it inherits before it runs it. Such a recorded run is a [trial]. A record that is still
 //! there when the range is opened again counts as a crash.
 //!
+//! A node also warns its peers of work that makes it [grow](growth) quickly.
+//!
 //! Suspects with a crash take [turns](cluster), so that the next crash counts against only one of
 //! them, and happens only while the cluster can lose a node.
 
 mod abort;
 mod cluster;
+mod growth;
 #[cfg(target_os = "linux")]
 mod signal;
 mod suspect;
