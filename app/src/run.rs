@@ -19,8 +19,9 @@ use super::error::AppError;
 
 /// How long a load balancer has to notice that the server is leaving.
 const NOTICE: Duration = Duration::from_secs(5);
-/// How long a leaving node waits for its last replies to other nodes.
-const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a leaving node waits for its last replies to other nodes. It is the default timeout of
+/// a call, because the node relays the replies to the calls that it has handed to the next owners.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl App {
     /// Runs a service until `SIGTERM` or Ctrl-C, and returns the exit code for `main`.
@@ -117,10 +118,21 @@ impl Process {
     fn finish(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             if let Some(node) = self.node {
-                node.retire(LEAVE_TIMEOUT).await;
+                retire(&node).await;
             }
             drop(self.logs);
         })
+    }
+}
+
+/// Leaves the cluster after the app has stopped.
+pub(crate) async fn retire(node: &Node) {
+    let requests = node.retire(LEAVE_TIMEOUT).await.asks_left;
+    if requests > 0 {
+        tracing::warn!(
+            target: "treewarden::app",
+            requests, "left the cluster before all requests of other nodes had their replies"
+        );
     }
 }
 

@@ -123,6 +123,21 @@ pub(super) async fn finish(
     mut attempts: JoinSet<(u64, Attempted)>,
     _busy: Busy,
 ) {
+    if own.is_empty() {
+        return;
+    }
+    // An earlier release repeats the calls at once, and continues with the next ones. A call that
+    // kept running here could then arrive out of order.
+    let empty: Report = (outbox.clone(), Vec::new());
+    let probed = owner::notify(&shared, range, REPORT, &empty).await;
+    if probed.is_err_and(|error| owner::is_unknown(&error)) {
+        tracing::warn!(
+            target: "treewarden::app",
+            outbox, calls = own.len(),
+            "cancelled outbox calls, because their range's new owner runs 0.1.2 and repeats them"
+        );
+        return;
+    }
     while let Some(first) = attempts.join_next().await {
         let others = std::iter::from_fn(|| attempts.try_join_next());
         let ended = std::iter::once(first).chain(others).flatten();
@@ -147,6 +162,9 @@ pub(super) fn serve(app: &mut App) {
         app,
         REPORT,
         |_, state, (outbox, ended): Report| async move {
+            if ended.is_empty() {
+                return Ok(());
+            }
             state.holds.change(|holds| {
                 for (id, outcome) in ended {
                     if holds.handover(&outbox, id).is_some() {

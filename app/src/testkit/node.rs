@@ -171,7 +171,7 @@ impl<T: Send + 'static> Running<T> {
         let stopping = self.runtime.handle().spawn(erased(async move {
             tree.shutdown().await;
             if let Some(node) = node {
-                node.shutdown().await;
+                crate::run::retire(&node).await;
             }
         }));
         stopping.await.expect("a shutdown does not panic");

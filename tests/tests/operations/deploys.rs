@@ -192,7 +192,7 @@ fn rotation_of_all_secrets_fails_no_request() {
 }
 
 #[test]
-#[ignore = "it needs two idle cores, and a leaving node can still cut off forwarded calls"]
+#[ignore = "it needs an optimized build; run `.ci/nightly rolling_restart`"]
 fn rolling_restart_fails_no_request_and_repeats_no_delivery() {
     let _alone = crate::CLUSTER.blocking_lock();
     let cluster = Cluster::new();

@@ -25,11 +25,22 @@ pub(super) fn trip(text: &str) {
             .checked_add(1)
             .map_or(0, |it| std::hint::black_box(recurse(it)) + 1)
     }
+    if text == "leak" {
+        for _ in 0..100 {
+            std::mem::forget(std::hint::black_box(vec![1_u8; 2 << 20]));
+            std::thread::sleep(Duration::from_millis(30));
+        }
+        std::process::exit(KILLED);
+    }
     match FATAL.get().filter(|fatal| fatal.0 == text) {
         Some((_, true)) => drop(recurse(0)),
         Some((_, false)) => std::process::exit(KILLED),
         None => {}
     }
+}
+
+pub(super) fn decode<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    String::deserialize(from).inspect(|text| trip(&format!("decode {text}")))
 }
 
 struct Process(Child);
@@ -116,6 +127,8 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
     let fatal = match (kind, life) {
         (_, "fixed") => "nothing",
         ("view", _) => "view of done",
+        ("decoding", "first") => "view of done",
+        ("decoding", _) => "decode done",
         ("recovery", "later" | "deleted") => "apply done",
         _ => "fatal",
     };
@@ -165,7 +178,7 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
 }
 
 async fn expect_quarantined(app: &Service, kind: &str) {
-    let left = f64::from(!matches!(kind, "view" | "call"));
+    let left = f64::from(!matches!(kind, "view" | "decoding" | "call"));
     until("only the fatal work is left", || {
         metric(&app.system, "app_quarantined", "") == 1.0
             && metric(&app.system, "app_queue_pending", "") == left
@@ -173,7 +186,7 @@ async fn expect_quarantined(app: &Service, kind: &str) {
     .await;
     let target = match kind {
         "outbox" => "outbox/texts",
-        "view" => "read-model/notes",
+        "view" | "decoding" => "read-model/notes",
         _ => "entities/probes/a",
     };
     let list = operate_on(&app.system, "quarantine", "list", "")
@@ -185,7 +198,7 @@ async fn expect_quarantined(app: &Service, kind: &str) {
         .collect();
     assert!(lines.len() == 1 && lines[0].contains(target), "{list}");
     assert!(problem(&app.system, "quarantine").unwrap().contains(target));
-    if kind != "recovery" {
+    if !matches!(kind, "recovery" | "decoding") {
         app.probes.of("a").notes().await.unwrap();
     }
 }
@@ -195,7 +208,7 @@ async fn expect_repaired(app: &Service, kind: &str) {
         drop(operate_on(&app.system, "messages", "retry", "").await);
         drop(operate_on(&app.system, "timers", "retry", "").await);
         let row = app.view.get("a").await.ok().flatten();
-        row.is_some() && (kind == "view" || app.script.runs("fatal") > 0)
+        row.is_some() && (matches!(kind, "view" | "decoding") || app.script.runs("fatal") > 0)
     })
     .await;
     assert_eq!(app.probes.of("a").notes().await.unwrap(), ["done"]);
@@ -243,7 +256,7 @@ async fn check_crash_loops(kinds: &[&str], aborts: bool, crashes_max: usize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn work_that_kills_its_process_is_quarantined_until_released() {
     check_crash_loops(
-        &["message", "timer", "outbox", "view", "recovery"],
+        &["message", "timer", "outbox", "view", "decoding", "recovery"],
         false,
         5,
     )
@@ -278,11 +291,12 @@ async fn run_node(dir: &Path, name: &str, ports: &[String]) {
         if futures_util::future::try_join_all(writes).await.is_ok() {
             std::fs::write(dir.join(name), format!("{:?}", app.system.health().read())).unwrap();
         }
-        if std::fs::remove_file(dir.join("go")).is_ok() {
-            let timer = Step::Timer("t".into(), 1, vec![run("fatal")]);
+        let is_due = |text: &&str| std::fs::remove_file(dir.join(text)).is_ok();
+        if let Some(text) = ["fatal", "leak"].into_iter().find(is_due) {
+            let timer = Step::Timer("t".into(), 1, vec![run(text)]);
             drop(
                 app.probes
-                    .of("a")
+                    .of(text)
                     .act(vec![timer])
                     .idempotency_key("k")
                     .await,
@@ -299,9 +313,6 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
     if let Some((dir, words)) = Process::arguments() {
         return run_node(&dir, &words[0], &words[1..]).await;
     }
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
     let _alone = crate::app::CLUSTER.lock().await;
     let (dir, ports) = (temp_dir(), NODES.map(|_| free_port().to_string()));
     let start = |node: usize| {
@@ -311,8 +322,23 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
     let health = || NODES.map(|name| read(dir.path(), name));
     let mut nodes = [0, 1, 2].map(start);
     until("all nodes serve", || health() == ["[]"; 3]).await;
-    std::fs::write(dir.path().join("go"), "").unwrap();
-    for report in ["cannot risk another node", "keeps killing its process"] {
+    for (trigger, report) in [
+        (Some("fatal"), "cannot risk another node"),
+        (None, "keeps killing its process"),
+        (Some("leak"), "cannot risk another node"),
+    ] {
+        if let Some(trigger) = trigger {
+            NODES
+                .iter()
+                .for_each(|name| std::fs::remove_file(dir.path().join(name)).unwrap());
+            until("all nodes serve", || {
+                health()
+                    .iter()
+                    .all(|it| !it.is_empty() && !it.contains(report))
+            })
+            .await;
+            std::fs::write(dir.path().join(trigger), "").unwrap();
+        }
         let dead = until_some(report, async || {
             let dead: Vec<_> = (0..3).filter(|&node| nodes[node].has_ended()).collect();
             assert!(dead.len() <= 1, "{}", read(dir.path(), "log"));

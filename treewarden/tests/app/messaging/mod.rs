@@ -2,6 +2,7 @@
 
 mod bulkheads;
 mod clocks;
+mod deploys;
 mod fatal;
 mod idempotency;
 mod messages;
@@ -93,7 +94,7 @@ fn send(to: &str, steps: impl Into<Vec<Step>>) -> Step {
 
 #[derive(Serialize, Deserialize, Stored)]
 #[stored(name = "text", version = 1)]
-struct Text(String);
+struct Text(#[serde(deserialize_with = "fatal::decode")] String);
 
 #[derive(Default)]
 struct Probe {

@@ -227,21 +227,19 @@ async fn moves_repeat_no_outside_call_and_keep_pauses() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn suspects_wait_holds_interrupted_calls_until_the_node_is_back() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    let (mut app, script) = start(3, |it| it.suspects_wait(true)).await;
-    script.with(|it| it.held.insert("x".into()));
-    act(&app, "a", [Step::Deliver("x".into())]).await;
-    until("the call", || script.runs("x") == 1).await;
-    let killed = app.owner("a").unwrap();
-    app.kill(killed);
-    let waits = |node| metric(app.system(node), "app_suspects_waiting", "") == 1.0;
-    until("the call waits", || app.running().into_iter().any(waits)).await;
-    assert_eq!(script.runs("x"), 1);
-    app.restart(killed).await.unwrap();
-    until("the repetition", || script.runs("x") == 2).await;
+#[test]
+fn suspects_wait_holds_interrupted_calls_until_the_node_is_back() {
+    treewarden::testkit::simulate(async || {
+        let (mut app, script) = start(3, |it| it.suspects_wait(true)).await;
+        script.with(|it| it.held.insert("x".into()));
+        act(&app, "a", [Step::Deliver("x".into())]).await;
+        until("the call", || script.runs("x") == 1).await;
+        let killed = app.owner("a").unwrap();
+        app.kill(killed);
+        let waits = |node| metric(app.system(node), "app_suspects_waiting", "") == 1.0;
+        until("the call waits", || app.running().into_iter().any(waits)).await;
+        assert_eq!(script.runs("x"), 1);
+        app.restart(killed).await.unwrap();
+        until("the repetition", || script.runs("x") == 2).await;
+    });
 }
