@@ -2,8 +2,8 @@
 
 use std::any::Any;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -17,10 +17,12 @@ use openraft::{
     StepDownPolicy,
 };
 use tokio::sync::oneshot;
+use treewarden_base::sync::MutexExt;
 
 use super::TokioRuntime;
 use super::batches::{Batches, Written};
 use super::compaction::{LogEnds, Work};
+use super::lateness::Lateness;
 use super::network::Network;
 use super::resign::DiskWatch;
 use super::types::LogId;
@@ -74,6 +76,9 @@ pub struct Group<R: AsyncRuntime> {
     pub(super) timing: Timing,
     pub(super) transport: Arc<dyn Transport>,
     pub(super) disk: DiskWatch,
+    pub(super) lateness: Mutex<Lateness>,
+    /// The time of the last [beat](Self::beat).
+    pub(super) beaten_at: Mutex<R::Instant>,
     bounds: LogBounds,
     batches: Batches<R>,
     /// Whether a leader's request was accepted since the last [beat](Self::beat).
@@ -105,6 +110,8 @@ impl<R: AsyncRuntime> Group<R> {
                 is_ticking: AtomicBool::new(true),
                 transport: setup.transport,
                 disk: DiskWatch::new(setup.timing),
+                lateness: Mutex::default(),
+                beaten_at: Mutex::new(R::Instant::now()),
             })
         })
     }
@@ -264,6 +271,7 @@ impl<R: AsyncRuntime> Group<R> {
     /// `machine` identifies the operation of the state machine that is waiting for the disk, if any.
     pub async fn beat(&self, machine: Option<u64>) {
         self.watch_disk(machine).await;
+        self.watch_network().await;
         let leads = self
             .raft
             .server_metrics()
@@ -342,7 +350,8 @@ impl<R: AsyncRuntime> Group<R> {
                 && heard.is_some_and(|at| at.elapsed() <= 3 * self.timing.heartbeat)
         };
         let wait = self.raft.wait(Some(self.timing.heartbeat));
-        if to == self.id || wait.metrics(is_ready, "the next leader").await.is_err() {
+        let is_prompt = self.lateness.locked().is_prompt(to);
+        if to == self.id || !is_prompt || wait.metrics(is_ready, "the next leader").await.is_err() {
             return false;
         }
         self.transfer(to, self.timing.election.0).await;

@@ -14,6 +14,7 @@ mod batches;
 mod compaction;
 mod format;
 mod group;
+mod lateness;
 mod log;
 mod machine;
 mod network;

@@ -1,4 +1,5 @@
-//! Takes a member whose disk has stalled out of service. This is the driver of [`StallDetector`].
+//! Takes a member out of service if its disk has stalled, or if it leads through a slow network.
+//! This is the driver of [`StallDetector`] and [`Lateness`](super::lateness::Lateness).
 //!
 //! A leader resigns only if the other voters can continue without it. If most disks are slow, no
 //! election could finish, and the leader can at least confirm reads.
@@ -49,7 +50,7 @@ impl<R: AsyncRuntime> Group<R> {
         self.disk.detector.locked().is_fit_to_lead()
     }
 
-    /// Returns whether callers must use another member, because of this member's disk.
+    /// Returns whether callers must use another member, because this one has stalled or resigned.
     ///
     /// openraft does nothing else while it saves a vote. Its metrics may then name a leader that
     /// was replaced long ago, and calls to it do not return.
@@ -115,12 +116,57 @@ impl<R: AsyncRuntime> Group<R> {
         if let Some(next) = next.filter(|_| membership.get_joint_config().iter().all(has_majority))
         {
             tracing::warn!("transferring Raft leadership because of this node's disk");
-            // A transfer cannot be aborted, so this member never leads in this term again.
-            let term = metrics.current_term;
-            self.disk.resigned_in.store(term, Ordering::Relaxed);
-            self.disk.is_out_of_service.store(true, Ordering::Relaxed);
-            // An error means that the member has stopped, which `failure` reports.
-            let _ = self.raft.trigger().transfer_leader(next).await;
+            self.resign_to(next, metrics.current_term).await;
         }
+    }
+
+    /// Transfers leadership if a majority of the voters keeps responding late. Call it once in each
+    /// heartbeat interval.
+    pub(super) async fn watch_network(&self) {
+        if let Some((next, term)) = self.successor_if_late() {
+            tracing::warn!(
+                heartbeat = ?self.timing.heartbeat,
+                "transferring Raft leadership because responses keep taking longer than one \
+                 heartbeat interval; check this node's network and the other nodes' disks"
+            );
+            self.resign_to(next, term).await;
+        }
+    }
+
+    /// Returns the next leader and the current term.
+    fn successor_if_late(&self) -> Option<(u64, u64)> {
+        let (interval, now) = (self.timing.heartbeat, R::Instant::now());
+        let since = now - std::mem::replace(&mut *self.beaten_at.locked(), now);
+        let is_busy =
+            since > interval * 5 / 4 || !self.disk.detector.locked().longest_wait().is_zero();
+        let metrics = self.raft.metrics();
+        let (metrics, mut lateness) = (metrics.borrow_watched(), self.lateness.locked());
+        let heard = metrics
+            .heartbeat
+            .iter()
+            .flatten()
+            .filter(|(id, _)| **id != self.id);
+        let silences = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
+        lateness.beat(interval, is_busy, silences);
+        let [voters] = &metrics.membership_config.membership().get_joint_config()[..] else {
+            return None;
+        };
+        let late = voters.iter().copied().filter(|id| lateness.is_late(*id));
+        if 2 * late.clone().count() <= voters.len() || self.is_out_of_service() {
+            return None;
+        }
+        let matched = |id: &u64| metrics.replication.as_ref().and_then(|all| *all.get(id)?);
+        let next = late.max_by_key(matched)?;
+        lateness
+            .try_resign()
+            .then_some((next, metrics.current_term))
+    }
+
+    async fn resign_to(&self, next: u64, term: u64) {
+        // A transfer cannot be aborted, so this member never leads in this term again.
+        self.disk.resigned_in.store(term, Ordering::Relaxed);
+        self.disk.is_out_of_service.store(true, Ordering::Relaxed);
+        // An error means that the member has stopped, which `failure` reports.
+        let _ = self.raft.trigger().transfer_leader(next).await;
     }
 }

@@ -84,7 +84,7 @@ impl StallDetector {
         self.timing.election.1 * elections
     }
 
-    fn longest_wait(&self) -> Duration {
+    pub(super) fn longest_wait(&self) -> Duration {
         self.log.time.max(self.machine.time)
     }
 
