@@ -56,6 +56,7 @@ pub mod follow;
 #[cfg(feature = "actors")]
 mod group;
 mod log;
+mod log_limit;
 #[cfg(feature = "actors")]
 pub mod outbox;
 mod pool;
@@ -76,3 +77,6 @@ pub use store::{
 /// The earlier name of [`FollowerRetention`].
 #[deprecated(since = "0.1.0", note = "renamed to `FollowerRetention`")]
 pub type KeptFor = FollowerRetention;
+
+#[doc(hidden)]
+pub use self::log_limit::LogLimit;

@@ -486,7 +486,7 @@ async fn close(range: Range, store: &Store) {
     if let Err(error) = store.close().await
         && store.revocation().is_none()
     {
-        tracing::warn!(%range, %error, "failed to close the store of a range");
+        treewarden_persistence::log_limited!(warn, %range, %error, "failed to close the store of a range");
     }
 }
 

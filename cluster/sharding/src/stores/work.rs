@@ -51,7 +51,7 @@ impl Working {
         self.announce_leaving();
         let finished = async { while self.graceful.join_next().await.is_some() {} };
         if timeout_at(deadline, finished).await.is_err() {
-            tracing::warn!(%range, "cancelled work that did not finish while its range was leaving");
+            treewarden_persistence::log_limited!(warn, %range, "cancelled work that did not finish while its range was leaving");
         }
         self.graceful.shutdown().await;
         self.others.shutdown().await;
@@ -232,7 +232,7 @@ impl Stores {
             if is_unopened || matches!(error.downcast_ref(), Some(AppendError::Closed)) {
                 tracing::debug!(%range, what = work.what, %error, "the work of a range waits for its store");
             } else {
-                tracing::warn!(%range, what = work.what, %error, "the work of a range has failed; restarting it");
+                treewarden_persistence::log_limited!(warn, %range, what = work.what, %error, "the work of a range has failed; restarting it");
             }
             tokio::select! {
                 biased;

@@ -248,7 +248,7 @@ impl Log {
         if self.is_unproven() {
             self.frame.begin(self.segment.place, self.segment.end);
             if let Err(error) = self.write_frame((self.now_ms)()).await {
-                tracing::warn!(%error, "failed to seal the last events of the log");
+                crate::log_limited!(warn, %error, "failed to seal the last events of the log");
                 // Not again and again: the next events will do.
                 self.is_unproven = false;
             }

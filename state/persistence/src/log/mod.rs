@@ -244,7 +244,7 @@ pub(crate) enum Ended {
 
 impl Ended {
     fn new(error: StorageError) -> Self {
-        tracing::error!(%error, "the store has stopped writing; open it again");
+        crate::log_limited!(error, %error, "the store has stopped writing; open it again");
         match error.kind {
             StorageErrorKind::Fenced => Self::Fenced(error),
             _ => Self::Failed(error),

@@ -179,7 +179,7 @@ impl Log {
         let is_copy = storage.is_copy();
         // A storage with timelines logs a new one once for all its stores.
         if is_copy && survey.reader.revocable().is_none() {
-            tracing::warn!(store = %header.store, "this store was moved or copied, so it starts a new history");
+            crate::log_limited!(warn, store = %header.store, "this store was moved or copied, so it starts a new history");
         }
         let standby = files.iter().find(|file| file.name.as_str() == STANDBY);
         let begins_history = opening.begins_history || is_copy || standby.is_some();

@@ -123,7 +123,7 @@ impl Store {
         varint::put(&mut payload, bytes_max);
         if let Err(error) = self.write_bookmark(name, &payload).await {
             // The old one keeps more than is needed, and the next one is written in time.
-            tracing::warn!(follower = name, %error, "failed to record a follower's position; after a restart, more of the log is retained than necessary");
+            crate::log_limited!(warn, follower = name, %error, "failed to record a follower's position; after a restart, more of the log is retained than necessary");
         }
     }
 

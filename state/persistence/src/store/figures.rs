@@ -17,6 +17,15 @@ pub(super) struct Registered {
     counters: Arc<Counters>,
 }
 
+impl Registered {
+    /// Returns the store, unless it has been opened again. An idle entity can hold a failed opening
+    /// for long, which must not count against its successor.
+    fn current(&self) -> Option<Arc<Inner>> {
+        let inner = self.store.upgrade()?;
+        (!inner.is_superseded.load(Ordering::Relaxed)).then_some(inner)
+    }
+}
+
 impl Member for Registered {
     type Totals = Stats;
 
@@ -84,7 +93,7 @@ impl Store {
 
     fn problems(group: &Group<Registered>) -> Option<Vec<HealthProblem>> {
         let members = group.members();
-        let mut stores = members.iter().filter_map(|member| member.store.upgrade());
+        let mut stores = members.iter().filter_map(|member| member.current());
         let error = stores.find_map(|inner| Self { inner }.compaction_error());
         let problem =
             |error: &String| Self::compaction_problem(&format!("store/{}", group.name), error);
@@ -94,7 +103,7 @@ impl Store {
     fn figures(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {
         let (members, mut stats) = group.read()?;
         let mut is_writable = true;
-        for inner in members.iter().filter_map(|member| member.store.upgrade()) {
+        for inner in members.iter().filter_map(|member| member.current()) {
             let store = Self { inner };
             let own = store.stats();
             stats.queued_bytes += own.queued_bytes;

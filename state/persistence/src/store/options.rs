@@ -351,7 +351,7 @@ impl StoreOptions {
             if let Err(error) = &result
                 && !is_revoked
             {
-                tracing::error!(%error, "failed to close a store cleanly");
+                crate::log_limited!(error, %error, "failed to close a store cleanly");
             }
             end.send_replace(Some(result));
         };

@@ -110,6 +110,10 @@ impl Store {
         since: Instant,
         timeout: Duration,
     ) -> Result<(), PurgeError> {
+        // The followers of a closed store never continue.
+        if self.is_closed() {
+            return Err(AppendError::Closed.into());
+        }
         if since.elapsed() >= timeout {
             let followers = self.followers_that_need(segment);
             return Err(PurgeError::Retained { followers });

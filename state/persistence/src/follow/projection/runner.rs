@@ -437,7 +437,7 @@ impl Runner {
             match failure.is_stalled {
                 true => tracing::warn!(%path, %failure, "a read model is stalled"),
                 false => {
-                    tracing::warn!(%path, %failure, "a read model is failing; retrying with backoff")
+                    crate::log_limited!(warn, %path, %failure, "a read model is failing; retrying with backoff")
                 }
             }
         }

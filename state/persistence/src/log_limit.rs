@@ -1,0 +1,53 @@
+//! Limits the log lines that the stores of a process write for one cause.
+//!
+//! A node has up to 256 stores. An outage or a lost session makes them all fail at once, and a line
+//! for each would bury its cause.
+
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use treewarden_base::env::{self, PerProcess};
+use treewarden_base::sync::MutexExt;
+
+/// A call site writes this many lines in each period.
+const LINES_MAX: u64 = 3;
+const PERIOD: Duration = Duration::from_secs(10);
+
+/// The limit of one call site. Not part of the public API.
+#[doc(hidden)]
+pub struct LogLimit(PerProcess<Mutex<Option<(Instant, u64)>>>);
+
+impl LogLimit {
+    /// Creates the value of a `static`.
+    #[must_use]
+    pub const fn unused() -> Self {
+        Self(PerProcess::new(Mutex::default))
+    }
+
+    /// Counts a line, and returns how many more this period allows, or `None` above the limit.
+    pub fn admit(&'static self) -> Option<u64> {
+        let (period, now) = (self.0.get(), env::now());
+        let mut period = period.locked();
+        period.take_if(|(started, _)| now - *started >= PERIOD);
+        let (_, lines) = period.get_or_insert((now, 0));
+        *lines += 1;
+        LINES_MAX.checked_sub(*lines)
+    }
+}
+
+/// Logs at this level, or at `DEBUG` if the call site is above its limit. Not part of the public
+/// API.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! log_limited {
+    ($level:ident, $($event:tt)+) => {{
+        static LIMIT: $crate::LogLimit = $crate::LogLimit::unused();
+        match LIMIT.admit() {
+            Some(left) => {
+                let repeats = (left == 0).then_some("logged at level debug for up to 10s");
+                tracing::$level!(repeats, $($event)+)
+            }
+            None => tracing::debug!($($event)+),
+        }
+    }};
+}
