@@ -4,15 +4,18 @@
 use std::sync::Arc;
 
 use futures_util::future::try_join_all;
-use tokio::sync::Semaphore;
-use treewarden_persistence::Store;
+use tokio::sync::{Mutex, Semaphore};
+use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::Failure;
 use treewarden_sharding::internal::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
+use treewarden_volumes::Volumes;
 
 use super::{Admin, AdminError, unavailable};
 use crate::ranges::{Range, RangeServices};
 
 const PURGE: &str = "admin/purge";
+/// How often the purge of a store starts, if the store keeps being closed.
+const ATTEMPTS_MAX: u32 = 5;
 
 impl Admin {
     /// Removes the data of all entities that were deleted before this call from the app's disks,
@@ -39,9 +42,10 @@ impl Admin {
 
     async fn purge_layers(&self) -> Result<(), Failure> {
         let permits = Semaphore::new(CONCURRENT_PURGES);
+        let turn = Mutex::new(self.volumes.as_ref());
         let mut stores = Vec::new();
         for home in self.shared.homes()? {
-            stores.push(self.purge_store(home, &permits));
+            stores.push(self.purge_store(home, &permits, &turn));
         }
         try_join_all(stores).await?;
         if let Some(volumes) = &self.volumes {
@@ -50,12 +54,47 @@ impl Admin {
         Ok(())
     }
 
-    async fn purge_store(&self, home: Range, permits: &Semaphore) -> Result<(), Failure> {
+    /// `turn` is held while the disks are full. It has the volumes, until their purge has failed.
+    async fn purge_store(
+        &self,
+        home: Range,
+        permits: &Semaphore,
+        turn: &Mutex<Option<&Volumes>>,
+    ) -> Result<(), Failure> {
         let _permit = permits.acquire().await?;
-        let shared = &self.shared;
-        shared
-            .call_range_within(home, PURGE, &(), STEP_TIMEOUT)
-            .await
+        if !self.shared.write_gate.is_any_closed() {
+            return self.purge_on_owner(home).await;
+        }
+        // A store copies its live data before it frees any, and the Raft log keeps a second copy. If
+        // those used up the reserve, the volumes could not even commit a removal.
+        let mut turn = turn.lock().await;
+        if let Some(volumes) = *turn
+            && volumes.purge(STEP_TIMEOUT).await.is_err()
+        {
+            // The stores can still free space, and the last step reports a lasting error.
+            *turn = None;
+        }
+        self.purge_on_owner(home).await
+    }
+
+    async fn purge_on_owner(&self, home: Range) -> Result<(), Failure> {
+        let mut attempts = 1;
+        loop {
+            match self
+                .shared
+                .call_range_within(home, PURGE, &(), STEP_TIMEOUT)
+                .await
+            {
+                // The range has moved, and its next owner starts again. Errors travel as text.
+                Err(error)
+                    if attempts < ATTEMPTS_MAX
+                        && error.to_string().contains(&AppendError::Closed.to_string()) =>
+                {
+                    attempts += 1
+                }
+                purged => return purged,
+            }
+        }
     }
 }
 

@@ -47,13 +47,16 @@ pub(super) struct WriteGate {
 impl WriteGate {
     /// Fails if the entity with this key must not add data.
     pub(super) fn check(&self, key: &String) -> Result<(), Refusal> {
-        if self.is_any_closed.load(Ordering::Relaxed)
-            && self.closed.locked().contains(&Range::of(key))
-        {
+        if self.is_any_closed() && self.closed.locked().contains(&Range::of(key)) {
             let cause = "the disk is full, so only reads and deletions are accepted";
             return Err(Refusal::overload(cause.into()));
         }
         Ok(())
+    }
+
+    /// Returns whether any range has only the space of the released reserve.
+    pub(super) fn is_any_closed(&self) -> bool {
+        self.is_any_closed.load(Ordering::Relaxed)
     }
 
     fn close_where(&self, is_full: impl FnMut(&Range) -> bool) {

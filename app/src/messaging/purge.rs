@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
-use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::is_same_opening;
+use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::Failure;
 
 use super::{Messaging, upkeep};
@@ -24,7 +24,7 @@ impl Messaging {
             if !states.is_empty() {
                 break;
             }
-            pause(deadline, "the messaging of the range is not running").await?;
+            pause(store, deadline, "the messaging of the range is not running").await?;
         }
         let mut requested = Vec::new();
         for state in states {
@@ -46,7 +46,12 @@ impl Messaging {
         }
         for (journal, last) in requested {
             while journal.first_sequence() <= last {
-                pause(deadline, &format!("{journal:?} was not compacted in time")).await?;
+                pause(
+                    store,
+                    deadline,
+                    &format!("{journal:?} was not compacted in time"),
+                )
+                .await?;
             }
         }
         Ok(())
@@ -54,7 +59,10 @@ impl Messaging {
 }
 
 /// Waits a moment, or fails with `problem` after the deadline.
-async fn pause(deadline: Instant, problem: &str) -> Result<(), Failure> {
+async fn pause(store: &Store, deadline: Instant, problem: &str) -> Result<(), Failure> {
+    if store.is_closed() {
+        return Err(AppendError::Closed.into());
+    }
     if Instant::now() >= deadline {
         return Err(Failure::msg(problem.to_owned()));
     }
