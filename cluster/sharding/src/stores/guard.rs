@@ -231,6 +231,7 @@ impl Stores {
         if is_available && self.check_keys(&guard, &catalog, Range(0)).await.is_err() {
             return;
         }
+        let is_checked_by_owners = self.is_of_app() && self.is_replicated();
         let mut slot = (name.clone(), Range(0));
         for range in Range::all() {
             slot.1 = range;
@@ -244,6 +245,11 @@ impl Stores {
                 continue;
             }
             let is_routine = earlier.is_none() && !learned.contains(&slot);
+            // The owners of an app open and check all its stores, and each node would find the same.
+            if is_routine && is_checked_by_owners {
+                local.is_audited.store(true, Ordering::Relaxed);
+                continue;
+            }
             let audited = self.audit_one(&catalog, &slot, earlier).await;
             local.is_audited.store(audited.is_some(), Ordering::Relaxed);
             if is_routine && self.is_replicated() {
