@@ -4,7 +4,7 @@ use treewarden_persistence::backup::service::{RestoreSource, ServiceBackupError}
 
 use super::config::AppConfig;
 use super::error::AppError;
-use super::ranges::{RANGES, Range};
+use super::ranges::{Range, range_count};
 
 /// The name of an app's stores in a backup. A sharding uses the first name in sorted order of their
 /// entity types, which is that of the range calls.
@@ -18,7 +18,7 @@ pub(super) fn placement(journal: &str) -> Option<u16> {
     match Range::of_journal(journal) {
         // Views are rebuilt from the entities.
         Some((_, name)) if name.starts_with("view/") => None,
-        Some((Range(range), _)) => Some(range % RANGES),
+        Some((Range(range), _)) => Some(range % range_count()),
         None if DERIVED.iter().any(|prefix| journal.starts_with(prefix)) => None,
         None => {
             let key = journal.split_once('/').map_or(journal, |(_, key)| key);

@@ -6,13 +6,14 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use treewarden_base::env::PerProcess;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, EntityContext, Kind, ShardId};
 use treewarden_persistence::Store;
@@ -24,6 +25,11 @@ use super::shared::Shared;
 
 pub(super) const RANGES: u16 = treewarden_sharding::RANGES as u16;
 
+/// Returns [`RANGES`], unless a simulation uses fewer.
+pub(super) fn range_count() -> u16 {
+    treewarden_sharding::range_count() as u16
+}
+
 /// One of the [`RANGES`] groups of keys that are stored and moved together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Range(pub(super) u16);
@@ -32,7 +38,7 @@ impl Range {
     pub(super) const JOURNAL_PREFIX: &str = "$range/";
 
     pub(super) fn all() -> impl Iterator<Item = Self> + Clone {
-        (0..RANGES).map(Self)
+        (0..range_count()).map(Self)
     }
 
     /// Returns the range of the entities with this key, whatever their type.
@@ -54,17 +60,17 @@ impl Range {
     }
 
     /// Returns a key that belongs to this range.
-    pub(super) fn key(self) -> &'static String {
-        static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    pub(super) fn key(self) -> String {
+        static KEYS: PerProcess<Vec<String>> = PerProcess::new(|| {
             let mut keys = BTreeMap::new();
             let mut candidates = (0_u32..).map(|number| number.to_string());
-            while keys.len() < RANGES.into() {
+            while keys.len() < range_count().into() {
                 let key = candidates.next().expect("the candidates do not end");
                 keys.entry(Range::of(&key)).or_insert(key);
             }
             keys.into_values().collect()
         });
-        &KEYS[usize::from(self.0)]
+        KEYS.get()[usize::from(self.0)].clone()
     }
 }
 
@@ -85,7 +91,7 @@ impl Ranges {
     pub(super) fn iter(self) -> impl Iterator<Item = Range> + Clone {
         match self {
             Self::One(Range(range)) => range..range + 1,
-            Self::All => 0..RANGES,
+            Self::All => 0..range_count(),
         }
         .map(Range)
     }
@@ -211,7 +217,7 @@ impl Shared {
             request,
             reply,
         };
-        let ask = Box::pin(async move { calls.ask(range.key(), call).timeout(timeout).await });
+        let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
         let failed = |cause: String| Failure::msg(format!("range {range}: {cause}"));
         let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
         let reply = reply.map_err(|error| failed(error.to_string()))?;

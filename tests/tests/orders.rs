@@ -346,9 +346,6 @@ fn books_balance_on_postgres_despite_kills() {
 
 #[test]
 fn books_balance_on_a_cluster_despite_kills_and_range_moves() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
     let _alone = crate::CLUSTER.blocking_lock();
     sell_during(Deployment::cluster(ORDERS), |shop, some_orders| {
         for (round, key) in ('1'..='3').cycle().take(soak(1, 12)).enumerate() {

@@ -9,7 +9,7 @@ use super::deliveries::action;
 use super::{Admin, AdminError};
 use crate::App;
 use crate::messaging::owner;
-use crate::ranges::{RANGES, Range};
+use crate::ranges::{Range, range_count};
 
 const SUSPECTS: &str = "deliveries/suspects";
 const RELEASE: &str = "deliveries/release";
@@ -58,7 +58,7 @@ impl Admin {
     async fn change_suspect(&self, id: &str, forgets: bool) -> Result<bool, AdminError> {
         let range = id.split_once('-').and_then(|(range, _)| range.parse().ok());
         let ranges = range
-            .filter(|range| *range < RANGES)
+            .filter(|range| *range < range_count())
             .map(Range)
             .into_iter()
             .collect();

@@ -1,7 +1,10 @@
 //! [`Database`]: the PostgreSQL schema of an app, and the names of its stores.
 
-use treewarden_persistence::storage::{Postgres, PostgresService, StorageErrorKind};
+use std::sync::Arc;
 
+use treewarden_persistence::storage::Storage;
+
+use super::schema::{PostgresSchema, Schema};
 use crate::config::AppConfig;
 use crate::data_dir::{DataDir, Mode};
 use crate::error::AppError;
@@ -15,51 +18,42 @@ pub(crate) fn store_name(range: u16) -> String {
 
 #[derive(Clone)]
 pub(super) struct Database {
-    url: String,
     schema: String,
-    pub(super) service: PostgresService,
+    pub(super) service: Arc<dyn Schema>,
 }
 
 impl Database {
     /// Returns the database that the settings select. `cluster` is `None` for a single process.
     pub(super) fn of(config: &AppConfig, cluster: Option<&str>) -> Result<Option<Self>, AppError> {
-        let Some(url) = config.settings.database_url.clone() else {
+        let Some(url) = &config.settings.database_url else {
             return Ok(None);
         };
         let schema = config.schema();
-        let first = cluster.map(|_| store_name(0)).unwrap_or_default();
-        let first = Postgres::at(&*url).schema(&schema).store(first);
-        let service = PostgresService::new(&first, &config.name, cluster);
+        #[cfg(feature = "testkit")]
+        if let Some(service) = crate::testkit::simulated_schema(url, &schema) {
+            return Ok(Some(Self { schema, service }));
+        }
+        let service = PostgresSchema::new(url, &schema, &config.name, cluster);
         // This only parses the settings, so another start would fail in the same way.
         let service = service.map_err(|error| {
             AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
         })?;
-        Ok(Some(Self {
-            url,
-            schema,
-            service,
-        }))
-    }
-
-    fn storage(&self) -> Postgres {
-        Postgres::at(&*self.url).schema(&self.schema)
+        let service = Arc::new(service);
+        Ok(Some(Self { schema, service }))
     }
 
     /// Returns the storage of a single process, which is the schema's default store.
-    pub(super) fn single(&self) -> Postgres {
-        self.service.attach(self.storage())
+    pub(super) fn single(&self) -> Box<dyn Storage> {
+        self.service.storage(String::new())
     }
 
-    pub(super) fn of_range(&self, range: u16) -> Postgres {
-        self.single().store(store_name(range))
+    pub(super) fn of_range(&self, range: u16) -> Box<dyn Storage> {
+        self.service.storage(store_name(range))
     }
 
     /// Returns the names of the schema's stores. The store of a single process has an empty name.
     pub(super) async fn store_names(&self) -> Result<Vec<String>, AppError> {
-        match self.storage().store_names().await {
-            Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
-            names => Ok(names?),
-        }
+        Ok(self.service.store_names().await?)
     }
 
     /// Refuses a schema that has the stores of the other deployment. The data directory cannot

@@ -11,11 +11,11 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::NodeConfig;
 use treewarden_cluster::node::Key;
 use treewarden_consensus::{Consensus, ConsensusError};
-use treewarden_persistence::storage::PostgresService;
 use treewarden_runtime::{Failure, HealthProblem, MetricFamily, System};
 use treewarden_supervisor::Child;
 
 use super::database::Database;
+use super::schema::Schema;
 
 /// This bounds how long an idle process serves reads from a lost history.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -53,7 +53,7 @@ fn fingerprint(key: &Key) -> String {
 
 pub(super) struct DatabaseMonitor {
     app: String,
-    service: PostgresService,
+    service: Arc<dyn Schema>,
     cluster: Option<(Membership, Consensus)>,
     findings: Mutex<Findings>,
 }

@@ -3,6 +3,7 @@
 mod cluster;
 mod database;
 mod database_monitor;
+pub(crate) mod schema;
 mod single;
 
 use std::sync::Arc;

@@ -30,7 +30,7 @@ use crate::config::AppConfig;
 use crate::data_dir::{self, DataDir, Mode};
 use crate::disk;
 use crate::error::AppError;
-use crate::ranges::{RANGES, Ranges};
+use crate::ranges::{Ranges, range_count};
 
 /// The first and the longest pause before failed work restarts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
@@ -134,7 +134,7 @@ impl Single {
         OneStore {
             store: Box::new(move || store.open.borrow().clone()),
             stores: backups::STORES,
-            ranges: RANGES,
+            ranges: range_count(),
             placement: backups::placement,
         }
     }

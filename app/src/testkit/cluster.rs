@@ -50,6 +50,7 @@ pub struct TestCluster<T> {
     pub(super) observers: Vec<Observer<T>>,
     build: Build<T>,
     configure: Configure,
+    disk_size: Option<u64>,
     /// The names of the Raft voters. There are none in a single process.
     voters: Vec<String>,
     key: [u8; 32],
@@ -74,6 +75,7 @@ pub(super) struct Slot<T> {
 pub struct TestClusterBuilder {
     nodes: usize,
     configure: Configure,
+    disk_size: Option<u64>,
 }
 
 impl TestClusterBuilder {
@@ -82,7 +84,11 @@ impl TestClusterBuilder {
     /// the Raft voters.
     pub fn new(nodes: usize) -> Self {
         let configure = Box::new(|config| config);
-        Self { nodes, configure }
+        Self {
+            nodes,
+            configure,
+            disk_size: None,
+        }
     }
 
     /// Changes each node's configuration, for example to set a
@@ -93,6 +99,18 @@ impl TestClusterBuilder {
         configure: impl Fn(AppConfig) -> AppConfig + Send + Sync + 'static,
     ) -> Self {
         self.configure = Box::new(configure);
+        self
+    }
+
+    /// Sets the size of each simulated disk in bytes, so that the app's own data can fill it.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a [`Simulation`].
+    #[track_caller]
+    pub fn disk_size(mut self, bytes: u64) -> Self {
+        World::expect();
+        self.disk_size = Some(bytes);
         self
     }
 
@@ -116,6 +134,7 @@ impl TestClusterBuilder {
             observers: Vec::new(),
             build: Arc::new(build),
             configure: self.configure,
+            disk_size: self.disk_size,
             voters,
             key: Key::generate()?.to_bytes(),
             isolated: Vec::new(),
@@ -366,8 +385,9 @@ impl<T: Send + 'static> TestCluster<T> {
 
     async fn push(&mut self) -> Result<usize, Failure> {
         let node = self.nodes.len();
+        let machine = World::current().map(|world| Machine::new(&world, &name(node)));
         self.nodes.push(Slot {
-            machine: World::current().map(|world| Machine::new(&world, &name(node))),
+            machine: machine.inspect(|it| it.disk.set_size(self.disk_size)),
             faults: Vec::new(),
             running: None,
             build: self.build.clone(),

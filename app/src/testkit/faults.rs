@@ -7,6 +7,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_runtime::Failure;
 
 use super::cluster::{TestCluster, VOTERS};
+use super::database::TestDatabase;
 use super::simulation::{Condition, Simulation};
 
 /// Random faults add no node to a cluster of this size.
@@ -45,7 +46,8 @@ pub enum NodeFault {
     DiskHangs,
     /// Each write and each sync returns an error.
     DiskFails,
-    /// One bit flips in a file of a store, a volume or the Raft store. A repair does not undo it.
+    /// One bit flips in a file of a store, a volume or the Raft store, if the node has any. A
+    /// repair does not undo it.
     DiskCorrupt,
     /// The wall clock jumps by this many seconds. A repair sets it right again.
     ClockJump(i64),
@@ -120,10 +122,11 @@ impl<T: Send + 'static> TestCluster<T> {
             NodeFault::DiskHangs => disk.set_condition(Condition::Hanging),
             NodeFault::DiskFails => disk.set_condition(Condition::Failing),
             NodeFault::DiskCorrupt => {
-                let (file, offset) = disk.corrupt().expect("the node has written no data");
-                Simulation::note(format_args!(
-                    "node {node}: damaged {file} at offset {offset}"
-                ));
+                if let Some((file, offset)) = disk.corrupt() {
+                    Simulation::note(format_args!(
+                        "node {node}: damaged {file} at offset {offset}"
+                    ));
+                }
             }
             NodeFault::ClockJump(seconds) => _ = machine.clock_offset.fetch_add(seconds, Relaxed),
         }
@@ -175,8 +178,8 @@ impl<T: Send + 'static> TestCluster<T> {
     /// [`client`](Self::client).
     ///
     /// It uses every [`NodeFault`], on one or two nodes at a time. It also cuts the power of all
-    /// nodes, restarts them in turn, and adds and removes nodes. It corrupts a disk only while the
-    /// other replicas are intact, so the app must lose no acknowledged data.
+    /// nodes, restarts them in turn, adds and removes nodes, and stops the database. It corrupts a
+    /// disk only while the other replicas are intact, so the app must lose no acknowledged data.
     ///
     /// # Panics
     ///
@@ -222,6 +225,12 @@ impl<T: Send + 'static> TestCluster<T> {
                 faulty
                     .iter()
                     .for_each(|&node| self.inject(node, NodeFault::PowerLoss));
+            }
+            6 | 7 if self.database().is_some() => {
+                self.database().inspect(TestDatabase::stop);
+                sleep(random_span()).await;
+                self.database().inspect(TestDatabase::resume);
+                return Ok(());
             }
             _ => faulty.push(self.inject_random().0),
         }

@@ -3,11 +3,14 @@
 mod advance;
 mod client;
 mod cluster;
+mod database;
 mod faults;
 mod node;
 mod simulation;
 
 pub use self::client::TestClient;
 pub use self::cluster::{TestCluster, TestClusterBuilder};
+pub use self::database::TestDatabase;
 pub use self::faults::NodeFault;
+pub(crate) use self::simulation::simulated_schema;
 pub use self::simulation::{Simulation, SimulationRun, simulate};

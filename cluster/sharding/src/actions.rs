@@ -7,7 +7,7 @@ use treewarden_consensus::removal::{self, Remaining, Removal};
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
 use crate::shared::Shared;
-use crate::table::RANGES;
+use crate::table::range_count;
 use crate::{health, report, service};
 
 /// How long the action `drain` waits.
@@ -115,7 +115,7 @@ fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
         async move {
             let range = match order.value.trim() {
                 "all" => None,
-                _ => Some(order.number(0, RANGES as u64 - 1)? as u16),
+                _ => Some(order.number(0, range_count() as u64 - 1)? as u16),
             };
             let count = health::accept_store_loss(&*shared?, &name, range).await?;
             Ok(format!("accepted the loss of the stores of {count} ranges"))

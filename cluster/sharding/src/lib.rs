@@ -129,4 +129,4 @@ pub use reminders::ShardedReminders;
 pub use report::Whereabouts;
 pub use report::{EntityLocation, KindReport, NodeReport, Report};
 pub use stores::{Leaving, Stores};
-pub use table::{RANGES, Why, range_of, range_of_shard};
+pub use table::{RANGES, Why, range_count, range_of, range_of_shard};

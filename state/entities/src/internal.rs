@@ -26,6 +26,7 @@ pub use crate::erased::{
     intercept::{Intercepted, Interceptor},
 };
 pub use crate::host::{Control, HostMessage};
+pub use crate::key::set_simulated_shards;
 #[cfg(feature = "persistence")]
 pub use crate::key_type::{KeyCheck, KeyEvidence};
 pub use crate::protection::Protection;

@@ -11,10 +11,12 @@
 //! shard splits into two adjacent ones.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
 
 use siphasher::sip::SipHasher13;
+use treewarden_base::env;
 
 /// The version of the mapping from keys to shards. Nodes compare it before they share shards.
 pub const HASH_VERSION: u32 = 1;
@@ -23,6 +25,26 @@ pub const HASH_VERSION: u32 = 1;
 pub const SHARDS: usize = 1 << SHARD_BITS;
 
 const SHARD_BITS: u32 = 12;
+
+thread_local! {
+    /// A simulation runs all its nodes on one thread.
+    static SIMULATED_SHARDS: Cell<usize> = const { Cell::new(SHARDS) };
+}
+
+/// Folds all keys of this thread's simulation into the first `count` shards. The count is a power
+/// of two.
+pub fn set_simulated_shards(count: usize) {
+    SIMULATED_SHARDS.set(count);
+}
+
+/// Returns [`SHARDS`], unless a simulation uses fewer.
+#[inline]
+fn shard_count() -> usize {
+    match env::is_simulated() {
+        true => SIMULATED_SHARDS.get(),
+        false => SHARDS,
+    }
+}
 
 /// The key of an entity: a string, an integer, a byte array or your own type.
 ///
@@ -120,7 +142,7 @@ impl ShardId {
 
     /// Returns all shards in order.
     pub fn all() -> impl ExactSizeIterator<Item = Self> + Clone {
-        (0..SHARDS as u16).map(Self)
+        (0..shard_count() as u16).map(Self)
     }
 
     /// Returns the number of this shard.
@@ -131,7 +153,7 @@ impl ShardId {
 
     #[inline]
     pub(crate) fn of_hash(hash: u64) -> Self {
-        Self((hash >> (u64::BITS - SHARD_BITS)) as u16)
+        Self((hash >> (u64::BITS - SHARD_BITS)) as u16 & (shard_count() - 1) as u16)
     }
 
     #[inline]

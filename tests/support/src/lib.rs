@@ -20,7 +20,7 @@ mod wait;
 pub use files::{temp_dir, write_file};
 pub use isolation::{in_own_process, this_test};
 pub use ports::free_port;
-pub use skip::{skip, skips_long_test};
+pub use skip::skip;
 pub use soak::soak;
 pub use tempfile::TempDir;
 pub use wait::{DEADLINE, soon, until, until_async, until_blocking, until_some};

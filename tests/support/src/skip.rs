@@ -1,4 +1,4 @@
-//! Tests that need much time, or a program or a privilege that this machine may lack.
+//! Tests that need a program or a privilege that this machine may lack.
 
 use std::io::Write;
 
@@ -21,18 +21,4 @@ pub fn skip(missing: &str) {
     let notice = format!("SKIPPED {test}: it needs {missing}\n");
     // A closed stderr is no reason to fail the test.
     let _ = std::io::stderr().write_all(notice.as_bytes());
-}
-
-/// Returns whether the current test, a long fault scenario on a real cluster, should return
-/// without running. If so, it is reported like any other [`skip`].
-///
-/// Such tests always run in CI, and elsewhere with `TREEWARDEN_LONG` or `TREEWARDEN_SOAK`.
-#[must_use]
-pub fn skips_long_test() -> bool {
-    let switches = ["TREEWARDEN_LONG", "TREEWARDEN_SOAK", "TREEWARDEN_NO_SKIPS"];
-    if switches.iter().any(|name| std::env::var_os(name).is_some()) {
-        return false;
-    }
-    skip("about a minute; set TREEWARDEN_LONG=1 to run it");
-    true
 }

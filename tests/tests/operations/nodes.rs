@@ -63,9 +63,6 @@ fn expect(at: &Counter, arguments: &str, code: i32, part: &str) {
 
 #[test]
 fn cluster_tolerates_another_failure_after_each_replacement() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
     let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let [a, b, c] = ["a", "b", "c"].map(|name| cluster.start(name, "abc"));
@@ -98,9 +95,6 @@ fn cluster_tolerates_another_failure_after_each_replacement() {
 
 #[test]
 fn cluster_tolerates_a_failure_after_it_has_shrunk() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
     let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let (names, voters) = soak(("abcd", "bcd"), ("abcde", "abcde"));

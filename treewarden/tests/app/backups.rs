@@ -10,7 +10,7 @@ use treewarden::persistence::Store;
 use treewarden::persistence::backup::service::{Archive, RestoreSource};
 use treewarden::persistence::storage::Files;
 use treewarden::runtime::{ActionOrder, Failure, System};
-use treewarden::testkit::{TestCluster, TestClusterBuilder, simulate};
+use treewarden::testkit::{TestCluster, TestClusterBuilder};
 use treewarden_test_support::{postgres, soak, temp_dir, until, until_async, until_some};
 
 const ACCOUNTS: u32 = 12;
@@ -177,7 +177,7 @@ async fn check(bank: &Bank) {
 
 #[test]
 fn backups_during_moves_and_a_crash_have_the_exact_total() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let dir = temp_dir();
         let mut bank = start_and_back_up_to(3, dir.path()).await;
         let (system, is_moving) = (bank.system(0).clone(), AtomicBool::new(true));
@@ -236,7 +236,7 @@ fn backups_during_moves_and_a_crash_have_the_exact_total() {
 
 #[test]
 fn one_process_moves_to_a_cluster_and_back() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let (first, second) = (temp_dir(), temp_dir());
         back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
         let (restore, dir) = (from(first.path()), second.path().to_owned());

@@ -8,7 +8,7 @@ use treewarden::app::{
     Admin, AdminError, App, Context, DurableEntity, Entities, EntityRef, Snapshots, Stored, View,
 };
 use treewarden::runtime::{ActionOrder, Failure};
-use treewarden::testkit::{TestCluster, simulate};
+use treewarden::testkit::TestCluster;
 use treewarden_base::env::fs;
 use treewarden_test_support::until_async;
 
@@ -253,7 +253,7 @@ async fn purge_removes_a_deleted_entity_from_the_directory() {
 
 #[test]
 fn purge_removes_a_deleted_entity_from_all_nodes() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         purge_removes_the_secret(3).await;
     });
 }

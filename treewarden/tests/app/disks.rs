@@ -1,16 +1,16 @@
-//! Full and hanging disks. Real full ones are small file systems in a private mount namespace.
+//! Full and hanging disks. A single process uses a small file system in a private mount namespace,
+//! and a cluster uses simulated disks.
 
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command as Program;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{Admin, App, CallError, Context, DurableEntity, Entities, EntityRef, Stored};
 use treewarden::runtime::Failure;
-use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder, simulate};
-use treewarden_test_support::{skip, skips_long_test, temp_dir, until, until_async};
+use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder};
+use treewarden_test_support::{skip, temp_dir, until, until_async};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "uploads", version = 1)]
@@ -72,24 +72,22 @@ fn metric(app: &Service, node: usize, name: &str) -> Option<f64> {
     Some(families.iter().find(|it| it.name == name)?.samples[0].value)
 }
 
-/// Runs the current test again with a disk of 128 MiB for each node. Returns them in that process.
-async fn small_disks(nodes: usize) -> Option<Vec<PathBuf>> {
-    const ROOT: &str = "TREEWARDEN_SMALL_DISKS";
-    const MOUNT: &str = r#"for n in 0 1 2; do
-        mkdir -p "$0/$n" && mount -t tmpfs -o size=128m none "$0/$n" || exit
-    done; exec "$@""#;
+/// The size of a real disk, and of a simulated one.
+const REAL: usize = 128 << 20;
+const SIMULATED: usize = 64 << 20;
+
+/// Runs the current test again with a small disk. Returns the disk in that process.
+fn small_disk() -> Option<PathBuf> {
+    const ROOT: &str = "TREEWARDEN_SMALL_DISK";
     if let Some(root) = std::env::var_os(ROOT) {
-        return Some(
-            (0..nodes)
-                .map(|n| Path::new(&root).join(n.to_string()))
-                .collect(),
-        );
+        return Some(root.into());
     }
-    let (_only, root) = (super::CLUSTER.lock().await, temp_dir());
+    let mount = format!(r#"mount -t tmpfs -o size={REAL} none "$0" && exec "$@""#);
+    let root = temp_dir();
     let mounted = || {
         let mut program = Program::new("unshare");
         program
-            .args(["--mount", "sh", "-c", MOUNT])
+            .args(["--mount", "sh", "-c", &mount])
             .arg(root.path());
         program
     };
@@ -110,12 +108,16 @@ async fn small_disks(nodes: usize) -> Option<Vec<PathBuf>> {
     None
 }
 
-/// Starts one node on each disk. The nodes must also be restarted in order.
-async fn start_on(disks: &[PathBuf]) -> Service {
-    let (disks, starts) = (disks.to_vec(), AtomicUsize::new(0));
-    let builder = TestClusterBuilder::new(disks.len()).configure(move |config| {
-        config.data_dir(disks[starts.fetch_add(1, Ordering::Relaxed) % disks.len()].join("data"))
-    });
+async fn start_on(disk: &Path) -> Service {
+    let dir = disk.join("data");
+    start(TestClusterBuilder::new(1).configure(move |config| config.data_dir(&dir))).await
+}
+
+async fn start_cluster() -> Service {
+    start(TestClusterBuilder::new(3).disk_size(SIMULATED as u64)).await
+}
+
+async fn start(builder: TestClusterBuilder) -> Service {
     let app = builder.start(build).await.unwrap();
     for node in app.running() {
         until("a reserve", || {
@@ -135,16 +137,19 @@ fn fill(disk: &Path) {
     while filler.write_all(&[0; 64 << 10]).is_ok() {}
 }
 
-async fn full_service_restarts_deletes_and_purges(nodes: usize) {
+async fn full_service_restarts_deletes_and_purges(
+    mut app: Service,
+    disk_size: usize,
+    fill: &dyn Fn(&mut Service),
+) {
     const KEYS: u64 = 32;
-    let Some(disks) = small_disks(nodes).await else {
-        return;
-    };
-    let mut app = start_on(&disks).await;
+    let nodes = app.running().len();
     for key in 0..KEYS {
-        call(&app, key, Command::Upload(1 << 20)).await.unwrap();
+        call(&app, key, Command::Upload(disk_size / 128))
+            .await
+            .unwrap();
     }
-    disks.iter().for_each(|disk| fill(disk));
+    fill(&mut app);
     for is_restarted in [false, true] {
         if is_restarted {
             (0..nodes).for_each(|node| app.kill(node));
@@ -181,34 +186,39 @@ async fn full_service_restarts_deletes_and_purges(nodes: usize) {
 
 #[tokio::test]
 async fn full_process_restarts_deletes_and_purges() {
-    full_service_restarts_deletes_and_purges(1).await;
+    if let Some(disk) = small_disk() {
+        full_service_restarts_deletes_and_purges(start_on(&disk).await, REAL, &|_| fill(&disk))
+            .await;
+    }
 }
 
-#[tokio::test]
-async fn full_cluster_restarts_deletes_and_purges() {
-    if !skips_long_test() {
-        full_service_restarts_deletes_and_purges(3).await;
-    }
+#[test]
+fn full_cluster_restarts_deletes_and_purges() {
+    crate::app::simulate_small(async || {
+        let fill =
+            |app: &mut Service| (0..3).for_each(|node| app.inject(node, NodeFault::DiskFull));
+        full_service_restarts_deletes_and_purges(start_cluster().await, SIMULATED, &fill).await;
+    });
 }
 
 #[tokio::test]
 async fn process_starts_after_another_program_took_the_released_space() {
-    let Some(disks) = small_disks(1).await else {
+    let Some(disk) = small_disk() else {
         return;
     };
-    let mut app = start_on(&disks).await;
+    let mut app = start_on(&disk).await;
     call(&app, 0, Command::Upload(1)).await.unwrap();
-    fill(&disks[0]);
+    fill(&disk);
     until("a report", || reports(&app, 0, "the disk is full")).await;
     app.stop(0).await;
-    fill(&disks[0]);
+    fill(&disk);
     app.restart(0).await.unwrap();
     assert_eq!(call(&app, 0, Command::Delete).await, Ok(1));
 }
 
 #[test]
 fn full_node_gives_up_its_work_and_gets_it_back() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         const KEYS: u64 = 24;
         let mut app = TestCluster::start(3, build).await.unwrap();
         let leads = |app: &Service, node, name| metric(app, node, name) != Some(0.0);
@@ -262,15 +272,12 @@ async fn process_is_unready_while_its_disk_hangs() {
     until("readiness", || app.system(0).health().is_ready()).await;
 }
 
-async fn service_recovers_from_its_own_data(nodes: usize) {
-    let Some(disks) = small_disks(nodes).await else {
-        return;
-    };
-    let (app, mut keys) = (start_on(&disks).await, 0);
+async fn service_recovers_from_its_own_data(app: Service, disk_size: usize) {
+    let mut keys = 0;
     until_async("a full disk", async || {
-        let result = call(&app, keys, Command::Upload(1 << 19)).await;
+        let result = call(&app, keys, Command::Upload(disk_size / 256)).await;
         keys += u64::from(result.is_ok());
-        reports(&app, 0, "the disk is full")
+        matches!(result, Err(CallError::Busy(_))) && reports(&app, 0, "the disk is full")
     })
     .await;
     // Deleting the newest data is the hard case, because a purge first copies the oldest.
@@ -289,12 +296,14 @@ async fn service_recovers_from_its_own_data(nodes: usize) {
 
 #[tokio::test]
 async fn process_that_filled_its_disk_recovers_by_deleting() {
-    service_recovers_from_its_own_data(1).await;
+    if let Some(disk) = small_disk() {
+        service_recovers_from_its_own_data(start_on(&disk).await, REAL).await;
+    }
 }
 
-#[tokio::test]
-async fn cluster_that_filled_its_disks_recovers_by_deleting() {
-    if !skips_long_test() {
-        service_recovers_from_its_own_data(3).await;
-    }
+#[test]
+fn cluster_that_filled_its_disks_recovers_by_deleting() {
+    crate::app::simulate_small(async || {
+        service_recovers_from_its_own_data(start_cluster().await, SIMULATED).await;
+    });
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{App, Stored};
-use treewarden::testkit::{TestClusterBuilder, simulate};
+use treewarden::testkit::TestClusterBuilder;
 use treewarden_test_support::{temp_dir, until_some};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -22,7 +22,7 @@ impl Text {
 
 #[test]
 fn largest_state_is_replicated_purged_and_restored() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let build = |app: &mut App| Ok((app.entities::<Text>()?, app.admin()));
         let dir = temp_dir();
         let (to, from) = (dir.path().to_owned(), dir.path().to_owned());

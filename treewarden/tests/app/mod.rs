@@ -18,3 +18,11 @@ mod values;
 
 /// Held by each test with a real-time cluster. Several of them at once starve a small machine.
 static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
+/// Like `simulate`, with few ranges. A cluster then needs a fraction of the time.
+#[track_caller]
+fn simulate_small(test: impl AsyncFn() + Sync) {
+    treewarden::testkit::Simulation::new()
+        .ranges(&[8])
+        .run(test);
+}

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use treewarden::app::{App, Call, CallError, Context, DurableEntity, Entities, Stored};
 use treewarden::runtime::Failure;
 use treewarden::sharding::Sharding;
-use treewarden::testkit::{TestCluster, simulate};
+use treewarden::testkit::TestCluster;
 use treewarden_test_support::{soak, until_async, until_some};
 
 const KEYS: u64 = 16;
@@ -172,7 +172,7 @@ impl Load {
 
 #[test]
 fn no_request_fails_in_an_upgrade_and_its_rollback() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let mut cluster = TestCluster::start(3, release(0)).await.unwrap();
         let mut load = Load::default();
         load.round(&cluster.node(0).0).await;

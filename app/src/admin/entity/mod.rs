@@ -142,7 +142,7 @@ impl Reporter {
         match self
             .peers
             .upgrade()
-            .map(|it| it.sharding.locate(range.key()).owner)
+            .map(|it| it.sharding.locate(&range.key()).owner)
         {
             None => "this process".into(),
             Some(None) => "no node".into(),

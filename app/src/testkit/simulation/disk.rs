@@ -70,6 +70,8 @@ struct State {
     locks: BTreeMap<u64, u64>,
     /// The bytes that the files may have, while another program fills the rest of the disk.
     limit: Option<u64>,
+    /// The size of a small disk. The space of a large one is not enforced.
+    size: Option<u64>,
     condition: Condition,
     hanging: Vec<Waker>,
     random: Random,
@@ -83,6 +85,7 @@ impl Disk {
             numbered: 0,
             locks: BTreeMap::new(),
             limit: None,
+            size: None,
             condition: Condition::Healthy,
             hanging: Vec::new(),
             random: Random::new(seed),
@@ -106,6 +109,10 @@ impl Disk {
         let mut state = self.state.locked();
         state.condition = condition;
         state.hanging.drain(..).for_each(Waker::wake);
+    }
+
+    pub(crate) fn set_size(&self, bytes: Option<u64>) {
+        self.state.locked().size = bytes;
     }
 
     /// Takes all the space that is free now, or gives it back.
@@ -229,6 +236,7 @@ impl State {
     fn len_max(&self, inode: &Inode) -> u64 {
         let free = self
             .limit
+            .or(self.size)
             .map_or(CAPACITY, |limit| limit.saturating_sub(self.used()));
         inode.content.locked().len() + free
     }
@@ -348,8 +356,9 @@ impl FileSystem for Mount {
 
     fn space(&self) -> io::Result<(u64, u64)> {
         let state = self.access(Operation::Read)?;
-        let free = state.limit.unwrap_or(CAPACITY).saturating_sub(state.used());
-        Ok((CAPACITY, free))
+        let size = state.size.unwrap_or(CAPACITY);
+        let free = state.limit.unwrap_or(size).saturating_sub(state.used());
+        Ok((size, free))
     }
 }
 

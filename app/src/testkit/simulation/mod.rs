@@ -7,12 +7,15 @@
 //! | `thread` | threads that can block, as coroutines |
 //! | `network`, `socket` | packets in flight, and the sockets at their ends |
 //! | `disk`, `content` | file systems, and what a power loss leaves of a file |
+//! | `database`, `database_storage` | the stand-in for PostgreSQL, and one store in it |
 //! | `trace` | the fingerprint, the timeline and the log |
 //!
 //! Everything runs on one real thread, so no lock here is ever contended. The locks exist because
 //! the production code requires `Send`. None is held while a simulated thread blocks.
 
 mod content;
+mod database;
+mod database_storage;
 mod disk;
 mod network;
 mod process;
@@ -28,13 +31,20 @@ use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
 use treewarden_base::sync::MutexExt;
+use treewarden_entities::SHARDS;
+use treewarden_entities::internal::set_simulated_shards;
+use treewarden_sharding::RANGES;
 
+pub(super) use self::database::Contents;
+pub(crate) use self::database::simulated_schema;
 pub(super) use self::disk::Condition;
 pub(super) use self::process::{Machine, Process};
 pub(super) use self::world::World;
 
 /// Unoptimized futures are large, and the nodes share the stack of the test.
 const STACK_BYTES: usize = 32 << 20;
+/// Each node of a cluster must be able to own a range.
+const RANGES_MIN: usize = 8;
 
 type Test<'a> = &'a (dyn Fn() -> LocalBoxFuture<'a, ()> + Sync);
 
@@ -68,6 +78,7 @@ pub struct Simulation {
     seeds: Range<u64>,
     is_fixed: bool,
     time_limit: Duration,
+    ranges: Vec<usize>,
 }
 
 /// The result of one seed that has passed.
@@ -81,6 +92,8 @@ pub struct SimulationRun {
     /// A hash of the time, place and size of each packet and disk write, and of the timeline. If it
     /// differs between two runs of a seed, the test is not deterministic.
     pub fingerprint: u64,
+    /// The number of warnings and errors that the nodes have logged.
+    pub warnings: u64,
 }
 
 impl Default for Simulation {
@@ -89,6 +102,7 @@ impl Default for Simulation {
             seeds: 0..1,
             is_fixed: false,
             time_limit: Duration::from_secs(3600),
+            ranges: vec![RANGES],
         }
     }
 }
@@ -118,6 +132,26 @@ impl Simulation {
         self
     }
 
+    /// Sets the numbers of ranges, which successive seeds use in turn. The default is 256, as in
+    /// production.
+    ///
+    /// A cluster has one store for each range, so it is much faster with few ranges. More keys then
+    /// share a store. Use at least as many ranges as nodes.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the list is empty, or if a number is not a power of two from 8 to 256.
+    #[track_caller]
+    pub fn ranges(mut self, counts: &[usize]) -> Self {
+        let is_valid = |it: &usize| it.is_power_of_two() && (RANGES_MIN..=RANGES).contains(it);
+        assert!(
+            !counts.is_empty() && counts.iter().all(is_valid),
+            "invalid numbers of ranges {counts:?}: use powers of two from {RANGES_MIN} to {RANGES}"
+        );
+        self.ranges = counts.to_vec();
+        self
+    }
+
     /// Runs the test once for each seed.
     ///
     /// # Panics
@@ -137,7 +171,11 @@ impl Simulation {
             // On a new thread, no thread-local carries over from an earlier run.
             let thread = std::thread::Builder::new().name(name.clone());
             let result = std::thread::scope(|scope| {
-                let run = || World::run(seed, self.time_limit, test);
+                let run = || {
+                    let ranges = self.ranges[seed as usize % self.ranges.len()];
+                    set_simulated_shards(SHARDS / RANGES * ranges);
+                    World::run(seed, self.time_limit, test)
+                };
                 let running = thread.stack_size(STACK_BYTES).spawn_scoped(scope, run);
                 running.expect("failed to start a thread").join()
             });
@@ -186,9 +224,13 @@ fn variable<T: std::str::FromStr<Err: Display>>(name: &str) -> Option<T> {
 
 /// The test harness names each thread after its test.
 fn replay_hint(seed: u64, thread: &str) -> String {
-    let mut hint = format!("replay it with:\n  TREEWARDEN_SEED={seed} cargo test");
+    let flags = match cfg!(tokio_unstable) {
+        true => "RUSTFLAGS='--cfg tokio_unstable' ",
+        false => "",
+    };
+    let mut hint = format!("replay it with:\n  {flags}TREEWARDEN_SEED={seed} cargo test");
     if let Ok(package) = std::env::var("CARGO_PKG_NAME") {
-        hint += &format!(" -p {package}");
+        hint += &format!(" -p {package} --all-features");
     }
     if !matches!(thread, "" | "main") {
         hint += &format!(" -- --exact {thread}");

@@ -23,6 +23,7 @@ pub(super) struct Trace {
     fingerprint: Mutex<u64>,
     timeline: Mutex<VecDeque<String>>,
     warnings: Mutex<VecDeque<String>>,
+    warning_count: Mutex<u64>,
     printed: LevelFilter,
 }
 
@@ -32,6 +33,7 @@ impl Trace {
             fingerprint: Mutex::default(),
             timeline: Mutex::default(),
             warnings: Mutex::default(),
+            warning_count: Mutex::default(),
             printed: super::variable("TREEWARDEN_SIMULATION_LOG").unwrap_or(LevelFilter::OFF),
         }
     }
@@ -61,6 +63,10 @@ impl Trace {
 
     pub(super) fn fingerprint(&self) -> u64 {
         *self.fingerprint.locked()
+    }
+
+    pub(super) fn warning_count(&self) -> u64 {
+        *self.warning_count.locked()
     }
 
     pub(super) fn report(&self, seed: u64, elapsed: Duration, panic: &(dyn Any + Send)) -> String {
@@ -133,6 +139,7 @@ impl Subscriber for Trace {
             eprintln!("{line}");
         }
         if level <= Level::WARN {
+            *self.warning_count.locked() += 1;
             push(&self.warnings, line, WARNINGS_MAX);
         }
     }

@@ -21,6 +21,7 @@ use tokio::time::{Instant, sleep_until};
 use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
 
+use super::database::Database;
 use super::network::Network;
 use super::process::Process;
 use super::trace::Trace;
@@ -36,6 +37,7 @@ thread_local! {
 pub(crate) struct World {
     pub(crate) random: Mutex<Random>,
     pub(crate) network: Arc<Network>,
+    pub(crate) database: Mutex<Database>,
     pub(super) trace: Arc<Trace>,
     /// The processes of the nodes.
     pub(super) processes: Mutex<Vec<Arc<Process>>>,
@@ -86,6 +88,7 @@ impl World {
             network: Arc::new(Network::new(random.next_u64(), trace.clone())),
             tick: Duration::from_millis(1 + random.up_to(3)),
             random: Mutex::new(random),
+            database: Mutex::default(),
             trace: trace.clone(),
             processes: Mutex::default(),
             activity: Arc::default(),
@@ -103,6 +106,7 @@ impl World {
                 seed,
                 elapsed,
                 fingerprint: trace.fingerprint(),
+                warnings: trace.warning_count(),
             }),
             Err(panic) => Err(trace.report(seed, elapsed, &*panic)),
         };

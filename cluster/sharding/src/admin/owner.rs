@@ -20,7 +20,7 @@ use crate::kind::AnyKind;
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::table::{RANGES, Range};
+use crate::table::{Range, range_count};
 
 /// New variants go to the end.
 #[derive(Clone, Serialize, Deserialize)]
@@ -108,7 +108,7 @@ pub(super) async fn execute(
 ) -> Result<Response, Failed> {
     let kind = shared.kinds().into_iter().find(|kind| kind.name() == name);
     let stores = kind.as_ref().and_then(|kind| kind.stores());
-    let (Some(kind), Some(stores), true) = (&kind, stores, range.index() < RANGES) else {
+    let (Some(kind), Some(stores), true) = (&kind, stores, range.index() < range_count()) else {
         let error = "the version of its owner has no store for it";
         return Err(Failed::Error(error.into()));
     };

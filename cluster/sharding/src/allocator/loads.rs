@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::{Member, View};
-use crate::table::{Owner, RANGES, Range, Table};
+use crate::table::{Owner, Range, Table, range_count};
 
 /// The lowest average rate, in messages per second and range. It keeps light traffic from causing
 /// moves.
@@ -76,7 +76,7 @@ pub(super) struct Weights {
 impl Default for Weights {
     fn default() -> Self {
         Self {
-            weights: vec![1.0; RANGES],
+            weights: vec![1.0; range_count()],
             at: Duration::ZERO,
         }
     }

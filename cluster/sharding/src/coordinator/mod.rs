@@ -35,7 +35,7 @@ use crate::raft_key::RaftKeyError;
 use crate::session::{lease_name, unique_holder};
 use crate::shared::Shared;
 use crate::stores::Stores;
-use crate::table::{Change, Owner, RANGES, Range, Table, To, Why};
+use crate::table::{Change, Owner, Range, Table, To, Why, range_count};
 
 /// How long a node has to send its assignment to a new coordinator.
 const GATHER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -225,7 +225,7 @@ impl Term<'_> {
                 && Range::all().all(|range| view.primary(range).is_some())
         };
         waited < FIRST_ASSIGNMENT_DELAY_MAX
-            && changes.len() == RANGES
+            && changes.len() == range_count()
             && changes.iter().all(is_unowned)
             && (self.shared.catalog.registry.all().iter()).any(Stores::is_replicated)
             && !is_complete()

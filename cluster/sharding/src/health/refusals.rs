@@ -7,7 +7,7 @@ use super::list;
 use crate::kind::AnyKind;
 use crate::shared::Shared;
 use crate::stores::Refusal;
-use crate::table::{RANGES, Range};
+use crate::table::{Range, range_count};
 
 pub(super) fn problem(kind: &dyn AnyKind, component: &str) -> Option<HealthProblem> {
     let refusals = kind.reported_stores()?.refusals();
@@ -59,7 +59,7 @@ pub(crate) async fn accept_store_loss(
         )));
     };
     if shared.catalog.give_up_stores_of(name).await? {
-        return Ok(RANGES);
+        return Ok(range_count());
     }
     let refusals = stores.refusals();
     let mut lost = kind.open();

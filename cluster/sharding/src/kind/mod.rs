@@ -43,7 +43,7 @@ use crate::control::Exposed;
 use crate::holdings::{Holdings, Stage};
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::table::{Owner, RANGES, Range};
+use crate::table::{Owner, Range, range_count};
 
 /// The last segment of the name under which the receiver of handed-off messages is exposed.
 const HANDOFF_SEGMENT: &str = "parcels";
@@ -161,7 +161,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     pub(crate) fn new(state: Arc<NodeState>, stores: Option<Stores>) -> Arc<Self> {
         let counts: Arc<Counts> = Arc::default();
         Arc::new_cyclic(|myself| Self {
-            parked: (0..RANGES).map(|_| Parked::new(&state.config)).collect(),
+            parked: (0..range_count())
+                .map(|_| Parked::new(&state.config))
+                .collect(),
             state,
             stores,
             entities: OnceLock::new(),

@@ -294,7 +294,7 @@ where
 pub(super) fn handoff_of(bytes: &[u8]) -> Result<(Range, u64, &[u8]), CodecError> {
     let read = wire::codec::take_from_bytes::<(Range, u64)>(bytes);
     let ((range, token), rest) = read.map_err(|error| CodecError::Failed(error.to_string()))?;
-    if range.index() >= crate::table::RANGES {
+    if range.index() >= crate::table::range_count() {
         return Err(CodecError::Failed(format!("range {range} does not exist")));
     }
     Ok((range, token, rest))

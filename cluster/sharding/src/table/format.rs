@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_entities::HASH_VERSION;
 use treewarden_runtime::wire::codec::take_from_bytes;
 
-use super::{Owner, Ownership, RANGES, Table, Why};
+use super::{Owner, Ownership, Table, Why, range_count};
 
 /// The version of this encoding.
 const FORMAT: u8 = 1;
@@ -81,7 +81,7 @@ impl Table {
         let head = Head {
             format: FORMAT,
             hash: HASH_VERSION,
-            ranges: RANGES as u16,
+            ranges: range_count() as u16,
         };
         let body = Body {
             version: self.version,
@@ -98,7 +98,7 @@ impl Table {
         for (what, found, known) in [
             ("format", head.format.into(), FORMAT.into()),
             ("hash version", head.hash, HASH_VERSION),
-            ("range count", head.ranges.into(), RANGES as u32),
+            ("range count", head.ranges.into(), range_count() as u32),
         ] {
             if found != known {
                 return Err(TableError::OtherVersion { what, found, known });
@@ -106,14 +106,14 @@ impl Table {
         }
         let (body, _) = take_from_bytes::<Body>(rest).map_err(|_| TableError::Broken)?;
         let length: usize = body.runs.iter().map(|run| usize::from(run.length)).sum();
-        if length != RANGES {
+        if length != range_count() {
             return Err(TableError::Broken);
         }
         let owner = |number: &u16| {
             let owner = body.owners.get(usize::from(*number)).cloned();
             owner.ok_or(TableError::Broken)
         };
-        let mut places = Vec::with_capacity(RANGES);
+        let mut places = Vec::with_capacity(range_count());
         for run in &body.runs {
             let place = Ownership {
                 owner: run.owner.as_ref().map(owner).transpose()?,

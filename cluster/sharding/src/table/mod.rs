@@ -23,6 +23,14 @@ pub const RANGES: usize = 256;
 /// The number of shards in a range.
 pub(crate) const SHARDS_EACH: usize = SHARDS / RANGES;
 
+/// Returns [`RANGES`], unless a simulation uses fewer.
+#[doc(hidden)]
+#[inline]
+#[must_use]
+pub fn range_count() -> usize {
+    ShardId::all().len() / SHARDS_EACH
+}
+
 /// Returns the range of a key, which is below [`RANGES`]. It is the same for all entity types, and
 /// in all releases.
 #[must_use]
@@ -60,7 +68,7 @@ impl Range {
 
     /// Returns all ranges in order.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
-        (0..RANGES as u16).map(Self)
+        (0..range_count() as u16).map(Self)
     }
 }
 
@@ -176,7 +184,7 @@ impl Default for Table {
     fn default() -> Self {
         Self {
             version: 0,
-            places: vec![Ownership::default(); RANGES],
+            places: vec![Ownership::default(); range_count()],
         }
     }
 }

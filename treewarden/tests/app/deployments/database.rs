@@ -15,7 +15,7 @@ use treewarden::runtime::{ActionOrder, Failure, System};
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
 use treewarden_base::lease::Token;
 use treewarden_test_support::postgres::Server;
-use treewarden_test_support::{skips_long_test, temp_dir, until, until_async, until_some};
+use treewarden_test_support::{temp_dir, until, until_async, until_some};
 
 #[derive(Serialize, Deserialize, Stored)]
 #[stored(name = "amount", version = 1)]
@@ -328,7 +328,7 @@ async fn process_of_another_app_is_refused() {
 
 #[tokio::test]
 async fn cluster_continues_after_a_failover_has_lost_transfers_and_moves() {
-    let Some(server) = (!skips_long_test()).then(Server::start).flatten() else {
+    let Some(server) = Server::start() else {
         return;
     };
     let _alone = crate::app::CLUSTER.lock().await;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tokio::sync::RwLock;
 use tokio::time::sleep;
-use treewarden::testkit::{NodeFault, Simulation, simulate};
+use treewarden::testkit::{NodeFault, Simulation};
 
 use super::*;
 
@@ -40,7 +40,8 @@ async fn load(backends: &Backends) -> usize {
 
 #[test]
 fn rolling_restart_fails_no_call_and_repeats_no_delivery() {
-    simulate(async || {
+    // With fewer ranges, all moves would end before the next node stops.
+    Simulation::new().ranges(&[64]).run(async || {
         let script = Script::default();
         let provided = script.clone();
         let starting = TestCluster::start(3, move |app| {

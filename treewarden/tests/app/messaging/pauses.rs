@@ -229,7 +229,7 @@ async fn moves_repeat_no_outside_call_and_keep_pauses() {
 
 #[test]
 fn suspects_wait_holds_interrupted_calls_until_the_node_is_back() {
-    treewarden::testkit::simulate(async || {
+    crate::app::simulate_small(async || {
         let (mut app, script) = start(3, |it| it.suspects_wait(true)).await;
         script.with(|it| it.held.insert("x".into()));
         act(&app, "a", [Step::Deliver("x".into())]).await;

@@ -100,6 +100,30 @@ fn disk_faults_affect_writes_and_health_until_they_are_repaired() {
 }
 
 #[test]
+fn corruption_flips_one_bit() {
+    fn stored(path: &Path) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        for entry in fs::read_dir(path.with_file_name("store"))? {
+            bytes.extend(fs::read(entry?.path())?);
+        }
+        Ok(bytes)
+    }
+
+    simulate(async || {
+        let mut app = start(1).await;
+        sleep(10 * SECOND).await;
+        let before = with_file(&app, stored).await.unwrap();
+        app.inject(0, NodeFault::DiskCorrupt);
+        let after = with_file(&app, stored).await.unwrap();
+        let flipped = before
+            .iter()
+            .zip(after)
+            .map(|(old, new)| (old ^ new).count_ones());
+        assert_eq!(flipped.sum::<u32>(), 1);
+    });
+}
+
+#[test]
 fn network_faults_decide_whether_a_connection_opens() {
     /// Returns `None` if node 0 gets no response.
     async fn connect(cluster: &Cluster, to: SocketAddr) -> Option<Result<(), ErrorKind>> {
@@ -114,7 +138,7 @@ fn network_faults_decide_whether_a_connection_opens() {
         )
     }
 
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let mut cluster = start(3).await;
         let to = cluster.node(1).unwrap();
         let bad = |delay, loss| NodeFault::BadNetwork { delay, loss };
@@ -140,7 +164,7 @@ fn network_faults_decide_whether_a_connection_opens() {
 
 #[test]
 fn added_node_can_be_removed() {
-    simulate(async || {
+    crate::app::simulate_small(async || {
         let mut cluster = start(3).await;
         let added = cluster.add().await.unwrap();
         until("it owns a key", || {

@@ -2,6 +2,7 @@
 
 mod faults;
 mod ledger;
+mod recovery;
 mod replay;
 mod saga;
 mod time;

@@ -1,25 +1,28 @@
 //! A seed determines its run, and a failure explains how to repeat it.
 
-use std::collections::BTreeSet;
 use std::panic::catch_unwind;
 use std::time::Duration;
 
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
-use treewarden_test_support::{skip, this_test};
-
-use super::ledger;
 
 fn failure_of(test: fn()) -> String {
     *catch_unwind(test).unwrap_err().downcast().unwrap()
 }
 
-/// Runs a test here and in another process, and compares the fingerprints.
-fn assert_repeatable(seeds: u64, test: impl AsyncFn() + Sync) {
+/// Runs the ledger here and in another process, and compares the fingerprints.
+#[cfg(tokio_unstable)]
+fn assert_repeatable(seeds: u64, nodes: usize) {
+    use std::collections::BTreeSet;
+
+    use treewarden_test_support::this_test;
+
+    use super::ledger::{self, Storage};
+
     const IS_SECOND: &str = "TREEWARDEN_TEST_SECOND_PROCESS";
-    if !cfg!(tokio_unstable) {
-        return skip("an exact replay needs `--cfg tokio_unstable`");
-    }
-    let runs = Simulation::new().seeds(seeds).run(test);
+    let runs = ledger::seeds(seeds).run(async || {
+        let storage = [Storage::Disks, Storage::Database][Simulation::random(0..2) as usize];
+        ledger::run(nodes, storage).await;
+    });
     if std::env::var_os(IS_SECOND).is_some() {
         return println!("{runs:?}");
     }
@@ -35,14 +38,16 @@ fn assert_repeatable(seeds: u64, test: impl AsyncFn() + Sync) {
     assert_eq!(distinct.len(), runs.len());
 }
 
+#[cfg(tokio_unstable)]
 #[test]
 fn single_process_has_the_same_trace_in_two_processes() {
-    assert_repeatable(2, async || ledger::run(1, Duration::from_secs(20)).await);
+    assert_repeatable(2, 1);
 }
 
+#[cfg(tokio_unstable)]
 #[test]
 fn cluster_has_the_same_trace_in_two_processes() {
-    assert_repeatable(1, async || ledger::run_briefly(3).await);
+    assert_repeatable(1, 3);
 }
 
 #[test]

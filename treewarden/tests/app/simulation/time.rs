@@ -54,7 +54,7 @@ fn timer_fires_after_30_days_in_a_single_process() {
 
 #[test]
 fn timer_fires_after_30_days_in_a_cluster() {
-    simulate(async || assert_timer_fires_after_30_days(3).await);
+    crate::app::simulate_small(async || assert_timer_fires_after_30_days(3).await);
 }
 
 #[test]

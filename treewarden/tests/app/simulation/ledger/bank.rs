@@ -5,11 +5,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, Context, Entities, EntityOptions, Stored, View};
+use treewarden::app::{Admin, App, Context, Entities, EntityOptions, Stored, View};
 use treewarden::runtime::{Failure, System};
 
 pub(super) const ACCOUNTS: usize = 8;
 pub(super) const HEARTBEAT: Duration = Duration::from_millis(500);
+/// How long a review occupies its entity.
+pub(super) const REVIEW: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Stored)]
 #[stored(name = "transfer", version = 1)]
@@ -92,6 +94,11 @@ impl Tally {
         self.0 += 1;
         self.0
     }
+
+    pub async fn review(&mut self) {
+        tokio::time::sleep(REVIEW).await;
+        self.0 += 1;
+    }
 }
 
 /// What the outside system has received, with the idempotency keys.
@@ -124,6 +131,9 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
         )?;
         let deliveries = deliveries.clone();
         app.outbox::<Transfer>("receipts", async move |delivery| {
+            // A later delivery would overtake a slow one, unless the outbox keeps their order.
+            let is_slow = delivery.message.amount % 4 == 0;
+            tokio::time::sleep(Duration::from_secs(2) * u32::from(is_slow)).await;
             let received = (delivery.key.to_string(), delivery.message);
             deliveries.lock().unwrap().push(received);
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -131,6 +141,7 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
         })?;
         let heartbeats = Arc::<AtomicU64>::default();
         tokio::spawn(beat(heartbeats.clone()));
+        tokio::spawn(operate(app.system().clone(), app.admin()));
         Ok(Bank {
             accounts,
             tallies: app.entities()?,
@@ -145,5 +156,20 @@ async fn beat(heartbeats: Arc<AtomicU64>) {
     loop {
         tokio::time::sleep(HEARTBEAT).await;
         heartbeats.fetch_add(1, Relaxed);
+    }
+}
+
+/// Repeated kills during one delivery quarantine it. This operator acts only if that is reported.
+async fn operate(system: System, admin: Admin) {
+    loop {
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        let mut problems = system.health().read().into_iter();
+        if problems.any(|it| it.component.ends_with("/quarantine")) {
+            // After an error, the next round tries again.
+            let suspects = admin.suspects().await.unwrap_or_default();
+            for suspect in suspects.iter().filter(|it| it.is_quarantined) {
+                let _ = admin.release(&suspect.id).await;
+            }
+        }
     }
 }

@@ -5,8 +5,10 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use tokio::sync::RwLock;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden::app::CallError;
+use treewarden::runtime::{HealthProblem, System};
 use treewarden::testkit::{Simulation, TestClient};
 
 use super::bank::{ACCOUNTS, Bank, HEARTBEAT, Transfer};
@@ -23,6 +25,8 @@ pub(super) struct History {
     pub(super) acknowledged: Vec<(Transfer, usize)>,
     /// The transfers whose errors promised that they had no effect.
     pub(super) refused: Vec<Transfer>,
+    /// The transfers that a failover of the database may have lost.
+    pub(super) unreplicated: Vec<Transfer>,
     /// The highest number of transfers that each account has shown to any client.
     pub(super) seen: [usize; ACCOUNTS],
 }
@@ -31,7 +35,11 @@ pub(super) struct Clients {
     nodes: TestClient<Bank>,
     pub(super) history: RefCell<History>,
     pub(super) is_done: Cell<bool>,
+    /// Each client holds it for reading during an operation.
+    pub(super) turn: RwLock<()>,
     numbered: Cell<i64>,
+    /// The longest pause of a client. Idle entities and stores take other paths than busy ones.
+    pause_ms: u64,
     /// When a node last reported a problem, or did not respond.
     reported_at: Cell<Instant>,
 }
@@ -40,13 +48,23 @@ fn below(end: usize) -> usize {
     Simulation::random(0..end as u64) as usize
 }
 
+/// Returns the current problems of a node. A rollback is left out, because it is reported for an
+/// hour, and would excuse every outage in that time.
+pub(super) fn problems(system: &System) -> Vec<HealthProblem> {
+    let mut problems = system.health().read();
+    problems.retain(|it| !it.reason.contains("rolled back"));
+    problems
+}
+
 impl Clients {
     pub(super) fn new(nodes: TestClient<Bank>) -> Self {
         Self {
             nodes,
             history: RefCell::default(),
             is_done: Cell::new(false),
+            turn: RwLock::default(),
             numbered: Cell::new(0),
+            pause_ms: [1000, 3000, 3000, 8000][below(4)],
             reported_at: Cell::new(Instant::now()),
         }
     }
@@ -63,10 +81,10 @@ impl Clients {
     async fn client(&self, client: u32) {
         let (mut tally, mut repeatable) = (0, Vec::new());
         while !self.is_done.get() {
-            sleep(Duration::from_millis(Simulation::random(0..1000))).await;
-            self.numbered.update(|number| number + 1);
-            let (amount, from, to) = (self.numbered.get(), below(ACCOUNTS), below(ACCOUNTS));
-            let (transfer, key) = (Transfer { amount, from, to }, &*amount.to_string());
+            sleep(Duration::from_millis(Simulation::random(0..self.pause_ms))).await;
+            let _turn = self.turn.read().await;
+            let transfer = self.next_transfer();
+            let (from, key) = (transfer.from, &*transfer.amount.to_string());
             let seen = self.history.borrow().seen[from];
             let account = |bank: Bank| bank.accounts.of(from as u32);
             match below(12) {
@@ -104,6 +122,26 @@ impl Clients {
                 }
             }
         }
+    }
+
+    fn next_transfer(&self) -> Transfer {
+        self.numbered.update(|number| number + 1);
+        let (amount, from, to) = (self.numbered.get(), below(ACCOUNTS), below(ACCOUNTS));
+        Transfer { amount, from, to }
+    }
+
+    /// Makes a transfer that the database may lose, although it is acknowledged.
+    pub(super) async fn transfer_unreplicated(&self) {
+        let transfer = self.next_transfer();
+        self.history.borrow_mut().unreplicated.push(transfer);
+        self.attempt(|bank| bank.accounts.of(transfer.from as u32).transfer(transfer))
+            .await;
+    }
+
+    pub(super) async fn transfer_durably(&self) {
+        let transfer = self.next_transfer();
+        let seen = self.history.borrow().seen[transfer.from];
+        self.acknowledge(transfer, seen, self.transfer_once(transfer).await);
     }
 
     async fn transfer_once(&self, transfer: Transfer) -> usize {
@@ -172,7 +210,7 @@ impl Clients {
             let bank = self.nodes.node().await;
             let before = bank.heartbeats.load(Relaxed);
             sleep(2 * HEARTBEAT).await;
-            bank.heartbeats.load(Relaxed) > before && bank.system.health().read().is_empty()
+            bank.heartbeats.load(Relaxed) > before && problems(&bank.system).is_empty()
         };
         while !self.is_done.get() {
             if timeout(3 * HEARTBEAT, is_healthy()).await != Ok(true) {

@@ -2,11 +2,13 @@
 //!
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
 //!   restored backup have exact totals.
-//! - Liveness: the healthy nodes serve every account, although the fault of another node lasts.
+//! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
+//!   overloaded entity keeps serving.
 //! - Health: a node reports each long outage, and all reports clear afterwards.
 
 mod bank;
 mod clients;
+mod episodes;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,64 +16,84 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden::persistence::backup::service::Archive;
 use treewarden::runtime::Failure;
-use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
+use treewarden::testkit::{Simulation, TestClusterBuilder};
 use treewarden_test_support::{soak, temp_dir};
 
 use self::bank::{ACCOUNTS, Account, Bank, Deliveries, Transfer, bank};
-use self::clients::{Clients, History};
+use self::clients::{Clients, History, problems};
 
 /// The bound for a failover, for pending effects, and for a health report to clear.
 const RECOVERY: Duration = Duration::from_secs(90);
-/// A lasting fault is checked after this time, when the other nodes have reacted to it.
-const LASTING: Duration = Duration::from_secs(40);
+
+#[derive(Clone, Copy)]
+pub(super) enum Storage {
+    Disks,
+    Database,
+}
+
+/// Returns how long the random faults continue. Unoptimized, a cluster is about ten times slower.
+fn faults() -> Duration {
+    Duration::from_secs(if cfg!(debug_assertions) { 20 } else { 120 })
+}
+
+/// Most seeds have few ranges, which is many times faster. One in 32 has those of production.
+pub(super) fn seeds(count: u64) -> Simulation {
+    let mut ranges = [8, 8, 8, 16].repeat(8);
+    (ranges[15], ranges[31]) = (32, 256);
+    Simulation::new().seeds(count).ranges(&ranges)
+}
 
 #[test]
 fn single_process_keeps_its_guarantees_under_random_faults() {
-    let test = async || run(1, Duration::from_secs(120)).await;
-    Simulation::new().seeds(soak(3, 100)).run(test);
+    seeds(soak(2, 32)).run(async || run(1, Storage::Disks).await);
+}
+
+#[test]
+fn single_process_on_a_database_keeps_its_guarantees() {
+    seeds(soak(1, 32)).run(async || run(1, Storage::Database).await);
 }
 
 #[test]
 fn cluster_keeps_its_guarantees_under_random_faults() {
-    let test = async || run(3, Duration::from_secs(soak(15, 120))).await;
-    Simulation::new().seeds(soak(1, 4)).run(test);
+    seeds(soak(1, 4)).run(async || run(3, Storage::Disks).await);
 }
 
-/// Runs the workload through a few faults, without the final checks.
-pub(super) async fn run_briefly(nodes: usize) {
-    let mut cluster = TestCluster::start(nodes, bank(Deliveries::default()))
-        .await
-        .unwrap();
-    let clients = Clients::new(cluster.client());
-    let faults = async {
-        cluster.inject(0, NodeFault::PowerLoss);
-        sleep(Duration::from_secs(1)).await;
-        cluster.repair(0).await.unwrap();
-        cluster.inject_random();
-        sleep(Duration::from_secs(6)).await;
-    };
-    tokio::select! { () = clients.run() => {} () = faults => {} }
+#[test]
+fn cluster_on_a_database_keeps_its_guarantees() {
+    seeds(soak(1, 4)).run(async || run(3, Storage::Database).await);
 }
 
-pub(super) async fn run(nodes: usize, duration: Duration) {
+pub(super) async fn run(nodes: usize, storage: Storage) {
     let (deliveries, backups) = (Deliveries::default(), temp_dir());
     let (dir, every) = (backups.path().to_owned(), Duration::from_secs(60));
-    let cluster = TestClusterBuilder::new(nodes)
-        .configure(move |config| config.backup_dir(&dir).backup_every(every));
+    let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
+        let config = config.backup_dir(&dir).backup_every(every);
+        match storage {
+            Storage::Disks => config,
+            Storage::Database => config.database_url("postgres://simulated"),
+        }
+    });
     let mut cluster = cluster.start(bank(deliveries.clone())).await.unwrap();
     let clients = Clients::new(cluster.client());
     let faults = async {
-        cluster.random_faults(duration).await;
-        survive_a_lasting_fault(&mut cluster).await;
+        cluster.random_faults(faults()).await;
+        episodes::lose_commits(&mut cluster, &clients).await;
+        if Simulation::random(0..4) == 0 {
+            episodes::overload(&mut cluster).await;
+        }
+        episodes::survive_a_lasting_fault(&mut cluster).await;
         clients.is_done.set(true);
     };
     tokio::join!(clients.run(), faults);
 
     let accounts = settled(cluster.node(0)).await;
-    check_replies(&accounts, &clients.history.borrow());
-    check_deliveries(&accounts, &deliveries).await;
+    let history = clients.history.take();
+    check_replies(&accounts, &history);
+    let mut lost = history.unreplicated;
+    lost.retain(|it| !accounts[it.from].sent.contains(it));
+    check_deliveries(&accounts, &deliveries, &lost).await;
     for node in cluster.running() {
-        let problems = async || same(cluster.system(node).health().read(), vec![]);
+        let problems = async || same(problems(cluster.system(node)), vec![]);
         eventually(&format!("node {node} is healthy"), problems).await;
     }
     drop(cluster);
@@ -81,35 +103,13 @@ pub(super) async fn run(nodes: usize, duration: Duration) {
     Simulation::note("restoring the newest backup");
     let restored = TestClusterBuilder::new(1).configure(move |it| it.restore_from(backups.path()));
     let restored = restored.start(bank(Deliveries::default())).await.unwrap();
-    for (earlier, later) in settled(restored.node(0)).await.iter().zip(&accounts) {
+    for (mut earlier, later) in settled(restored.node(0)).await.into_iter().zip(&accounts) {
+        earlier.sent.retain(|it| !lost.contains(it));
         assert!(
             later.sent.starts_with(&earlier.sent),
             "the backup has other transfers"
         );
     }
-}
-
-async fn survive_a_lasting_fault(cluster: &mut TestCluster<Bank>) {
-    Simulation::note("the next fault lasts");
-    let (faulty, _) = cluster.inject_random();
-    sleep(LASTING).await;
-    eventually("the healthy nodes serve every account", async || {
-        for node in cluster.running().into_iter().filter(|&node| node != faulty) {
-            for key in 0..ACCOUNTS as u32 {
-                let touched = cluster.node(node).accounts.of(key).touch().await;
-                let owner = cluster.owner(key);
-                touched.map_err(|error| {
-                    Failure::msg(format!(
-                        "account {key} on {owner:?}, through node {node}: {error}"
-                    ))
-                })?;
-            }
-        }
-        Ok(())
-    })
-    .await;
-    cluster.repair(faulty).await.unwrap();
-    cluster.ready().await;
 }
 
 /// Returns the accounts once all messages, timers and rows have taken effect exactly once.
@@ -179,10 +179,10 @@ fn check_replies(accounts: &[Account], history: &History) {
 }
 
 /// A receiver that ignores repeated keys must get each account's transfers once, in order.
-async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries) {
+async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries, lost: &[Transfer]) {
     eventually("the outbox delivers each transfer in order", async || {
         let (mut first, mut keys) = (deliveries.lock().unwrap().clone(), BTreeSet::new());
-        first.retain(|(key, _)| keys.insert(key.clone()));
+        first.retain(|(key, transfer)| keys.insert(key.clone()) && !lost.contains(transfer));
         accounts.iter().enumerate().try_for_each(|(from, account)| {
             let delivered = first.iter().map(|it| &it.1).filter(|it| it.from == from);
             same(amounts(delivered), amounts(&account.sent))

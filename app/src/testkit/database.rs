@@ -1,0 +1,66 @@
+//! [`TestDatabase`].
+
+use std::fmt;
+use std::sync::Arc;
+
+use treewarden_base::sync::MutexExt;
+
+use super::TestCluster;
+use super::simulation::{Contents, Simulation, World};
+
+/// The shared storage that stands in for PostgreSQL in a [`Simulation`].
+///
+/// A simulated node uses it if it has any [`database_url`](crate::AppConfig::database_url). It holds
+/// the stores of the app, and runs no SQL.
+pub struct TestDatabase {
+    world: Arc<World>,
+    standby: Option<Contents>,
+}
+
+impl<T: Send + 'static> TestCluster<T> {
+    /// Returns the simulated database, or `None` if no node has used one.
+    pub fn database(&self) -> Option<TestDatabase> {
+        let world = World::current().filter(|world| world.database.locked().is_used())?;
+        Some(TestDatabase {
+            world,
+            standby: None,
+        })
+    }
+}
+
+impl TestDatabase {
+    /// Starts an outage, during which all requests fail. It loses no commit.
+    pub fn stop(&self) {
+        Simulation::note("database: stopped");
+        self.world.database.locked().is_down = true;
+    }
+
+    /// Ends the outage.
+    pub fn resume(&self) {
+        Simulation::note("database: resumed");
+        self.world.database.locked().is_down = false;
+    }
+
+    /// Makes this handle's next [failover](Self::fail_over) lose all commits from now on.
+    pub fn stop_replication(&mut self) {
+        Simulation::note("database: the standby falls behind");
+        self.standby = Some(self.world.database.locked().contents.clone());
+    }
+
+    /// Replaces the server with its standby. Each running node reports a rollback.
+    pub fn fail_over(&mut self) {
+        Simulation::note("database: failing over");
+        let mut database = self.world.database.locked();
+        let standby = self
+            .standby
+            .take()
+            .unwrap_or_else(|| database.contents.clone());
+        database.fail_over_to(standby);
+    }
+}
+
+impl fmt::Debug for TestDatabase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TestDatabase").finish_non_exhaustive()
+    }
+}

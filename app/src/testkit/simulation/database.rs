@@ -1,0 +1,165 @@
+//! [`Database`]: the shared storage that stands in for PostgreSQL.
+//!
+//! It has the same contract as the real backend. Each request commits by itself, a claim fences the
+//! previous writer, and a failover starts a new timeline. A process learns of that with its next
+//! request, and then revokes all its claims. Every running node can reach the database.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::SetOnce;
+use tokio::time::sleep;
+use treewarden_base::random::fresh_seed;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::storage::{
+    Epoch, FileName, ServiceStatus, Storage, StorageError, StorageErrorKind, StorageFuture,
+};
+
+use super::database_storage::DatabaseStorage;
+use super::process::machine_name;
+use super::world::World;
+use crate::deployment::schema::Schema;
+
+#[derive(Clone, Default)]
+pub(super) struct Stored {
+    pub(super) epoch: Epoch,
+    pub(super) files: BTreeMap<FileName, Vec<u8>>,
+    /// The timelines in which the store was last claimed and settled.
+    pub(super) claimed_in: u64,
+    pub(super) settled_in: Option<u64>,
+}
+
+pub(super) type Stores = BTreeMap<String, Stored>;
+
+/// The data of a server: its schemas by URL and name.
+#[derive(Clone, Default)]
+pub(crate) struct Contents(BTreeMap<String, Stores>);
+
+#[derive(Default)]
+pub(crate) struct Database {
+    pub(crate) contents: Contents,
+    pub(crate) is_down: bool,
+    timeline: u64,
+}
+
+impl Database {
+    pub(crate) fn is_used(&self) -> bool {
+        !self.contents.0.is_empty()
+    }
+
+    pub(crate) fn fail_over_to(&mut self, standby: Contents) {
+        (self.contents, self.timeline) = (standby, self.timeline + 1);
+    }
+}
+
+/// Connects the current process to a schema, or returns `None` outside a simulation.
+pub(crate) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>> {
+    Some(Arc::new(Connection {
+        world: World::current()?,
+        schema: format!("{url} {name}"),
+        known: Arc::default(),
+    }))
+}
+
+#[derive(Clone)]
+pub(super) struct Connection {
+    pub(super) world: Arc<World>,
+    schema: String,
+    known: Arc<Mutex<(Timeline, ServiceStatus)>>,
+}
+
+/// A timeline as one process knows it.
+#[derive(Clone, Default)]
+pub(super) struct Timeline {
+    pub(super) number: u64,
+    /// Set when the process learns that the timeline has ended.
+    pub(super) revocation: Arc<SetOnce<StorageError>>,
+}
+
+pub(super) fn failed(cause: &str) -> StorageError {
+    StorageError::new(
+        StorageErrorKind::Failed,
+        format!("use the simulated database: {cause}"),
+    )
+}
+
+/// Returns the time that a request or a response takes.
+pub(super) fn latency() -> Duration {
+    Duration::from_millis(fresh_seed() % 3)
+}
+
+/// Lets the sharding accept the stores whose latest fencing token a failover may have lost.
+fn forget_tokens(stores: &mut Stores, timeline: u64) {
+    for store in stores.values_mut().filter(|it| it.claimed_in != timeline) {
+        store
+            .files
+            .retain(|name, _| !name.as_str().starts_with("token-"));
+    }
+}
+
+impl Connection {
+    /// Executes a request at once.
+    pub(super) fn execute<T>(
+        &self,
+        request: impl FnOnce(&mut Stores, &Timeline) -> T,
+    ) -> Result<T, StorageError> {
+        let server = &mut *self.world.database.locked();
+        if server.is_down || machine_name().is_none() {
+            return Err(failed("the connection was closed"));
+        }
+        let stores = server.contents.0.entry(self.schema.clone()).or_default();
+        let (timeline, status) = &mut *self.known.locked();
+        let previous = status.timeline.replace(server.timeline);
+        if previous.is_some_and(|it| it != server.timeline) {
+            // Only this place sets it.
+            let _ = std::mem::take(timeline)
+                .revocation
+                .set(failed("it has failed over"));
+            status.replacements += 1;
+            status.rollbacks += 1;
+            forget_tokens(stores, server.timeline);
+        }
+        timeline.number = server.timeline;
+        Ok(request(stores, timeline))
+    }
+
+    fn request<T: 'static>(
+        &self,
+        request: fn(&mut Stores, &Timeline) -> T,
+    ) -> StorageFuture<'_, T> {
+        Box::pin(async move {
+            sleep(latency()).await;
+            self.execute(request)
+        })
+    }
+}
+
+/// A schema has no owner here, so it refuses no other app.
+impl Schema for Connection {
+    fn storage(&self, store: String) -> Box<dyn Storage> {
+        Box::new(DatabaseStorage::new(self.clone(), store))
+    }
+
+    fn store_names(&self) -> StorageFuture<'_, Vec<String>> {
+        self.request(|stores, _| stores.keys().cloned().collect())
+    }
+
+    fn identify(&self, _: String, _: Vec<String>) {}
+
+    fn conflict(&self) -> StorageFuture<'_, Option<String>> {
+        self.request(|_, _| None)
+    }
+
+    fn check(&self) -> StorageFuture<'_, ()> {
+        self.request(|_, _| ())
+    }
+
+    fn accept_promotion(&self) -> StorageFuture<'_, ()> {
+        self.request(|stores, timeline| forget_tokens(stores, timeline.number))
+    }
+
+    fn status(&self) -> ServiceStatus {
+        self.known.locked().1.clone()
+    }
+}

@@ -1,0 +1,97 @@
+//! The faults that need their own workload or check.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{sleep, timeout};
+use treewarden::runtime::Failure;
+use treewarden::testkit::{NodeFault, Simulation, TestCluster};
+
+use super::bank::{ACCOUNTS, Bank, REVIEW};
+use super::clients::Clients;
+use super::eventually;
+
+const SECOND: Duration = Duration::from_secs(1);
+/// A lasting fault is checked after this time, when the other nodes have reacted to it.
+const LASTING: Duration = Duration::from_secs(40);
+
+/// Fails over to a standby that lacks the last commits. Only those may be lost.
+pub(super) async fn lose_commits(cluster: &mut TestCluster<Bank>, clients: &Clients) {
+    let Some(mut database) = cluster.database() else {
+        return;
+    };
+    // The other clients would take the loss for a violation.
+    let _alone = clients.turn.write().await;
+    database.stop_replication();
+    let faulty = (Simulation::random(0..2) == 0).then(|| cluster.inject_random().0);
+    let transfers = async {
+        loop {
+            clients.transfer_unreplicated().await;
+            sleep(SECOND / 10).await;
+        }
+    };
+    let _ = timeout(
+        Duration::from_millis(Simulation::random(0..8000)),
+        transfers,
+    )
+    .await;
+    database.fail_over();
+    if let Some(node) = faulty {
+        cluster.repair(node).await.unwrap();
+    }
+    // These start before all nodes know of the failover.
+    join_all((0..ACCOUNTS).map(|_| clients.transfer_durably())).await;
+    // An idle node serves reads from the lost history until its next check of the database.
+    sleep(SECOND).await;
+    cluster.ready().await;
+}
+
+/// Offers an entity three times what it can handle. It must keep doing useful work.
+pub(super) async fn overload(cluster: &mut TestCluster<Bank>) {
+    const CALLS: u32 = 240;
+    Simulation::note("overloading an entity");
+    let nodes = cluster.client();
+    let call = async |number: u32| {
+        sleep(REVIEW * number / 3).await;
+        let review = nodes.node().await.tallies.of(u32::MAX).review();
+        review
+            .idempotency_key(number.to_string())
+            .timeout(4 * SECOND)
+            .await
+    };
+    let results = join_all((0..CALLS).map(call)).await;
+    let later = &results[results.len() / 2..];
+    let (served, capacity) = (later.iter().flatten().count(), later.len() / 3);
+    assert!(
+        2 * served >= capacity,
+        "an overloaded entity has served {served} calls, and has the capacity for {capacity}"
+    );
+}
+
+pub(super) async fn survive_a_lasting_fault(cluster: &mut TestCluster<Bank>) {
+    Simulation::note("the next fault lasts");
+    let (faulty, fault) = cluster.inject_random();
+    sleep(3 * SECOND).await;
+    if fault == NodeFault::DiskFull {
+        // The other program also takes the reserve that the node has released.
+        cluster.inject(faulty, fault);
+    }
+    sleep(LASTING).await;
+    eventually("the healthy nodes serve every account", async || {
+        for node in cluster.running().into_iter().filter(|&node| node != faulty) {
+            for key in 0..ACCOUNTS as u32 {
+                let touched = cluster.node(node).accounts.of(key).touch().await;
+                let owner = cluster.owner(key);
+                touched.map_err(|error| {
+                    Failure::msg(format!(
+                        "account {key} on {owner:?}, through node {node}: {error}"
+                    ))
+                })?;
+            }
+        }
+        Ok(())
+    })
+    .await;
+    cluster.repair(faulty).await.unwrap();
+    cluster.ready().await;
+}
