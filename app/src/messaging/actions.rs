@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_persistence::outbox::plumbing::{DONE, Letter, TRIED, count_dead, numbers};
 use treewarden_persistence::outbox::{DeadLetter, Outbox};
 use treewarden_runtime::{Action, ActionOrder, Failure};
@@ -251,8 +251,10 @@ impl Part {
             (ledger.stuck_count() + ledger.dead_letters, stuck)
         });
         let mut lines = Vec::new();
+        let deadline = Instant::now() + TIMEOUT.0 / 2;
         for (id, line) in stuck {
-            match self.state.describe(&self.ledger, id, true).await {
+            let described = timeout_at(deadline, self.state.describe(&self.ledger, id, true)).await;
+            match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
                 Ok(Some(it)) => {
                     lines.push(line + &details(it.from, &it.content.unwrap_or_default()))
                 }
@@ -365,11 +367,10 @@ impl Part {
         let kind = self.ledger.with(|ledger, _| ledger.kind.clone());
         let is_wanted = |_: &str, letter: &Letter<'_>| letter.key == key;
         let found = self.state.find_dead(&kind, &is_wanted).await?;
-        let Some(position) = found.into_values().position(|is_wanted| is_wanted) else {
+        let Some((sequence, _)) = found.into_iter().find(|(_, is_wanted)| *is_wanted) else {
             return Ok(0);
         };
-        let mut letters = self.dead_letters(position + 1).await?;
-        letters.retain(|letter| letter.key.bits() == key);
+        let letters = outbox.dead_letters_at([sequence].into()).await?;
         self.take_dead(outbox, &letters, resend).await
     }
 

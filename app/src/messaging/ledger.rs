@@ -505,8 +505,8 @@ impl Ledger {
     pub(super) fn stage(&self, id: u64) -> (Stage, Option<&str>) {
         let tried = self.tried.get(&id);
         let stage = match tried {
-            Some(tried) if tried.stuck.is_some() => Stage::Failing,
             Some(tried) if tried.is_parked => Stage::Paused,
+            Some(tried) if tried.stuck.is_some() => Stage::Failing,
             Some(tried) if tried.is_in_flight => Stage::Running,
             _ if self.queue.attempts(id) > 0 => Stage::Retrying,
             _ => Stage::Waiting,

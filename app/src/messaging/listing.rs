@@ -19,6 +19,8 @@ use crate::entity::command_name;
 
 /// The most deliveries in a [`Listing`].
 const LISTED_MAX: usize = 20;
+/// The most stuck messages of a range that are read before its whole journal.
+const STUCK_MAX: usize = 100;
 /// The most bytes of a delivery's content that are shown.
 const CONTENT_BYTES: usize = 1024;
 
@@ -184,15 +186,15 @@ impl RangeState {
         self.list(&self.messages, ids, has_content).await
     }
 
-    /// Lists messages, outbox calls and dead letters. It reads all messages and dead letters of
-    /// the range, so the caller sets a timeout.
+    /// Adds messages, outbox calls and dead letters to `listing`. It reads all messages and dead
+    /// letters of the range, so the caller sets a timeout. The quick parts come first.
     pub(crate) async fn sent_by(
         &self,
         entity: &str,
         has_content: bool,
-    ) -> Result<Listing, Failure> {
-        let ids = self.messages_from(entity).await?;
-        let mut listing = self.list(&self.messages, ids, has_content).await?;
+        listing: &mut Listing,
+    ) -> Result<(), Failure> {
+        let mut outboxes = Vec::new();
         let name = name_of(entity);
         for outbox in self.ledgers() {
             let kind = outbox.with(|ledger, _| ledger.kind.clone());
@@ -208,9 +210,26 @@ impl RangeState {
                 ledger.queue.ids().filter(is_wanted).collect()
             });
             listing.add(self.list(&outbox, ids, has_content).await?);
+            outboxes.push(kind);
+        }
+        let stuck: Vec<u64> = self
+            .messages
+            .with(|ledger, _| ledger.stuck().take(STUCK_MAX).map(|it| it.0).collect());
+        for &id in &stuck {
+            let described = self.describe(&self.messages, id, has_content).await?;
+            let listed = Vec::from_iter(described.filter(|it| it.from.as_deref() == Some(entity)));
+            listing.add(Listing {
+                total: listed.len(),
+                listed,
+            });
+        }
+        let mut ids = self.messages_from(entity).await?;
+        ids.retain(|id| !stuck.contains(id));
+        listing.add(self.list(&self.messages, ids, has_content).await?);
+        for kind in outboxes {
             listing.add(self.dead_letters_of(&kind, &name, has_content).await?);
         }
-        Ok(listing)
+        Ok(())
     }
 
     /// The ledger does not index the senders of messages, so this reads their journal once.
@@ -342,7 +361,7 @@ impl RangeState {
             let (stage, error) = ledger.stage(id);
             ledger.queue.contains(id).then(|| Listed {
                 id: format!("{}:{id}", self.range),
-                stage: if is_paused && stage > Stage::Running {
+                stage: if is_paused && stage != Stage::Running {
                     Stage::Paused
                 } else {
                     stage

@@ -122,12 +122,13 @@ async fn read(
         let state = state.ok_or_else(|| Failure::msg("its host is not running"))?;
         Ok(state.to_string().replace("asleep", "not in memory"))
     };
-    let (activity, held, stored, timers, outgoing) = tokio::join!(
+    let mut outgoing = Listing::default();
+    let (activity, held, stored, timers, scanned) = tokio::join!(
         within(activity),
         within(held(&state, &query)),
         within(stored(&store, &query)),
         within(state.timers_of(&entity, has_content)),
-        within(state.sent_by(&entity, has_content)),
+        within(state.sent_by(&entity, has_content, &mut outgoing)),
     );
     let running = entity_type.and_then(|it| it.running(key));
     let recovery_error = entity_type.and_then(|it| it.recovery_error(key));
@@ -143,7 +144,9 @@ async fn read(
         held: or_gap(held, "its pauses", &mut gaps),
         stored: or_gap(stored, "its state and events", &mut gaps),
         timers: or_gap(timers, "its timers", &mut gaps),
-        outgoing: or_gap(outgoing, "the deliveries from it", &mut gaps),
+        outgoing: (or_gap(scanned, "all deliveries from it", &mut gaps).is_some()
+            || !outgoing.listed.is_empty())
+        .then_some(outgoing),
         gaps,
     })
 }

@@ -188,3 +188,18 @@ fn message_behind_that_of_another_sender_is_reported_as_late() {
         assert_eq!(report["outgoing"]["total"], 1);
     });
 }
+
+#[test]
+fn failing_message_to_a_paused_receiver_is_shown_as_paused() {
+    simulate(async || {
+        let (cluster, _) = start(1).await;
+        let (system, key) = (cluster.system(0), key_beside("stock"));
+        work(&cluster, &key, &[send("stock", note("bad"))]).await;
+        pass(5).await;
+        choose(system, &inspect(system, "stock").await, "pause").await;
+        pass(120).await;
+        let outgoing = &inspect(system, &key).await["outgoing"];
+        assert_eq!(outgoing["total"], 1);
+        assert_eq!(outgoing["listed"][0]["stage"], "paused");
+    });
+}

@@ -103,7 +103,16 @@ impl<T: Stored> Outbox<T> {
     /// Fails if the dead letters cannot be read.
     pub async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, OutboxError> {
         let (letters, _) = self.inner.dead_now().await?;
-        let wanted: BTreeSet<u64> = letters.into_iter().take(at_most).collect();
+        self.dead_letters_at(letters.into_iter().take(at_most).collect())
+            .await
+    }
+
+    /// Reads the dead letters with these sequence numbers. Not part of the public API.
+    #[doc(hidden)]
+    pub async fn dead_letters_at(
+        &self,
+        wanted: BTreeSet<u64>,
+    ) -> Result<Vec<DeadLetter>, OutboxError> {
         let (Some(&first), Some(&last)) = (wanted.first(), wanted.last()) else {
             return Ok(Vec::new());
         };
