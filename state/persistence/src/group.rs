@@ -13,6 +13,8 @@ use std::sync::{Arc, LazyLock, Mutex, Weak};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 
+use crate::log_limit::LogPeriod;
+
 /// The address of a system, the type of the members, and their name.
 type Key = (usize, TypeId, Arc<str>);
 
@@ -32,6 +34,7 @@ pub(crate) trait Member: Send + Sync + 'static {
 pub(crate) struct Group<M: Member> {
     pub(crate) name: Arc<str>,
     state: Mutex<State<M>>,
+    log: Arc<LogPeriod>,
 }
 
 struct State<M: Member> {
@@ -46,6 +49,8 @@ pub(crate) struct Membership<M: Member> {
     group: Weak<Group<M>>,
     key: Key,
     member: Arc<M>,
+    /// Limits the log lines of the group, whose members often fail together.
+    pub(crate) log: Arc<LogPeriod>,
 }
 
 impl<M: Member> Group<M> {
@@ -69,7 +74,8 @@ impl<M: Member> Group<M> {
                 departed: M::Totals::default(),
                 is_closed: false,
             });
-            let group = Arc::new(Self { name, state });
+            let log = Arc::default();
+            let group = Arc::new(Self { name, state, log });
             groups.retain(|_, group| group.strong_count() > 0);
             groups.insert(key.clone(), Arc::<Self>::downgrade(&group));
             group
@@ -79,6 +85,7 @@ impl<M: Member> Group<M> {
             group: Arc::downgrade(&group),
             key,
             member,
+            log: group.log.clone(),
         };
         if is_new {
             register(system, group);

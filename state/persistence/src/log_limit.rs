@@ -13,21 +13,14 @@ use treewarden_base::sync::MutexExt;
 const LINES_MAX: u64 = 3;
 const PERIOD: Duration = Duration::from_secs(10);
 
-/// The limit of one call site. Not part of the public API.
-#[doc(hidden)]
-pub struct LogLimit(PerProcess<Mutex<Option<(Instant, u64)>>>);
+/// The start of the current period, and the number of lines in it.
+#[derive(Default)]
+pub(crate) struct LogPeriod(Mutex<Option<(Instant, u64)>>);
 
-impl LogLimit {
-    /// Creates the value of a `static`.
-    #[must_use]
-    pub const fn unused() -> Self {
-        Self(PerProcess::new(Mutex::default))
-    }
-
+impl LogPeriod {
     /// Counts a line, and returns how many more this period allows, or `None` above the limit.
-    pub fn admit(&'static self) -> Option<u64> {
-        let (period, now) = (self.0.get(), env::now());
-        let mut period = period.locked();
+    pub(crate) fn admit(&self) -> Option<u64> {
+        let (mut period, now) = (self.0.locked(), env::now());
         period.take_if(|(started, _)| now - *started >= PERIOD);
         let (_, lines) = period.get_or_insert((now, 0));
         *lines += 1;
@@ -35,19 +28,39 @@ impl LogLimit {
     }
 }
 
-/// Logs at this level, or at `DEBUG` if the call site is above its limit. Not part of the public
-/// API.
+/// The limit of one call site. Not part of the public API.
+#[doc(hidden)]
+pub struct LogLimit(PerProcess<LogPeriod>);
+
+impl LogLimit {
+    /// Creates the value of a `static`.
+    #[must_use]
+    pub const fn unused() -> Self {
+        Self(PerProcess::new(LogPeriod::default))
+    }
+
+    /// Counts a line, and returns how many more this period allows, or `None` above the limit.
+    pub fn admit(&'static self) -> Option<u64> {
+        self.0.get().admit()
+    }
+}
+
+/// Logs at this level, or at `DEBUG` if the call site is above its limit. `within` names a
+/// narrower limit. Not part of the public API.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! log_limited {
-    ($level:ident, $($event:tt)+) => {{
-        static LIMIT: $crate::LogLimit = $crate::LogLimit::unused();
-        match LIMIT.admit() {
+    (within $limit:expr, $level:ident, $($event:tt)+) => {
+        match $limit.admit() {
             Some(left) => {
                 let repeats = (left == 0).then_some("logged at level debug for up to 10s");
                 tracing::$level!(repeats, $($event)+)
             }
             None => tracing::debug!($($event)+),
         }
+    };
+    ($level:ident, $($event:tt)+) => {{
+        static LIMIT: $crate::LogLimit = $crate::LogLimit::unused();
+        $crate::log_limited!(within LIMIT, $level, $($event)+)
     }};
 }

@@ -251,6 +251,23 @@ async fn a_failure_a_skip_and_the_recovery_are_each_logged_once() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_model_that_fails_in_many_stores_does_not_silence_another() {
+    let (model, stores) = (Model::new(true), [(); 6].map(|()| new_store()));
+    let log = LogCapture::start(tracing::Level::WARN);
+    let children = (1..6).map(|index| model.child(&format!("part-{index}"), &stores[index]).0);
+    let _many = start_strict(&System::new("test"), children.collect()).await;
+    let _other = Model::new(true).start(&stores[0]).await;
+    for store in &stores[1..] {
+        append(store, &[REFUSED]);
+    }
+    sleep(MINUTE / 60).await;
+    assert_eq!(log.take().len(), 3);
+    append(&stores[0], &[REFUSED]);
+    sleep(MINUTE / 60).await;
+    assert_eq!(log.take().len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_skip_survives_a_power_cut_and_ends_with_a_rebuild() {
     let (disk, model) = (SimulatedDisk::seeded(1), Model::new(true));
     let store = open_inline(&disk);

@@ -24,6 +24,7 @@ use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
 use super::{BatchTooLarge, Projection, ProjectionOptions, Undecoded, report, skipped};
 use crate::follow::existing::find_deleted;
 use crate::follow::{Batch, Cursor, Follow, FollowError, Follower};
+use crate::log_limit::LogPeriod;
 use crate::{AppendError, Journal, Store};
 
 /// The delay before a retry doubles between these bounds.
@@ -69,6 +70,8 @@ pub(super) struct Runner {
     /// Whether the last failure came from a read. Only catching up shows that it is over, because
     /// an in-memory read model processes the earlier events again in each attempt.
     must_catch_up: bool,
+    /// Each read model has its own limit, so that one cannot hide the failure of another.
+    log: Arc<LogPeriod>,
 }
 
 impl Runner {
@@ -110,6 +113,7 @@ impl Runner {
             backoff: BACKOFF_MIN,
             is_reading: false,
             must_catch_up: false,
+            log: Arc::default(),
         }
     }
 
@@ -120,7 +124,8 @@ impl Runner {
     /// Runs one instance after another until the child is told to stop.
     pub(super) async fn run<P: Projection>(mut self, mut factory: impl FnMut() -> P) {
         let system = self.host.system();
-        let _registered = report::register(system, self.name.clone(), self.status.clone());
+        let registered = report::register(system, self.name.clone(), self.status.clone());
+        self.log = registered.log.clone();
         let mut next = None;
         loop {
             let interruption = match next.take() {
@@ -437,7 +442,7 @@ impl Runner {
             match failure.is_stalled {
                 true => tracing::warn!(%path, %failure, "a read model is stalled"),
                 false => {
-                    crate::log_limited!(warn, %path, %failure, "a read model is failing; retrying with backoff")
+                    crate::log_limited!(within self.log, warn, %path, %failure, "a read model is failing; retrying with backoff")
                 }
             }
         }
