@@ -148,7 +148,10 @@ fn a_chunk_whose_node_is_killed_is_counted_by_another() {
         assert_eq!(report["nodes_killed"], 1);
         assert!(report["node_down_detected_ms"].is_u64(), "{report}");
         assert!(report["chunks_redelivered"].as_u64() >= Some(1), "{report}");
-        assert_eq!(report["actor_restarts"], 0);
+        // The victim's worker fails if it has held its chunk for ten seconds without being killed.
+        if report["elapsed_ms"].as_u64() < Some(10_000) {
+            assert_eq!(report["actor_restarts"], 0);
+        }
     });
 }
 
