@@ -86,6 +86,9 @@ pub(super) struct Messaging {
     keys: Arc<AtomicUsize>,
     keys_max: usize,
     retention: Duration,
+    /// The time to which a simulation is about to skip.
+    #[cfg(feature = "testkit")]
+    skipping_to: Mutex<Instant>,
     /// For each range, one state for each opening of its store that is still in use.
     ranges: Vec<Mutex<Vec<Weak<RangeState>>>>,
 }
@@ -138,6 +141,8 @@ impl Messaging {
             keys: Arc::default(),
             keys_max: settings.idempotency_keys_max,
             retention: settings.idempotency_retention,
+            #[cfg(feature = "testkit")]
+            skipping_to: Mutex::new(Instant::now()),
             ranges: Range::all().map(|_| Mutex::default()).collect(),
         })
     }
@@ -153,6 +158,24 @@ impl Messaging {
         let state = Arc::new(RangeState::new(self, range, store));
         states.push(Arc::downgrade(&state));
         state
+    }
+
+    /// Returns the time by which idempotency keys age.
+    fn key_clock(&self) -> Instant {
+        #[cfg(feature = "testkit")]
+        return Instant::now().max(*self.skipping_to.locked());
+        #[cfg(not(feature = "testkit"))]
+        Instant::now()
+    }
+
+    /// Ages the keys before a skip, because a node that has lost its session cannot save their ages.
+    #[cfg(feature = "testkit")]
+    pub(super) fn prepare_skip(&self, skip: Duration) {
+        *self.skipping_to.locked() = Instant::now() + skip;
+        let used = self
+            .served()
+            .filter(|state| state.keys.with(|keys, _| !keys.is_empty()));
+        used.for_each(|state| state.keys.wake());
     }
 
     /// Returns the time until the next timer of this process is due.

@@ -231,8 +231,7 @@ impl Worker {
                 courier::run(shared, state, ledger, departure).boxed()
             })
         };
-        let retention = shared.messaging().retention;
-        let expire = || upkeep::expire(state, retention).map(Err).boxed();
+        let expire = || upkeep::expire(state, shared.messaging()).map(Err).boxed();
         let compact = || upkeep::compact(&state.receipts).map(Err).boxed();
         let outboxes: Vec<_> = outboxes.iter().map(|it| courier(&**it)).collect();
         let others = async {

@@ -8,6 +8,7 @@ use tokio::time::{Instant, timeout_at};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_runtime::Failure;
 
+use super::Messaging;
 use super::key_ages::KeyAges;
 use super::ledger::DELAY_MAX;
 use super::range::RangeState;
@@ -22,12 +23,13 @@ const EXPIRY_STEP: (Duration, Duration) = (Duration::from_secs(30), Duration::fr
 const RECEIPTS_MAX: u64 = 2048;
 
 /// Deletes the keys of a range as they expire. It returns only after an error.
-pub(super) async fn expire(state: &RangeState, retention: Duration) -> Failure {
-    let Err(error) = try_expire(state, retention.min(DELAY_MAX)).await;
+pub(super) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure {
+    let Err(error) = try_expire(state, messaging).await;
     error
 }
 
-async fn try_expire(state: &RangeState, retention: Duration) -> Result<Infallible, Failure> {
+async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infallible, Failure> {
+    let (retention, now) = (messaging.retention.min(DELAY_MAX), || messaging.key_clock());
     let (keys, started) = (&state.keys, Instant::now());
     let journal = state.store.journal(state.range.journal(KeyAges::NAME));
     let mut ages = match journal.snapshot(u64::MAX).await? {
@@ -41,14 +43,14 @@ async fn try_expire(state: &RangeState, retention: Duration) -> Result<Infallibl
             continue;
         };
         ages.observe(newest);
-        let observed = Instant::now();
+        let observed = now();
         let step = (started.elapsed() / 2).clamp(EXPIRY_STEP.0, EXPIRY_STEP.1);
         let due = observed + step.min(retention / 16) + Duration::from_millis(1);
         // Under steady load a notification is always ready, so the timeout alone would not fire.
-        while Instant::now() < due && timeout_at(due, keys.woken()).await.is_ok() {
+        while now() < due && timeout_at(due, keys.woken()).await.is_ok() {
             keys.settle().await?;
         }
-        ages.advance(observed.elapsed().as_millis() as u64);
+        ages.advance((now() - observed).as_millis() as u64);
         if let Some(expired) = ages.take_expired(retention.as_millis() as u64) {
             keys.with(|keys, _| keys.expire(expired));
             delete_to(&keys.journal, expired).await?;

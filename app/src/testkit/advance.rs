@@ -35,8 +35,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// timers is skipped, as if all machines were suspended. Use tokio's `sleep` instead while calls
     /// are in progress, or to run every heartbeat and retry.
     ///
-    /// In a single process, idempotency keys expire too. In a cluster, each skip causes a failover,
-    /// and may not count toward the age of a key.
+    /// Idempotency keys expire too. In a cluster, each skip causes a failover.
     ///
     /// # Panics
     ///
@@ -53,11 +52,17 @@ impl<T: Send + 'static> TestCluster<T> {
         while Instant::now() < end {
             sleep(SETTLE.min(end - Instant::now())).await;
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
-            let timers = running.filter_map(|running| running.next_timer());
+            let timers = running.clone().filter_map(|running| running.next_timer());
             let idle = timers.fold(end - Instant::now(), Duration::min);
             if idle > 4 * margin {
                 let skip = (idle - margin).min(duration / skips).as_millis() as u64;
-                tokio::time::advance(Duration::from_millis(skip)).await;
+                let mut skip = Duration::from_millis(skip);
+                if self.nodes.len() > 1 {
+                    running.for_each(|running| running.prepare_skip(skip));
+                    sleep(SETTLE).await;
+                    skip -= SETTLE;
+                }
+                tokio::time::advance(skip).await;
                 sleep(margin).await;
             }
         }

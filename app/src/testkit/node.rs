@@ -161,6 +161,10 @@ impl<T: Send + 'static> Running<T> {
         self.inspect(|parts| parts.shared.messaging().next_timer())
     }
 
+    pub(super) fn prepare_skip(&self, skip: Duration) {
+        self.inspect(|parts| parts.shared.messaging().prepare_skip(skip));
+    }
+
     pub(super) fn address(&self) -> Option<SocketAddr> {
         self.parts().node.as_ref().map(|node| node.local_addr())
     }

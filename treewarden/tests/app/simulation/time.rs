@@ -96,6 +96,30 @@ fn advance_expires_keys_and_passivates_entities() {
 }
 
 #[test]
+fn advance_expires_the_keys_of_a_cluster_after_their_retention() {
+    crate::app::simulate_small(async || {
+        let app = start(3).await;
+        let set = |key| {
+            app.node(0)
+                .of(key)
+                .set(99 * DAY)
+                .idempotency_key("k")
+                .into_future()
+        };
+        let set_all = async || {
+            futures_util::future::try_join_all((0..16).map(set))
+                .await
+                .unwrap()
+        };
+        let first = set_all().await;
+        app.advance(DAY * 3 / 4).await;
+        assert_eq!(set_all().await, first);
+        app.advance(DAY / 2).await;
+        assert!(set_all().await.iter().all(|at| *at > first[0] + DAY));
+    });
+}
+
+#[test]
 fn handler_sees_a_clock_jump_until_it_is_repaired() {
     simulate(async || {
         let mut app = start(1).await;
