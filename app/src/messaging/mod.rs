@@ -186,6 +186,11 @@ impl Messaging {
         Some(due.saturating_duration_since(tokio::time::Instant::now().into_std()))
     }
 
+    #[cfg(feature = "testkit")]
+    pub(super) fn served_ranges(&self) -> Vec<Range> {
+        self.served().map(|state| state.range).collect()
+    }
+
     /// Returns the ranges that this process serves.
     fn served(&self) -> impl Iterator<Item = Arc<RangeState>> {
         self.ranges.iter().filter_map(|states| {

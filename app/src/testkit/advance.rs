@@ -2,13 +2,19 @@
 
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use super::TestCluster;
 use super::simulation::{Simulation, World};
 
 /// How long the nodes run before a skip, so that the effects of a timer finish.
 const SETTLE: Duration = Duration::from_secs(1);
+/// The ranges are at rest when none has moved for this long.
+const REST: Duration = Duration::from_secs(3);
+/// How long a skip waits for the ranges to come to rest.
+const MOVES_MAX: Duration = Duration::from_secs(60);
+/// Longer than any of the steps in which idempotency keys age.
+const KEY_STEP: Duration = Duration::from_secs(601);
 
 /// How time is skipped.
 struct Pace {
@@ -51,6 +57,9 @@ impl<T: Send + 'static> TestCluster<T> {
         let end = Instant::now() + duration;
         while Instant::now() < end {
             sleep(SETTLE.min(end - Instant::now())).await;
+            if self.nodes.len() > 1 {
+                let _ = timeout_at(end.min(Instant::now() + MOVES_MAX), self.ranges_rest()).await;
+            }
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
             let timers = running.clone().filter_map(|running| running.next_timer());
             let idle = timers.fold(end - Instant::now(), Duration::min);
@@ -58,12 +67,30 @@ impl<T: Send + 'static> TestCluster<T> {
                 let skip = (idle - margin).min(duration / skips).as_millis() as u64;
                 let mut skip = Duration::from_millis(skip);
                 if self.nodes.len() > 1 {
-                    running.for_each(|running| running.prepare_skip(skip));
-                    sleep(SETTLE).await;
-                    skip -= SETTLE;
+                    // The newest keys start to age only when the current step ends.
+                    for part in [KEY_STEP, skip] {
+                        running
+                            .clone()
+                            .for_each(|it| it.prepare_skip(part.min(skip)));
+                        sleep(SETTLE).await;
+                        skip -= SETTLE;
+                    }
                 }
                 tokio::time::advance(skip).await;
                 sleep(margin).await;
+            }
+        }
+    }
+
+    /// Waits until no range moves, because no node knows the timers and keys of a moving range.
+    async fn ranges_rest(&self) {
+        let running = || self.nodes.iter().flat_map(|slot| &slot.running);
+        let served = || running().map(|it| it.served_ranges()).collect::<Vec<_>>();
+        loop {
+            let before = served();
+            sleep(REST).await;
+            if served() == before {
+                return;
             }
         }
     }

@@ -161,6 +161,10 @@ impl<T: Send + 'static> Running<T> {
         self.inspect(|parts| parts.shared.messaging().next_timer())
     }
 
+    pub(super) fn served_ranges(&self) -> Vec<crate::ranges::Range> {
+        self.inspect(|parts| parts.shared.messaging().served_ranges())
+    }
+
     pub(super) fn prepare_skip(&self, skip: Duration) {
         self.inspect(|parts| parts.shared.messaging().prepare_skip(skip));
     }

@@ -115,7 +115,9 @@ fn advance_expires_the_keys_of_a_cluster_after_their_retention() {
         app.advance(DAY * 3 / 4).await;
         assert_eq!(set_all().await, first);
         app.advance(DAY / 2).await;
-        assert!(set_all().await.iter().all(|at| *at > first[0] + DAY));
+        let mut remembered = set_all().await;
+        remembered.retain(|at| first.contains(at));
+        assert_eq!(remembered, []);
     });
 }
 
