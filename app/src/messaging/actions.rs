@@ -231,7 +231,7 @@ impl Part {
         let ledger = ledgers.find(|it| it.with(|ledger, _| ledger.kind.name() == name))?;
         let kind = ledger.with(|ledger, _| ledger.kind.clone());
         Some(Self {
-            outbox: kind.is_outbox().then(|| state.journals_of(&kind)),
+            outbox: kind.is_outbox().then(|| state.journals_of(&ledger)),
             state,
             ledger,
         })

@@ -72,7 +72,7 @@ pub(super) async fn run(
         holds: &state.holds,
         departure,
         busy: None,
-        journals: state.journals_of(&kind),
+        journals: state.journals_of(ledger),
         kind,
         dice: Dice::unseeded(),
         attempts: JoinSet::new(),
@@ -268,7 +268,7 @@ impl Courier<'_> {
                 Attempted::Delivered => {
                     match kind {
                         // An outside receiver may see duplicates, but none out of order. So the
-                        // next letter waits until the `done` event has been read back.
+                        // next letter waits until the `done` event is durable.
                         Kind::Outbox(_) => ledger.queue.delivered(id),
                         Kind::Messages | Kind::Timers => ledger.end(id, now),
                     }

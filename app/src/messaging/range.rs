@@ -125,9 +125,9 @@ impl RangeState {
     }
 
     /// Returns the journals of a queue, with its dead letters. Only an outbox has any.
-    pub(super) fn journals_of(&self, kind: &Kind) -> Outbox<()> {
-        let letters = self.store.journal(self.range.journal(kind.name()));
-        outbox_in(letters, self.dead_journal(kind))
+    pub(super) fn journals_of(&self, ledger: &Followed<Ledger>) -> Outbox<()> {
+        let dead = ledger.with(|ledger, _| self.dead_journal(&ledger.kind));
+        outbox_in(ledger.journal.clone(), dead)
     }
 
     pub(super) fn dead_journal(&self, kind: &Kind) -> Journal {

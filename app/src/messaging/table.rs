@@ -6,6 +6,9 @@
 //! - A mark stays until the table has read its write, or until the write is abandoned.
 //! - Only an entity writes its own keys, timers and receipts. So it needs to
 //!   [catch up](Followed::catch_up) only once, for the writes of its earlier incarnations.
+//!
+//! The store keeps the events that are committed through [`Followed::journal`] in memory, so a table
+//! normally reads nothing back. It reads the storage at its start, and whenever events are missing.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -46,6 +49,7 @@ pub(super) trait Table: Send + 'static {
 }
 
 pub(super) struct Followed<T: Table> {
+    /// The writes of any other handle have to be read back from the storage.
     pub(super) journal: Journal,
     state: Mutex<State<T>>,
     reading: tokio::sync::Mutex<()>,
@@ -67,7 +71,7 @@ struct State<T: Table> {
 impl<T: Table> Followed<T> {
     pub(super) fn new(journal: Journal, table: T) -> Arc<Self> {
         Arc::new(Self {
-            journal,
+            journal: journal.keeping_recent(),
             state: Mutex::new(State {
                 table,
                 read: 0,
@@ -113,6 +117,31 @@ impl<T: Table> Followed<T> {
     pub(super) async fn catch_up(&self) -> Result<(), Failure> {
         let last = self.journal.last_sequence();
         let _reading = self.reading.lock().await;
+        if self.apply_recent()? < last {
+            Box::pin(self.replay()).await?;
+        }
+        let mut state = self.state.locked();
+        let read = state.read;
+        let is_unread = |at: &Option<u64>| at.is_none_or(|at| at > read);
+        state.marks.retain(|_, (_, at)| is_unread(at));
+        state.table.caught_up();
+        Ok(())
+    }
+
+    /// Applies the events in memory that continue the table, and returns its last sequence number.
+    fn apply_recent(&self) -> Result<u64, Failure> {
+        let (now, mut state) = (Now::read(), self.state.locked());
+        self.journal
+            .take_recent(|event| match event.sequence == state.read + 1 {
+                true => self.apply(&mut state, &event, now),
+                false => Ok(()),
+            })?;
+        Ok(state.read)
+    }
+
+    /// Reads the rest of the journal from the storage.
+    async fn replay(&self) -> Result<(), Failure> {
+        let last = self.journal.last_sequence();
         let first = self.state.locked().read + 1;
         let first = first.max(self.journal.first_sequence());
         if first <= last {
@@ -120,18 +149,19 @@ impl<T: Table> Followed<T> {
             while let Some(events) = replay.next().await? {
                 let (now, mut state) = (Now::read(), self.state.locked());
                 for event in events.iter() {
-                    let applied = state.table.apply(&event, now);
-                    applied.map_err(|cause| self.unreadable(event.sequence, &cause))?;
-                    state.read = event.sequence;
+                    self.apply(&mut state, &event, now)?;
                 }
             }
         }
         let mut state = self.state.locked();
-        let read = state.read.max(first - 1);
-        state.read = read;
-        let is_unread = |at: &Option<u64>| at.is_none_or(|at| at > read);
-        state.marks.retain(|_, (_, at)| is_unread(at));
-        state.table.caught_up();
+        state.read = state.read.max(first - 1);
+        Ok(())
+    }
+
+    fn apply(&self, state: &mut State<T>, event: &Event<'_>, now: Now) -> Result<(), Failure> {
+        let applied = state.table.apply(event, now);
+        applied.map_err(|cause| self.unreadable(event.sequence, &cause))?;
+        state.read = event.sequence;
         Ok(())
     }
 
@@ -197,5 +227,88 @@ impl<T: Table> Drop for Marked<T> {
             self.followed.is_in_doubt.store(true, Ordering::Release);
         }
         self.followed.wake();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+    use treewarden_persistence::{Appending, Expected, NewEvent, Store};
+    use treewarden_test_support::seeds::Random;
+
+    use super::*;
+
+    #[derive(Default)]
+    struct Seen(Vec<(u64, String, Vec<u8>)>);
+
+    impl Table for Seen {
+        type Mark = ();
+
+        fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
+            self.0
+                .push((event.sequence, event.name.into(), event.payload.into()));
+            Ok(())
+        }
+    }
+
+    fn follow(store: &Store) -> Arc<Followed<Seen>> {
+        Followed::new(store.journal("table"), Seen::default())
+    }
+
+    async fn seen(table: &Followed<Seen>) -> Vec<(u64, String, Vec<u8>)> {
+        table.catch_up().await.unwrap();
+        table.with(|seen, _| seen.0.clone())
+    }
+
+    fn append(journal: &Journal, payload: &[u8]) -> Appending {
+        let events = ["one", "two"].map(|name| NewEvent::new(name, 1, payload));
+        journal.append(Expected::Any, &events)
+    }
+
+    #[tokio::test]
+    async fn table_reads_the_storage_only_when_it_is_far_behind() {
+        let disk = SimulatedDisk::seeded(1).file_length(16 << 20);
+        let table = follow(&Store::open(disk.storage()).await.unwrap());
+        disk.inject(Operation::Read, 0, Fault::Fails);
+        for round in 1..=10 {
+            append(&table.journal, &[0; 10_000]).await.unwrap();
+            append(&table.journal, &[]).await.unwrap();
+            assert_eq!(seen(&table).await.len(), 4 * round);
+        }
+        for _ in 0..10 {
+            append(&table.journal, &[0; 10_000]).await.unwrap();
+        }
+        table.catch_up().await.unwrap_err();
+        assert_eq!(seen(&table).await.len(), 60);
+    }
+
+    #[tokio::test]
+    async fn table_equals_its_journal_after_gaps_and_failed_writes() {
+        for seed in 0..10 {
+            let disk = SimulatedDisk::seeded(seed).file_length(16 << 20);
+            let (mut random, store) = (Random::new(seed), Store::open(disk.storage()));
+            let store = store.await.unwrap();
+            let (table, other) = (follow(&store), store.journal("table"));
+            for step in 0..60 {
+                let own = &table.journal;
+                match random.below(12) {
+                    0..4 => drop(append(own, &[step]).await.unwrap()),
+                    4 | 5 => drop(append(&other, &[step]).await.unwrap()),
+                    6 => drop(append(own, &vec![step; 70_000]).await.unwrap()),
+                    7 | 8 => {
+                        // The next write gets the sequence numbers of this one.
+                        disk.inject(Operation::Append, 0, Fault::IsFull);
+                        drop(append(own, &[step]).await);
+                    }
+                    _ => table.catch_up().await.unwrap(),
+                }
+            }
+            disk.inject(Operation::Sync, 0, Fault::Fails);
+            append(&table.journal, b"unknown").await.unwrap_err();
+            assert!(
+                seen(&table).await == seen(&follow(&store)).await,
+                "seed {seed}"
+            );
+        }
     }
 }

@@ -3,7 +3,9 @@
 use std::borrow::Borrow;
 use std::sync::{Arc, OnceLock};
 
-use super::compose::Composer;
+use treewarden_base::sync::MutexExt;
+
+use super::compose::{Composer, Kept};
 use super::format::ERASING_VERSION;
 use super::format::entry::{Entry, HEAD_MAX, Kind};
 use super::format::frame::{FrameHead, HEADER, Holds};
@@ -190,12 +192,13 @@ impl Log {
             return refuse_all(self.end(error).await.refusal());
         }
         let mut marks = std::mem::take(&mut self.marks);
-        let mut outcomes = self.compose(transactions, &mut marks);
+        let mut kept = Vec::new();
+        let mut outcomes = self.compose(transactions, &mut marks, &mut kept);
         if marks.is_empty() {
             return outcomes;
         }
         match self.write_frame((self.now_ms)()).await {
-            Ok(()) => self.publish(&marks).await,
+            Ok(()) => self.publish(&marks, kept).await,
             Err(error) => {
                 self.forget(&marks);
                 let error = match &self.ended {
@@ -272,10 +275,11 @@ impl Log {
     }
 
     /// Puts the transactions that can be written into the frame. The outcomes of the others are final.
-    fn compose<T: Borrow<Transaction>>(
+    fn compose<'t, T: Borrow<Transaction>>(
         &mut self,
-        transactions: &[T],
+        transactions: &'t [T],
         marks: &mut Vec<Mark>,
+        kept: &mut Vec<Kept<'t>>,
     ) -> Vec<Outcome> {
         let shared = &self.shared;
         let mut index = shared.index();
@@ -297,7 +301,7 @@ impl Log {
         let mut outcomes = Vec::with_capacity(transactions.len());
         for transaction in transactions {
             let transaction = transaction.borrow();
-            let added = composer.add(&mut index, transaction);
+            let added = composer.add(&mut index, transaction, kept);
             outcomes.push(added.or_else(|error| transaction.refuse(&error)));
         }
         outcomes
@@ -349,11 +353,14 @@ impl Log {
     }
 
     /// The entries of the last frame are durable: readers may have them.
-    async fn publish(&mut self, marks: &[Mark]) {
+    async fn publish(&mut self, marks: &[Mark], kept: Vec<Kept<'_>>) {
         let retired = {
             let mut index = self.shared.index();
             for mark in marks {
                 index.apply(*mark);
+            }
+            for (recent, write, last) in kept {
+                recent.locked().add(write, last);
             }
             index.position = self.position;
             if index.erased_bytes >= self.segment.length {

@@ -4,15 +4,19 @@
 //! `Journal::is_erasing` and the composer itself.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use super::format::entry::{Entry, Kind};
 use super::format::frame::FrameBuilder;
 use super::format::varint;
 use super::index::{Index, Journal, Mark};
+use super::recent::Recent;
 use super::{
     AppendError, Binding, Committed, Outcome, TRANSACTION_MAX, Target, Transaction, Write,
 };
+
+/// Events that are kept in memory once their frame is durable, with their last sequence number.
+pub(super) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
 
 pub(super) struct Composer<'l> {
     segment: u32,
@@ -43,7 +47,12 @@ impl<'l> Composer<'l> {
         }
     }
 
-    pub(super) fn add(&mut self, index: &mut Index, transaction: &Transaction) -> Outcome {
+    pub(super) fn add<'t>(
+        &mut self,
+        index: &mut Index,
+        transaction: &'t Transaction,
+        kept: &mut Vec<Kept<'t>>,
+    ) -> Outcome {
         if let Some(error) = transaction.refusal() {
             return Err(error.clone());
         }
@@ -70,6 +79,9 @@ impl<'l> Composer<'l> {
                 Target::Copy { journal, segment } => self.copy(index, journal, write, segment),
                 Target::Named(ref binding) => {
                     committed.sequence = self.write(index, binding, write, at < last);
+                    if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
+                        kept.push((recent, write, committed.sequence));
+                    }
                     if at == 0 {
                         committed.position = self.position + u64::from(self.frame.count()) - 1;
                     }

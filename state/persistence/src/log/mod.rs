@@ -18,6 +18,7 @@
 //! | `sparse` | the map that holds the journals of the index |
 //! | `binding` | the number that the name of a handle stands for |
 //! | `read` | the events of one journal |
+//! | `recent` | the latest events of a handle, in memory |
 //! | `retention` | which segment goes next (pure) |
 //! | `tidy` | writes again what is still needed of it |
 //! | `view` | a log as others see it who do not write it |
@@ -46,6 +47,7 @@ mod hold;
 pub(crate) mod index;
 mod opening;
 pub(crate) mod read;
+pub(crate) mod recent;
 mod retention;
 pub(crate) mod scan;
 pub(crate) mod scrub;

@@ -288,6 +288,27 @@ impl Queue {
         self.ready.first().copied()
     }
 
+    /// Returns the letters that wait behind the first one with this ordering key, the oldest first.
+    pub fn behind(&self, order: &str) -> impl Iterator<Item = u64> + use<'_> {
+        let behind = self.orders.get(order).map(|(_, behind)| behind);
+        behind.into_iter().flatten().copied()
+    }
+
+    /// Returns whether any letter has this ordering key.
+    pub fn has_order(&self, order: &str) -> bool {
+        self.orders.contains_key(order)
+    }
+
+    /// Gives a letter the slot that its predecessor has just left. Returns `false` if the letter is
+    /// not ready for its first attempt.
+    pub fn continue_with(&mut self, id: u64) -> bool {
+        let is_ready = self.ready.contains(&id);
+        if is_ready {
+            self.put(id, Stage::UnderWay);
+        }
+        is_ready
+    }
+
     /// Returns the lower half of a letter's key.
     pub fn tag(&self, id: u64) -> u64 {
         self.letters.get(&id).map_or(0, |letter| letter.tag)

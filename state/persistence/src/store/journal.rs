@@ -4,12 +4,14 @@ use std::fmt;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
 
+use treewarden_base::sync::MutexExt;
+
 use super::appending::Appending;
-use super::replay::Replay;
+use super::replay::{Event, Replay};
 use super::transaction::{self, Expected, NewEvent};
 use super::{NAME_MAX, Store};
 use crate::abbreviated::Abbreviated;
-use crate::log::format::entry::Kind;
+use crate::log::format::entry::{Kind, Record};
 use crate::log::index::Located;
 use crate::log::read::{may_have_moved, read_snapshot};
 use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
@@ -294,6 +296,44 @@ impl Journal {
             Ok(write) => Appending::new(&self.store, log::Transaction::One(write)),
             Err(error) => Appending::refused(error),
         }
+    }
+}
+
+/// The interface for a reader that follows its own writes. Not part of the public API.
+#[doc(hidden)]
+impl Journal {
+    /// Returns a new handle that keeps a bounded number of the events in memory that it and its
+    /// clones commit. The journal must never be [deleted](Self::delete) as a whole.
+    #[must_use]
+    pub fn keeping_recent(self) -> Self {
+        let binding = Binding::keeping_recent(self.name().clone());
+        Self { binding, ..self }
+    }
+
+    /// Removes the kept events from memory, and visits them in order until the first error.
+    ///
+    /// They are durable and consecutive. Earlier and later events can be missing, so the caller
+    /// must check the sequence numbers, and [replay](Self::replay) the rest.
+    pub fn take_recent<E>(
+        &self,
+        mut visit: impl FnMut(Event<'_>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let Some(recent) = &self.binding.recent else {
+            return Ok(());
+        };
+        let recent = std::mem::take(&mut *recent.locked());
+        let mut records = &*recent.records;
+        let records = std::iter::from_fn(|| Record::take(&mut records));
+        for (sequence, record) in (recent.first..).zip(records) {
+            let name = self.store.inner.shared.types().name(record.kind).cloned();
+            visit(Event {
+                sequence,
+                name: &name.expect("a type is defined before its first event"),
+                version: record.version,
+                payload: record.payload,
+            })?;
+        }
+        Ok(())
     }
 }
 
