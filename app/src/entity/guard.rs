@@ -74,6 +74,9 @@ impl Guard {
         mut actor: Actor<'_>,
     ) -> Result<(), Failure> {
         let is_delivery = request.is_delivery();
+        if !self.has_started && request.is_pipelined() {
+            return refuse(request, Refusal::declined());
+        }
         if !self.has_started
             && let Err(held) = Box::pin(self.recover(&mut actor)).await?
         {
@@ -102,6 +105,10 @@ impl Guard {
         let subject = move || Subject::command(&entity, &command);
         let mut trial = None;
         if holds.read(|it| it.suspects_entity(&self.entity)) {
+            // It could be declined without running, and that must not clear it as a suspect.
+            if request.is_pipelined() {
+                return refuse(request, Refusal::declined());
+            }
             let suspicion = if is_delivery {
                 Suspicion::None
             } else {

@@ -20,6 +20,10 @@ pub(crate) const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
 /// The command that deletes an entity. No CBOR value is empty, so no entity type has it.
 pub(super) const DELETE: Bytes = Bytes::new();
 
+/// The start of the fields of [`Headers`] with a message, up to the fields of that message.
+const MESSAGE: &[u8] = b"\x66origin\xa1\x67Message";
+const PIPELINED: &[u8] = b"\x66origin\xa1\x69Pipelined\x82";
+
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Request {
     /// The command as CBOR, or [`DELETE`].
@@ -38,6 +42,12 @@ impl Request {
     pub(crate) fn is_delivery(&self) -> bool {
         let fields = self.headers.get(1..);
         fields.is_some_and(|fields| !fields.starts_with(b"\x66origin\xa1\x64Call"))
+    }
+
+    /// Returns whether this is a message that was sent before its predecessor had a response.
+    pub(super) fn is_pipelined(&self) -> bool {
+        let fields = self.headers.get(1..);
+        fields.is_some_and(|fields| fields.starts_with(PIPELINED))
     }
 
     /// Returns a number that all attempts of this request share. It only affects their order.
@@ -62,9 +72,10 @@ impl Request {
 pub(super) fn identity(headers: &[u8]) -> &[u8] {
     const PROGRESS: &[u8] = b"\x68progress";
     let fields = headers.get(1..).unwrap_or_default();
-    if !fields.starts_with(b"\x66origin\xa1\x67Message") {
+    let message = fields.strip_prefix(MESSAGE);
+    let Some(fields) = message.or_else(|| fields.strip_prefix(PIPELINED)) else {
         return fields;
-    }
+    };
     let end = fields.windows(PROGRESS.len()).position(|it| it == PROGRESS);
     &fields[..end.unwrap_or(fields.len())]
 }
@@ -142,6 +153,10 @@ impl Refusal {
         Self::new(UNKNOWN_COMMAND, cause)
     }
 
+    pub(crate) fn is_unknown(&self) -> bool {
+        self.code == UNKNOWN_COMMAND
+    }
+
     pub(crate) fn key_reused() -> Self {
         Self::new(KEY_REUSED, String::new())
     }
@@ -196,6 +211,7 @@ impl From<Refusal> for CallError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::messaging::Sent;
 
     fn terms(origin: Option<Origin>) -> (bool, Option<u64>) {
         let request = Request {
@@ -210,19 +226,28 @@ mod tests {
     #[test]
     fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
         let call = |key: &str| terms(Some(Origin::Call { key: key.into() }));
-        let message = |id, timeline| {
-            terms(Some(Origin::Message {
-                from: 1,
-                id,
-                progress: Default::default(),
-                lineage: Default::default(),
-                trace: None,
-                timeline: Some(timeline),
-            }))
+        let sent = |id, timeline| Sent {
+            id,
+            timeline: Some(timeline),
+            ..Sent::default()
         };
+        let message = |id, timeline| terms(Some(Origin::Message(sent(id, timeline))));
         assert_eq!(terms(None), (false, None));
         assert!(!call("a").0 && call("a") == call("a") && call("a") != call("b"));
         assert!(message(1, 1).0 && message(1, 1) == message(1, 2));
         assert_ne!(message(1, 1), message(2, 1));
+        assert_eq!(terms(Some(Origin::Pipelined(sent(2, 1), 1))), message(2, 1));
+    }
+
+    #[test]
+    fn release_0_1_2_reads_a_message_and_refuses_a_pipelined_one() {
+        #[derive(Debug, PartialEq, Deserialize)]
+        enum Released {
+            Message { from: u16, id: u64 },
+        }
+        let read = |origin| cbor::decode::<Headers<Released>>(&encode_headers(&origin));
+        let message = read(Origin::Message(Sent::default())).unwrap();
+        assert_eq!(message.origin, Some(Released::Message { from: 0, id: 0 }));
+        assert!(read(Origin::Pipelined(Sent::default(), 1)).is_err());
     }
 }

@@ -24,7 +24,7 @@ use super::range::Departure;
 use super::receipts::Progress;
 use super::records::{self, Message, Record, TimerSet};
 use super::senders::Sender;
-use super::session::Origin;
+use super::session::{Origin, Sent};
 use super::trace::outbox_span;
 use super::{handover, owner};
 use crate::entity::{Refusal, ask_once, deadline};
@@ -42,6 +42,7 @@ const PAUSED: u16 = 100;
 const WAITING: u16 = 101;
 const QUARANTINED: u16 = 102;
 const LOOPING: u16 = 103;
+const DECLINED: u16 = 104;
 /// The distance from the cause is added to this.
 const BLOCKED: u16 = 110;
 
@@ -62,6 +63,11 @@ impl Refusal {
         Self::new(code, held.to_string())
     }
 
+    /// A pipelined message must be sent again, once it is the oldest one.
+    pub(crate) fn declined() -> Self {
+        Self::new(DECLINED, String::new())
+    }
+
     pub(super) fn looping(cause: String) -> Self {
         Self::new(LOOPING, cause)
     }
@@ -80,7 +86,8 @@ pub(super) enum Attempted {
     /// The circuit breaker is open, for this long if it knows.
     BreakerOpen(Option<Duration>),
     Paused,
-    /// The node is stopping, the range is leaving, or the outbox was paused.
+    /// The node is stopping, the range is leaving, the outbox was paused, or a pipelined message
+    /// was declined.
     NotStarted,
     /// It did not finish within the drain timeout.
     Cancelled,
@@ -147,6 +154,7 @@ impl From<Refusal> for Attempted {
     fn from(refusal: Refusal) -> Self {
         let cause = match refusal.code {
             PAUSED => return Self::Paused,
+            DECLINED => return Self::NotStarted,
             LOOPING => Cause::Looping,
             WAITING => Cause::Waiting,
             QUARANTINED => Cause::Quarantined,
@@ -160,6 +168,7 @@ impl From<Refusal> for Attempted {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Attempt {
     pub(super) shared: Arc<Shared>,
     pub(super) holds: Arc<Holds>,
@@ -171,6 +180,8 @@ pub(super) struct Attempt {
     pub(super) queued: Arc<[u8]>,
     /// The sender of an outbox's letter.
     pub(super) sender: Option<Arc<Sender>>,
+    /// The predecessor of a message that is sent ahead.
+    pub(super) after: Option<u64>,
 }
 
 /// The entity as `type/key`, the command and its origin.
@@ -256,13 +267,17 @@ impl Attempt {
         let (letter, id, timeline) = (records::letter(&self.queued)?, self.begin.id, self.timeline);
         if self.kind == Kind::Messages {
             let message = Message::of_letter(&letter)?;
-            let origin = Origin::Message {
+            let sent = Sent {
                 from: self.holds.range.0,
                 id,
                 progress,
                 timeline,
                 lineage: Lineage::of_key(letter.key),
                 trace: message.trace,
+            };
+            let origin = match self.after {
+                None => Origin::Message(sent),
+                Some(after) => Origin::Pipelined(sent, after),
             };
             return Ok((letter.order.to_owned(), message.command, origin));
         }
@@ -284,6 +299,10 @@ async fn ask(shared: &Shared, (entity, command, origin): Request) -> Attempted {
     let deadline = deadline(shared.call_timeout);
     match ask_once(shared, entity_type, &key.into(), command, &origin, deadline).await {
         Ok(Ok(_)) => Attempted::Delivered,
+        // Release 0.1.2 does not know this origin. If it is the command, the next attempt shows that.
+        Ok(Err(refusal)) if refusal.is_unknown() && matches!(origin, Origin::Pipelined(..)) => {
+            Attempted::NotStarted
+        }
         Ok(Err(refusal)) => refusal.into(),
         Err(error @ (CallError::Rejected(_) | CallError::Ask(AskError::Incompatible))) => {
             failure(Cause::Certain, error)

@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::lineage::{Tag, hash};
+use crate::ranges::RANGES;
 
 pub(super) const DISTANCE_MAX: u8 = 6;
 /// How long a distance, a refusal or the ban of a loop is remembered.
@@ -161,6 +162,13 @@ impl Backlog {
         counts.refusals += 1;
         counts.last_refused = Some((receiver.into(), now));
         Err(distance)
+    }
+
+    /// Returns whether an entity may take a pipelined message, although it has sent `uncounted`
+    /// messages that are not durable yet. The backlog counts only durable ones.
+    pub(super) fn admits_ahead(&self, uncounted: usize) -> bool {
+        let left = || self.capacity.saturating_sub(self.counts.locked().total);
+        uncounted == 0 || uncounted < left() / usize::from(RANGES)
     }
 
     /// Returns whether a handler of `entity` may multiply the messages of a loop.

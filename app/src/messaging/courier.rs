@@ -3,11 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesOrdered;
+use futures_util::{FutureExt, StreamExt};
 use tokio::task::JoinSet;
+use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep_until};
 use treewarden_persistence::outbox::Outbox;
 use treewarden_persistence::outbox::plumbing::{
-    self, AfterFailure, DONE, Letter, QUEUED, TRIED, Unwritten, VERSION, numbers,
+    self, AfterFailure, Begin, DONE, Letter, QUEUED, TRIED, Unwritten, VERSION, numbers,
 };
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_resilience::Dice;
@@ -19,7 +23,9 @@ use super::drain::{Busy, Phase};
 use super::handover;
 use super::holds::Holds;
 use super::ledger::{Kind, Ledger};
+use super::pipeline::Round;
 use super::range::{Departure, RangeState};
+use super::receipts::Progress;
 use super::records::{self, Message, Record};
 use super::senders::Note;
 use super::table::Followed;
@@ -37,6 +43,21 @@ const READ_AHEAD: u64 = 63;
 const COPIED_BYTES: usize = 1 << 20;
 /// The number of stuck letters that are logged for each queue of a range.
 const LOGGED_MAX: usize = 3;
+/// A round takes no further message once it has this size.
+const ROUND_BYTES: usize = 64 << 10;
+
+/// The attempts of a round, in order. They send their requests when they are first polled.
+type Outcomes = FuturesOrdered<BoxFuture<'static, (u64, Attempted)>>;
+
+/// A round with its next outcome, and its other attempts if it has several.
+type Step = (Round, (u64, Attempted), Option<Outcomes>);
+
+async fn next_step(round: Round, mut outcomes: Outcomes) -> Step {
+    // Requests that yield to the scheduler could be sent out of order, and would be declined.
+    let next = unconstrained(outcomes.next()).await;
+    let next = next.expect("each message of a round has an attempt");
+    (round, next, Some(outcomes))
+}
 
 struct Courier<'a> {
     shared: &'a Arc<Shared>,
@@ -49,7 +70,9 @@ struct Courier<'a> {
     kind: Kind,
     journals: Outbox<()>,
     dice: Dice,
+    /// The attempts of timers or of an outbox. Those of messages are part of `rounds`.
     attempts: JoinSet<(u64, Attempted)>,
+    rounds: JoinSet<Step>,
     unwritten: Unwritten,
     delete_at: Option<Instant>,
 }
@@ -76,6 +99,7 @@ pub(super) async fn run(
         kind,
         dice: Dice::unseeded(),
         attempts: JoinSet::new(),
+        rounds: JoinSet::new(),
         unwritten: Unwritten::default(),
         delete_at: None,
     };
@@ -119,6 +143,7 @@ impl Courier<'_> {
                     let (id, attempted) = ended?;
                     self.ended(id, attempted).await?;
                 }
+                Some(step) = self.rounds.join_next() => self.continue_round(step?).await?,
                 written = self.unwritten.written() => match written {
                     Err(AppendError::Full(_)) => self.unwritten.wait_until(Instant::now() + PAUSE),
                     written => {
@@ -199,16 +224,21 @@ impl Courier<'_> {
                     progress,
                     ledger.suspicion(begin.id),
                     ledger.sender(begin.id),
+                    ledger.start_round(begin.id, now),
                 )))
             });
             let Some(next) = next else {
                 return Ok(());
             };
-            let Some((begin, progress, suspicion, sender)) = next else {
+            let Some((begin, progress, suspicion, sender, round)) = next else {
                 tokio::task::coop::consume_budget().await;
                 continue;
             };
             let Some(queued) = self.payload(begin.id).await? else {
+                if let Some((round, _)) = round {
+                    self.continue_round((round, (begin.id, Attempted::Cancelled), None))
+                        .await?;
+                }
                 continue;
             };
             if self.kind.is_outbox() && self.busy.is_none() {
@@ -224,8 +254,67 @@ impl Courier<'_> {
                 suspicion,
                 queued,
                 sender,
+                after: None,
             };
-            self.attempts.spawn(attempt.run(progress));
+            match round {
+                None => drop(self.attempts.spawn(attempt.run(progress))),
+                Some(round) => self.start_round(attempt, progress, round).await?,
+            }
+        }
+    }
+
+    /// Sends the first message of a round, and as many of the others as fit.
+    async fn start_round(
+        &mut self,
+        first: Attempt,
+        progress: Progress,
+        (mut round, ahead): (Round, Vec<Progress>),
+    ) -> Result<(), Failure> {
+        if round.ahead.is_empty() {
+            let attempt = first.run(progress);
+            self.rounds.spawn(attempt.map(|ended| (round, ended, None)));
+            return Ok(());
+        }
+        let (mut after, mut bytes) = (first.begin.id, first.queued.len());
+        let mut outcomes = Outcomes::from_iter([first.clone().run(progress).boxed()]);
+        for (&id, progress) in round.ahead.iter().zip(ahead) {
+            if bytes >= ROUND_BYTES {
+                break;
+            }
+            let Some(queued) = self.payload(id).await? else {
+                break;
+            };
+            bytes += queued.len();
+            let attempt = Attempt {
+                begin: Begin { id, attempt: 1 },
+                queued,
+                after: Some(std::mem::replace(&mut after, id)),
+                ..first.clone()
+            };
+            outcomes.push_back(attempt.run(progress).boxed());
+        }
+        round.ahead.truncate(outcomes.len() - 1);
+        self.rounds.spawn(next_step(round, outcomes));
+        Ok(())
+    }
+
+    /// Applies the outcomes of a round that are known, and leaves the others to a task.
+    async fn continue_round(&mut self, step: Step) -> Result<(), Failure> {
+        let (mut round, (mut id, mut last), mut outcomes) = step;
+        loop {
+            self.ended(id, last.clone()).await?;
+            let (timeout, now) = (self.shared.call_timeout, Instant::now().into_std());
+            let next = self
+                .ledger
+                .with(|ledger, _| ledger.continue_round(&mut round, &last, timeout, now));
+            let Some(mut rest) = next.and(outcomes) else {
+                return Ok(());
+            };
+            let Some(known) = unconstrained(rest.next()).now_or_never().flatten() else {
+                self.rounds.spawn(next_step(round, rest));
+                return Ok(());
+            };
+            ((id, last), outcomes) = (known, Some(rest));
         }
     }
 

@@ -19,10 +19,11 @@ use treewarden_persistence::outbox::plumbing::{
     AfterFailure, Begin, DONE, QUEUED, Queue, Rules, TRIED, VERSION, take_number,
 };
 
-use super::attempt::Cause;
+use super::attempt::{Attempted, Cause};
 use super::backlog::Backlog;
 use super::lineage::Tag;
 use super::listing::Stage;
+use super::pipeline::{AHEAD_MAX, Pipelines, Round};
 use super::quarantine::Suspicion;
 use super::receipts::Progress;
 use super::records::{self, Record, TimerEnded, TimerSet};
@@ -44,6 +45,8 @@ const ERROR_BYTES_MAX: usize = 512;
 /// Inherited letters are suspect until this many have ended. A fatal letter behind those is at the
 /// head of the queue after the next crash.
 const SUSPECTS_MAX: usize = 64;
+/// A fatal message can also be behind a running round, and behind one whose end was not written.
+const SUSPECT_MESSAGES_MAX: usize = SUSPECTS_MAX + 2 * AHEAD_MAX;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -80,6 +83,7 @@ pub(super) struct Ledger {
     tried: BTreeMap<u64, Tried>,
     /// The messages among them, by the range of their receivers.
     tried_by_range: BTreeSet<(Range, u64)>,
+    pipelines: Pipelines,
     stuck: usize,
     timers: BTreeMap<TimerName, u64>,
     timer_names: BTreeMap<u64, TimerName>,
@@ -123,6 +127,7 @@ impl Ledger {
             backlog,
             tried: BTreeMap::new(),
             tried_by_range: BTreeSet::new(),
+            pipelines: Pipelines::default(),
             stuck: 0,
             timers: BTreeMap::new(),
             timer_names: BTreeMap::new(),
@@ -258,12 +263,20 @@ impl Ledger {
         if self.kind.is_outbox() {
             self.senders.remove(self.queue.tag(id));
         }
+        let receiver = self.receiver(id).cloned();
         self.queue.done(id);
+        if let Some(receiver) = receiver.filter(|it| !self.queue.has_order(it)) {
+            self.pipelines.forget(&receiver);
+        }
+    }
+
+    /// Returns the receiver of a message.
+    fn receiver(&self, id: u64) -> Option<&Arc<str>> {
+        self.queue.order(id).filter(|_| self.kind == Kind::Messages)
     }
 
     fn receiving_range(&self, id: u64) -> Option<Range> {
-        let receiver = self.queue.order(id).filter(|_| self.kind == Kind::Messages);
-        let (_, key) = receiver?.split_once('/')?;
+        let (_, key) = self.receiver(id)?.split_once('/')?;
         Some(Range::of(&key.to_owned()))
     }
 
@@ -296,26 +309,79 @@ impl Ledger {
                     continue;
                 }
             }
-            let is_suspect = id <= self.inherited.0
-                && self.finished < SUSPECTS_MAX
-                && (self.kind != Kind::Timers
-                    || self.queue.queued_ms(id) <= Some(self.inherited.1));
-            let tried = self.tried.entry(id).or_insert(Tried {
-                since: now,
-                is_in_flight: true,
-                stuck: None,
-                is_suspect,
-                is_parked: false,
-                is_waiting: false,
-                blocked: None,
-            });
-            (tried.is_in_flight, tried.is_parked) = (true, false);
-            let Some(range) = self.receiving_range(id) else {
-                return Some((begin, Progress::default()));
-            };
-            self.tried_by_range.insert((range, id));
-            return Some((begin, self.progress(range, id)));
+            let range = self.note_attempt(id, now);
+            let progress = range.map(|range| self.progress(range, id, id));
+            return Some((begin, progress.unwrap_or_default()));
         }
+    }
+
+    /// Notes that a letter is in flight. For a message, returns the range of its receiver.
+    fn note_attempt(&mut self, id: u64, now: Instant) -> Option<Range> {
+        let is_inherited = id <= self.inherited.0;
+        let is_suspect = match self.receiver(id) {
+            Some(receiver) => {
+                (is_inherited && self.finished < SUSPECT_MESSAGES_MAX)
+                    || self.pipelines.is_suspect(receiver, id)
+            }
+            None => {
+                is_inherited
+                    && self.finished < SUSPECTS_MAX
+                    && (self.kind != Kind::Timers
+                        || self.queue.queued_ms(id) <= Some(self.inherited.1))
+            }
+        };
+        let tried = self.tried.entry(id).or_insert(Tried {
+            since: now,
+            is_in_flight: true,
+            stuck: None,
+            is_suspect,
+            is_parked: false,
+            is_waiting: false,
+            blocked: None,
+        });
+        (tried.is_in_flight, tried.is_parked) = (true, false);
+        let range = self.receiving_range(id)?;
+        self.tried_by_range.insert((range, id));
+        Some(range)
+    }
+
+    /// Starts the round of a message that has just begun. Also returns what the receiver should
+    /// record for each message that is sent ahead.
+    pub(super) fn start_round(&mut self, id: u64, now: Instant) -> Option<(Round, Vec<Progress>)> {
+        let (receiver, rounds) = (self.receiver(id)?.clone(), self.queue.under_way());
+        // A suspect runs alone, so that a crash counts against the right message.
+        let is_trusted = self.suspicion(id) == Suspicion::None;
+        let waiting = self.queue.behind(&receiver);
+        let waiting = waiting.take_while(|&next| is_trusted && next > id);
+        let round = self.pipelines.start(receiver, waiting, rounds, now);
+        let range = round.ahead.front().and_then(|_| self.receiving_range(id));
+        let progress = |&next: &u64| range.map(|range| self.progress(range, id, next));
+        let progress = round.ahead.iter().map_while(progress).collect();
+        Some((round, progress))
+    }
+
+    /// Continues a round whose `last` outcome has been applied. Returns the message whose outcome
+    /// is next, or ends the round. `timeout` is that of an attempt.
+    pub(super) fn continue_round(
+        &mut self,
+        round: &mut Round,
+        last: &Attempted,
+        timeout: Duration,
+        now: Instant,
+    ) -> Option<u64> {
+        if *last == Attempted::Delivered {
+            round.delivered += 1;
+            // After an operator's discard, the next message can be gone or in another round.
+            if let Some(next) = round.ahead.pop_front()
+                && self.queue.continue_with(next)
+            {
+                self.note_attempt(next, now);
+                return Some(next);
+            }
+        }
+        let last = self.queue.has_order(&round.receiver).then_some(last);
+        self.pipelines.end(round, last, timeout, now);
+        None
     }
 
     pub(super) fn suspicion(&self, id: u64) -> Suspicion {
@@ -325,18 +391,18 @@ impl Ledger {
         }
     }
 
-    /// Returns what is true once the message `id` has been handled.
+    /// Returns what is true once the message `id` has been handled, in the round of `first`.
     ///
     /// Each unfinished message has been tried, is ready for its first attempt, or waits behind an
     /// older one. Only a retry can start before an older message that is ready.
-    fn progress(&self, range: Range, id: u64) -> Progress {
+    fn progress(&self, range: Range, first: u64, id: u64) -> Progress {
         let receiver = |id| self.queue.order(id).map(|order| order.to_string());
         let older = self.tried_by_range.range((range, 0)..(range, id));
-        let mut older = older.map(|&(_, id)| id);
+        let mut older = older.map(|&(_, id)| id).filter(|&id| id != first);
         let named = older.by_ref().take(EXCEPTIONS_MAX);
         let named = named.filter_map(|id| Some((receiver(id)?, id)));
         let mut except: BTreeMap<_, _> = named.collect();
-        let untried = self.queue.first_ready().filter(|first| *first < id);
+        let untried = self.queue.first_ready().filter(|ready| *ready < id);
         let Some(below) = older.next().into_iter().chain(untried).min() else {
             let below = id + 1;
             return Progress { below, except };
@@ -479,6 +545,7 @@ impl Ledger {
 
     /// Makes the letters ready again whose attempts were dropped with their worker.
     pub(super) fn restart(&mut self, now: Instant) {
+        self.pipelines.restart();
         for id in self.in_flight() {
             self.put_back(id, now);
         }

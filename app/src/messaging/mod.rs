@@ -30,6 +30,7 @@ pub(super) mod listing;
 mod monitor;
 mod outbox;
 pub(super) mod owner;
+mod pipeline;
 mod purge;
 pub(super) mod quarantine;
 mod range;
@@ -64,6 +65,8 @@ use self::range::Departure;
 pub(super) use self::range::RangeState;
 pub(super) use self::records::OUTBOX;
 pub(super) use self::retries::Names;
+#[cfg(test)]
+pub(super) use self::session::Sent;
 pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer};
 pub(super) use self::trace::Trace;
 use super::builder::App;

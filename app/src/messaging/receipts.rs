@@ -1,6 +1,6 @@
 //! The sans-I/O deduplication of messages.
 //!
-//! The messages of a range are numbered by its journal, and reach each receiver one at a time, in
+//! The messages of a range are numbered by its journal, and each receiver handles them in that
 //! order. So one number for each receiver separates finished messages from new ones. Most receivers
 //! share that number, and only the exceptions are stored. The state of a pair of ranges therefore
 //! depends on the messages that are in flight or stuck, and not on the history.
@@ -61,9 +61,16 @@ impl Receipts {
     }
 }
 
+/// A handled message whose receipt is not in the table yet.
+pub(super) struct Receiving {
+    pub(super) from: u16,
+    pub(super) id: u64,
+    /// The number of messages that its handler has sent or queued in an outbox.
+    pub(super) sent: usize,
+}
+
 impl Table for Receipts {
-    /// The sending range and the ID of a message.
-    type Mark = (u16, u64);
+    type Mark = Receiving;
 
     fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
         let Received { from, progress } = Received::of_event(event)?;

@@ -18,7 +18,7 @@ use super::keys::fingerprint;
 use super::ledger::DELAY_MAX;
 use super::lineage::{Lineage, flow};
 use super::range::RangeState;
-use super::receipts::Progress;
+use super::receipts::{Progress, Receiving};
 use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
 use super::retries::{Recode, is_repeated, outline};
 use super::senders::{Note, Sender, name_of};
@@ -34,20 +34,13 @@ const TIMERS_MAX: usize = 1000;
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Origin {
     /// A call with an idempotency key.
-    Call { key: String },
-    /// The message `id` of the range `from`.
-    Message {
-        from: u16,
-        id: u64,
-        progress: Progress,
-        /// The timeline of the store that it was read from.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        timeline: Option<u64>,
-        #[serde(default, skip_serializing_if = "Lineage::is_empty")]
-        lineage: Lineage,
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        trace: Option<Trace>,
+    Call {
+        key: String,
     },
+    Message(Sent),
+    /// A message that may run only after the one with this ID. Release 0.1.2 refuses this variant,
+    /// where it would ignore a new field.
+    Pipelined(Sent, u64),
     Timer {
         name: String,
         id: u64,
@@ -61,11 +54,35 @@ pub(crate) enum Origin {
     },
 }
 
+/// The message `id` of the range `from`.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Sent {
+    pub(crate) from: u16,
+    pub(crate) id: u64,
+    pub(crate) progress: Progress,
+    /// The timeline of the store that it was read from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) timeline: Option<u64>,
+    #[serde(default, skip_serializing_if = "Lineage::is_empty")]
+    pub(crate) lineage: Lineage,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trace: Option<Trace>,
+}
+
 impl Origin {
     pub(crate) fn trace(&self) -> Option<Trace> {
         match self {
             Self::Call { .. } => None,
-            Self::Message { trace, .. } | Self::Timer { trace, .. } => *trace,
+            Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
+            Self::Timer { trace, .. } => *trace,
+        }
+    }
+
+    fn timeline(&self) -> Option<u64> {
+        match self {
+            Self::Call { .. } => None,
+            Self::Message(sent) | Self::Pipelined(sent, _) => sent.timeline,
+            Self::Timer { timeline, .. } => *timeline,
         }
     }
 }
@@ -205,11 +222,8 @@ impl Session {
         let state = &*self.state;
         // After a rollback, one of the two sides remembers what the database has lost, and IDs are
         // used again. That side is about to reopen its store.
-        if let Origin::Message { timeline, .. } | Origin::Timer { timeline, .. } = origin
-            && timeline
-                .zip(state.store.timeline())
-                .is_some_and(|(theirs, own)| theirs != own)
-        {
+        let timelines = origin.timeline().zip(state.store.timeline());
+        if timelines.is_some_and(|(theirs, own)| theirs != own) {
             let cause = "the sender and the receiver use different timelines of the database; \
                          if this lasts, check that all nodes reach the same server";
             return Err(Refusal::overload(cause.into()));
@@ -220,12 +234,9 @@ impl Session {
                     .admit_call(messaging, entity, key, command, recode)
                     .await;
             }
-            &Origin::Message { from, id, .. } => {
-                load(&state.receipts, &mut self.has_receipts).await?;
-                state.receipts.view(self.writer, |receipts, marks| {
-                    let mut later = marks.filter(|mark| mark.0 == from && mark.1 >= id);
-                    later.next().is_none() && !receipts.has(from, entity, id)
-                })
+            Origin::Message(sent) => self.is_new(messaging, entity, sent, None).await?,
+            Origin::Pipelined(sent, after) => {
+                self.is_new(messaging, entity, sent, Some(*after)).await?
             }
             Origin::Timer { name, id, .. } => {
                 // The table must have the timer before its absence means that it has ended.
@@ -244,6 +255,33 @@ impl Session {
         Ok(match is_new {
             true => Admission::New,
             false => Admission::Repeated(NO_REPLY),
+        })
+    }
+
+    /// Returns whether a message has not been handled yet, or declines one that has come too early.
+    ///
+    /// Its predecessor need not be durable: if that write fails, all later ones of this incarnation do.
+    async fn is_new(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        &Sent { from, id, .. }: &Sent,
+        after: Option<u64>,
+    ) -> Result<bool, Refusal> {
+        load(&self.state.receipts, &mut self.has_receipts).await?;
+        self.state.receipts.view(self.writer, |receipts, marks| {
+            let (mut newest, mut uncounted) = (None, 0);
+            for mark in marks {
+                newest = newest.max((mark.from == from).then_some(mark.id));
+                uncounted += mark.sent;
+            }
+            let is_finished = |id| newest >= Some(id) || receipts.has(from, entity, id);
+            let may_follow = |id| is_finished(id) && messaging.backlog.admits_ahead(uncounted);
+            match is_finished(id) {
+                true => Ok(false),
+                false if after.is_none_or(may_follow) => Ok(true),
+                false => Err(Refusal::declined()),
+            }
         })
     }
 
@@ -321,16 +359,14 @@ impl Session {
                 let record = replied.encode();
                 writes.add((&state.keys, writer), replied, Replied::NAME, record);
             }
-            Some(Origin::Message {
-                from, id, progress, ..
-            }) => {
+            Some(Origin::Message(message) | Origin::Pipelined(message, _)) => {
+                let (from, id, progress) = (message.from, message.id, message.progress);
+                let is_sent =
+                    |it: &&Effect| matches!(it, Effect::Send { .. } | Effect::Deliver(..));
+                let sent = effects.iter().filter(is_sent).count();
+                let mark = Receiving { from, id, sent };
                 let record = Received { from, progress }.encode();
-                writes.add(
-                    (&state.receipts, writer),
-                    (from, id),
-                    Received::NAME,
-                    record,
-                );
+                writes.add((&state.receipts, writer), mark, Received::NAME, record);
             }
             Some(Origin::Timer {
                 name,
@@ -456,7 +492,9 @@ fn admit_effects(
 ) -> Result<Lineage, Refusal> {
     let (mut lineage, relays) = match origin {
         _ if effects.is_empty() => return Ok(Lineage::default()),
-        Some(Origin::Message { lineage, .. }) => (*lineage, Some(flow(entity, command))),
+        Some(Origin::Message(sent) | Origin::Pipelined(sent, _)) => {
+            (sent.lineage, Some(flow(entity, command)))
+        }
         _ => (Lineage::default(), None),
     };
     let (backlog, now) = (&messaging.backlog, tokio::time::Instant::now().into_std());

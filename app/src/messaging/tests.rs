@@ -9,11 +9,13 @@ use bytes::Bytes;
 use treewarden_persistence::outbox::plumbing::{DONE, Letter, QUEUED, numbers};
 use treewarden_test_support::seeds::{Random, for_seeds};
 
-use super::attempt::Cause;
+use super::attempt::{Attempted, Cause};
 use super::backlog::{Backlog, Sending};
 use super::keys::{Keys, fingerprint};
 use super::ledger::{Kind, Ledger};
 use super::lineage::{Lineage, Tag};
+use super::pipeline::{AHEAD_MAX, Round};
+use super::quarantine::Suspicion;
 use super::range::entity_rules;
 use super::receipts::Progress;
 use super::records::{self, Message, Received, Record, Replied, TimerEnded, TimerSet};
@@ -101,6 +103,10 @@ struct Link {
     /// Every request ever made, which can arrive at any time.
     requests: Vec<(u64, String, Progress)>,
     in_flight: Vec<usize>,
+    /// The rounds by their current requests.
+    rounds: BTreeMap<usize, Round>,
+    /// The requests that were sent ahead. Each directly follows that of its predecessor.
+    ahead: BTreeSet<usize>,
     received: Progress,
     handled: BTreeMap<String, Vec<u64>>,
 }
@@ -112,6 +118,8 @@ impl Link {
             sent: BTreeMap::new(),
             requests: Vec::new(),
             in_flight: Vec::new(),
+            rounds: BTreeMap::new(),
+            ahead: BTreeSet::new(),
             received: Progress::default(),
             handled: BTreeMap::new(),
         }
@@ -134,29 +142,80 @@ impl Link {
         let ledger = &mut self.sender.ledger;
         while let Some((begin, progress)) = ledger.begin(self.sender.now.instant, 0) {
             let receiver = ledger.queue.order(begin.id).unwrap().to_string();
-            self.in_flight.push(self.requests.len());
-            self.requests.push((begin.id, receiver, progress));
+            let first = self.requests.len();
+            self.in_flight.push(first);
+            self.requests.push((begin.id, receiver.clone(), progress));
+            let (round, ahead) = ledger
+                .start_round(begin.id, self.sender.now.instant)
+                .unwrap();
+            for (&id, progress) in round.ahead.iter().zip(ahead) {
+                self.ahead.insert(self.requests.len());
+                self.requests.push((id, receiver.clone(), progress));
+            }
+            self.rounds.insert(first, round);
         }
     }
 
     fn arrive(&mut self, request: usize) {
         let (id, receiver, progress) = &self.requests[request];
-        if !self.received.is_finished(receiver, *id) {
+        let is_early = self.ahead.contains(&request)
+            && !self
+                .received
+                .is_finished(receiver, self.requests[request - 1].0);
+        if !is_early && !self.received.is_finished(receiver, *id) {
             self.handled.entry(receiver.clone()).or_default().push(*id);
             self.received.merge(progress);
         }
     }
 
     fn end(&mut self, request: usize, succeeds: bool) {
+        let failure = Attempted::Failed(Cause::Certain, String::new(), None);
+        self.end_with(
+            request,
+            if succeeds {
+                Attempted::Delivered
+            } else {
+                failure
+            },
+        );
+    }
+
+    fn end_with(&mut self, request: usize, outcome: Attempted) {
         let (id, now) = (self.requests[request].0, self.sender.now.instant);
-        if succeeds {
+        if outcome == Attempted::Delivered {
             self.arrive(request);
         }
         let ledger = &mut self.sender.ledger;
-        match succeeds {
-            true => ledger.end(id, now),
-            false => drop(ledger.failed(id, (Cause::Certain, "", None), now, 0)),
+        match outcome {
+            Attempted::Delivered => ledger.end(id, now),
+            Attempted::Failed(cause, ..) => drop(ledger.failed(id, (cause, "", None), now, 0)),
+            _ => ledger.put_back(id, now),
         }
+        let mut round = self.rounds.remove(&request).unwrap();
+        if ledger
+            .continue_round(&mut round, &outcome, Duration::MAX, now)
+            .is_some()
+        {
+            self.in_flight.push(request + 1);
+            self.rounds.insert(request + 1, round);
+        }
+    }
+
+    fn with_stream(messages: usize) -> Self {
+        let mut link = Self::new();
+        (0..messages).for_each(|_| link.send("t/1"));
+        link
+    }
+
+    /// Delivers the messages of the next rounds, each in this time, and returns their number.
+    fn deliver_rounds(&mut self, each: Duration) -> usize {
+        let before = self.requests.len();
+        self.begin();
+        while let Some(request) = self.in_flight.pop() {
+            self.sender.now.instant += each;
+            self.end(request, true);
+        }
+        self.requests.len() - before
     }
 
     /// Makes attempts until none is left to make now.
@@ -215,6 +274,63 @@ fn messages_are_handled_once_and_in_order_in_any_history() {
         }
         link.finish();
     });
+}
+
+#[test]
+fn rounds_grow_only_while_their_receiver_keeps_up() {
+    let mut link = Link::with_stream(300);
+    let sizes =
+        [1, 1, 1, 1, 50, 1000, 1000].map(|ms| link.deliver_rounds(Duration::from_millis(ms)));
+    assert_eq!(sizes, [1, 4, 16, 64, 65, 10, 1]);
+    link.finish();
+}
+
+#[test]
+fn receivers_of_a_range_share_the_messages_that_it_sends_ahead() {
+    let mut link = Link::new();
+    neighbors(4)
+        .iter()
+        .cycle()
+        .take(400)
+        .for_each(|it| link.send(it));
+    let sizes = [Duration::ZERO; 5].map(|each| link.deliver_rounds(each));
+    assert_eq!(sizes.into_iter().max(), Some(4 + AHEAD_MAX));
+    link.finish();
+}
+
+#[test]
+fn receiver_that_declines_pipelining_gets_few_extra_requests() {
+    let mut link = Link::with_stream(200);
+    link.begin();
+    while let Some(request) = link.in_flight.pop() {
+        match link.ahead.contains(&request) {
+            true => link.end_with(request, Attempted::NotStarted),
+            false => link.end(request, true),
+        }
+        link.begin();
+    }
+    assert_eq!(link.handled, link.sent);
+    assert!((1..50).contains(&link.ahead.len()), "{}", link.ahead.len());
+}
+
+#[test]
+fn messages_of_an_interrupted_round_are_suspect_and_run_alone() {
+    let mut link = Link::with_stream(20);
+    link.deliver_rounds(Duration::ZERO);
+    link.begin();
+    let first = link.in_flight.pop().unwrap();
+    link.end_with(
+        first,
+        Attempted::Failed(Cause::Interrupted, String::new(), None),
+    );
+    link.sender.now.instant += Duration::from_secs(60);
+    for id in 2..=5 {
+        link.begin();
+        assert!(link.sender.ledger.suspicion(id) == Suspicion::Interrupted);
+        assert_eq!(link.requests.last().unwrap().0, id);
+        link.deliver_rounds(Duration::ZERO);
+    }
+    assert_eq!(link.deliver_rounds(Duration::ZERO), 4);
 }
 
 #[test]

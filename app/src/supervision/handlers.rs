@@ -39,7 +39,7 @@ impl Source {
     pub(crate) fn of(origin: Option<&Origin>) -> Self {
         match origin {
             None | Some(Origin::Call { .. }) => Self::Call,
-            Some(Origin::Message { .. }) => Self::Message,
+            Some(Origin::Message(_) | Origin::Pipelined(..)) => Self::Message,
             Some(Origin::Timer { .. }) => Self::Timer,
         }
     }

@@ -8,6 +8,7 @@ mod idempotency;
 mod messages;
 mod outbox;
 mod pauses;
+mod pipelining;
 mod timers;
 
 use std::collections::{BTreeSet, HashMap};
