@@ -74,6 +74,8 @@ struct Courier<'a> {
     attempts: JoinSet<(u64, Attempted)>,
     rounds: JoinSet<Step>,
     unwritten: Unwritten,
+    /// The first sequence number of the journal, which only the courier changes.
+    first: u64,
     delete_at: Option<Instant>,
 }
 
@@ -101,6 +103,7 @@ pub(super) async fn run(
         attempts: JoinSet::new(),
         rounds: JoinSet::new(),
         unwritten: Unwritten::default(),
+        first: 1,
         delete_at: None,
     };
     courier.serve().await
@@ -110,11 +113,14 @@ impl Courier<'_> {
     async fn serve(&mut self) -> Result<(), Failure> {
         self.holds.load().await?;
         self.ledger.settle().await?;
+        self.first = self.ledger.journal.first_sequence();
         let (drain, is_outbox) = (&self.shared.messaging().drain, self.kind.is_outbox());
         if is_outbox {
             let dead = plumbing::count_dead(&self.journals).await?;
             self.ledger.with(|ledger, _| ledger.dead_letters = dead);
         }
+        // Its deadline rarely changes, so it is not registered again in each iteration.
+        let mut nap = Box::pin(sleep_until(Instant::now()));
         loop {
             if is_outbox && self.departure.has_started() {
                 return Box::pin(self.hand_over()).await;
@@ -137,7 +143,9 @@ impl Courier<'_> {
             let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
             let times = [next_at, self.unwritten.next_at(), self.delete_at];
             let wake_at = times.into_iter().flatten().min();
-            let nap = async { sleep_until(wake_at.unwrap_or_else(Instant::now)).await };
+            if let Some(at) = wake_at.filter(|at| *at != nap.deadline()) {
+                nap.as_mut().reset(at);
+            }
             tokio::select! {
                 Some(ended) = self.attempts.join_next() => {
                     let (id, attempted) = ended?;
@@ -155,7 +163,7 @@ impl Courier<'_> {
                     }
                 },
                 () = self.ledger.woken() => self.ledger.settle().await?,
-                () = nap, if wake_at.is_some() => {}
+                () = &mut nap, if wake_at.is_some() => {}
                 () = self.departure.started(), if is_outbox => {}
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
@@ -447,11 +455,8 @@ impl Courier<'_> {
             self.ledger
                 .with(|ledger, _| drop(ledger.stale_copies.drain(written)));
         }
-        let (count, now) = (
-            (needless + 1).saturating_sub(journal.first_sequence()),
-            Instant::now(),
-        );
-        let is_purging = journal.first_sequence() <= self.ledger.with(|ledger, _| ledger.purge_to);
+        let (count, now) = ((needless + 1).saturating_sub(self.first), Instant::now());
+        let is_purging = self.first <= self.ledger.with(|ledger, _| ledger.purge_to);
         if count == 0 {
             self.delete_at = None;
         } else if is_purging
@@ -459,6 +464,7 @@ impl Courier<'_> {
             || self.delete_at.is_some_and(|at| at <= now)
         {
             delete_to(journal, needless).await?;
+            self.first = journal.first_sequence();
             self.delete_at = None;
         } else {
             self.delete_at.get_or_insert(now + DELETE_AFTER.1);

@@ -11,7 +11,7 @@
 //! normally reads nothing back. It reads the storage at its start, and whenever events are missing.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -54,6 +54,8 @@ pub(super) struct Followed<T: Table> {
     state: Mutex<State<T>>,
     reading: tokio::sync::Mutex<()>,
     wake: Notify,
+    /// Below this sequence number, writers apply their events instead of waking the worker.
+    wake_at: AtomicU64,
     /// Whether a write was abandoned that may still be in the store's queue.
     is_in_doubt: AtomicBool,
 }
@@ -80,6 +82,7 @@ impl<T: Table> Followed<T> {
             }),
             reading: tokio::sync::Mutex::default(),
             wake: Notify::new(),
+            wake_at: AtomicU64::new(0),
             is_in_doubt: AtomicBool::new(false),
         })
     }
@@ -182,6 +185,29 @@ impl<T: Table> Followed<T> {
         self.wake.notified().await;
     }
 
+    /// Like [`woken`](Self::woken), but events before `sequence` normally reach the table without
+    /// waking the worker.
+    pub(super) async fn woken_at(&self, sequence: u64) {
+        struct Reset<'a>(&'a AtomicU64);
+        impl Drop for Reset<'_> {
+            fn drop(&mut self) {
+                self.0.store(0, Ordering::SeqCst);
+            }
+        }
+        self.wake_at.store(sequence, Ordering::SeqCst);
+        let _reset = Reset(&self.wake_at);
+        self.woken().await;
+    }
+
+    /// Tries to apply the events up to `last` without the worker, which handles gaps and errors.
+    fn applies_alone(&self, last: u64) -> bool {
+        last < self.wake_at.load(Ordering::SeqCst)
+            && self
+                .reading
+                .try_lock()
+                .is_ok_and(|_reading| self.apply_recent().is_ok_and(|read| read >= last))
+    }
+
     /// Like [`catch_up`](Self::catch_up), but first waits for the outcome of abandoned writes.
     pub(super) async fn settle(&self) -> Result<(), Failure> {
         if self.is_in_doubt.swap(false, Ordering::AcqRel) {
@@ -211,11 +237,18 @@ struct Marked<T: Table> {
 
 impl<T: Table> Writing for Marked<T> {
     fn is_durable(&mut self) {
-        let last = self.followed.journal.last_sequence();
-        let mut state = self.followed.state.locked();
-        if let Some((_, at)) = self.key.take().and_then(|key| state.marks.get_mut(&key)) {
+        let (Some(key), followed) = (self.key.take(), &self.followed) else {
+            return;
+        };
+        let last = followed.journal.last_sequence();
+        if followed.applies_alone(last) {
+            followed.state.locked().marks.remove(&key);
+            return;
+        }
+        if let Some((_, at)) = followed.state.locked().marks.get_mut(&key) {
             *at = Some(last);
         }
+        followed.wake();
     }
 }
 
@@ -225,13 +258,14 @@ impl<T: Table> Drop for Marked<T> {
         if let Some(key) = self.key {
             self.followed.state.locked().marks.remove(&key);
             self.followed.is_in_doubt.store(true, Ordering::Release);
+            self.followed.wake();
         }
-        self.followed.wake();
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
     use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
     use treewarden_persistence::{Appending, Expected, NewEvent, Store};
     use treewarden_test_support::seeds::Random;
@@ -280,6 +314,29 @@ mod tests {
         }
         table.catch_up().await.unwrap_err();
         assert_eq!(seen(&table).await.len(), 60);
+    }
+
+    #[tokio::test]
+    async fn writer_wakes_the_worker_only_at_its_threshold_or_after_a_gap() {
+        let store = Store::open(SimulatedDisk::seeded(1).storage())
+            .await
+            .unwrap();
+        let table = follow(&store);
+        let wakes = async |threshold| {
+            let mut worker = Box::pin(table.woken_at(threshold));
+            assert!((&mut worker).now_or_never().is_none());
+            let mut mark = table.mark(0, ());
+            append(&table.journal, &[]).await.unwrap();
+            mark.is_durable();
+            drop(mark);
+            worker.now_or_never().is_some()
+        };
+        let events_and_marks = || table.view(0, |seen, marks| (seen.0.len(), marks.count()));
+        assert_eq!((wakes(4).await, events_and_marks()), (false, (2, 0)));
+        assert_eq!((wakes(4).await, events_and_marks()), (true, (2, 1)));
+        table.catch_up().await.unwrap();
+        append(&store.journal("table"), &[]).await.unwrap();
+        assert_eq!((wakes(u64::MAX).await, events_and_marks()), (true, (4, 1)));
     }
 
     #[tokio::test]

@@ -46,8 +46,8 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         let observed = now();
         let step = (started.elapsed() / 2).clamp(EXPIRY_STEP.0, EXPIRY_STEP.1);
         let due = observed + step.min(retention / 16) + Duration::from_millis(1);
-        // Under steady load a notification is always ready, so the timeout alone would not fire.
-        while now() < due && timeout_at(due, keys.woken()).await.is_ok() {
+        // Under steady load a notification can always be ready, and the timeout would not fire.
+        while now() < due && timeout_at(due, keys.woken_at(u64::MAX)).await.is_ok() {
             keys.settle().await?;
         }
         ages.advance((now() - observed).as_millis() as u64);
@@ -81,7 +81,8 @@ async fn try_compact(receipts: &Followed<Receipts>) -> Result<Infallible, Failur
         if journal.last_sequence() + 1 - journal.first_sequence() >= RECEIPTS_MAX {
             merge(receipts).await?;
         }
-        receipts.woken().await;
+        let full_at = journal.first_sequence() + RECEIPTS_MAX - 1;
+        receipts.woken_at(full_at).await;
     }
 }
 
