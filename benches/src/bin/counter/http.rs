@@ -21,8 +21,20 @@ impl Connection {
 
     /// Sends a `POST`, and returns the body of the response if its status is 200.
     pub(crate) async fn post(&mut self, path: &str) -> io::Result<Option<&str>> {
+        self.post_with(path, "").await
+    }
+
+    /// Like [`post`](Self::post), with further headers. Each of them ends with a line break.
+    pub(crate) async fn post_with(
+        &mut self,
+        path: &str,
+        headers: &str,
+    ) -> io::Result<Option<&str>> {
         self.buffer.clear();
-        write!(self.buffer, "POST {path} HTTP/1.1\r\nhost: bench\r\n\r\n")?;
+        write!(
+            self.buffer,
+            "POST {path} HTTP/1.1\r\nhost: bench\r\n{headers}\r\n"
+        )?;
         self.stream.write_all(&self.buffer).await?;
         self.buffer.clear();
         let body = loop {

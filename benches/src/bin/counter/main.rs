@@ -13,6 +13,7 @@ use lexopt::prelude::*;
 use self::measure::{Load, Measurement, ROWS};
 use self::servers::Setup;
 
+mod app;
 mod http;
 mod measure;
 mod servers;
@@ -21,6 +22,7 @@ const HELP: &str = "\
 counter: a durable counter behind HTTP, in one process and on three nodes
 
 Usage: counter [OPTIONS]      (build the program `counter_server` first)
+       counter app --help     (messages and idempotency keys of an App)
 
   --rounds N        the median of this many rounds counts (default 3)
   --seconds N       how long each round applies load (default 5)
@@ -104,9 +106,7 @@ async fn compare(plan: &Plan) -> io::Result<()> {
     println!("|---|{}", "---|".repeat(columns.len()));
     for (row, name) in ROWS.iter().enumerate() {
         let cells = columns.values().map(|rounds| {
-            let mut values: Vec<f64> = rounds.iter().filter_map(|round| round[row]).collect();
-            values.sort_by(f64::total_cmp);
-            let median = values.get(values.len() / 2);
+            let median = median(rounds.iter().filter_map(|round| round[row]));
             median.map_or(" |".into(), |median| format!(" {median:.1} |"))
         });
         println!("| {name} |{}", cells.collect::<String>());
@@ -114,8 +114,21 @@ async fn compare(plan: &Plan) -> io::Result<()> {
     Ok(())
 }
 
+fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
+    let mut values: Vec<_> = values.collect();
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied()
+}
+
+fn main() -> ExitCode {
+    match std::env::args_os().nth(1).is_some_and(|it| it == "app") {
+        true => app::main(),
+        false => run(),
+    }
+}
+
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> ExitCode {
+async fn run() -> ExitCode {
     let result = match parse() {
         Ok(Some(plan)) => compare(&plan).await,
         Ok(None) => {

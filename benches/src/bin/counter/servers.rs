@@ -46,7 +46,7 @@ impl Setup {
 }
 
 /// Dropping it kills the processes.
-pub(crate) struct Servers(Vec<Child>);
+pub(crate) struct Servers(pub(crate) Vec<Child>);
 
 impl Servers {
     pub(crate) fn start(program: &Path, setup: Setup, load: &Load, dir: &Path) -> io::Result<Self> {
