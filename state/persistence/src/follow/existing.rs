@@ -11,6 +11,8 @@ use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
 use crate::log::Shared;
 use crate::log::format::entry::{Kind, Record};
+use crate::log::index::Located;
+use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{self, Cursor};
 
 /// A state counts as this many events in a batch, because each state takes a separate read.
@@ -24,6 +26,9 @@ pub(super) struct Existing {
     /// In the next journal.
     cursor: Option<Cursor>,
     memory: read::Batch,
+    prefetched: Prefetched,
+    /// How many journals of `rest` come after the prefetched ones.
+    uncovered: usize,
     /// How many events there are in `rest`.
     pub(super) left: u64,
 }
@@ -37,6 +42,23 @@ struct Rest {
     end: u64,
     /// Whether the journal holds a state. `next` is then its revision.
     is_state: bool,
+}
+
+impl Rest {
+    fn upcoming(&self, shared: &Shared) -> Upcoming {
+        let state = self.is_state.then(|| self.locate_state(shared)).flatten();
+        Upcoming {
+            journal: self.journal,
+            events: self.next..self.end,
+            snapshots: [state, None],
+        }
+    }
+
+    /// Returns `None` if the state has been replaced.
+    fn locate_state(&self, shared: &Shared) -> Option<Located> {
+        let newest = shared.index().journal(self.journal)?.snapshots[0];
+        newest.filter(|state| state.sequence == self.next)
+    }
 }
 
 impl Existing {
@@ -71,6 +93,8 @@ impl Existing {
         rest.reverse();
         Ok(Self {
             left: rest.iter().map(|journal| journal.end - journal.next).sum(),
+            prefetched: Prefetched::default(),
+            uncovered: rest.len(),
             rest,
             cursor: None,
             memory: read::Batch::default(),
@@ -90,16 +114,24 @@ impl Existing {
         batch: &mut Batch,
     ) -> Result<(), FollowError> {
         let mut seen = 0;
-        while seen < BATCH_EVENTS
-            && batch.size() < BATCH_BYTES
-            && let Some(rest) = self.rest.last_mut()
-        {
+        while seen < BATCH_EVENTS && batch.size() < BATCH_BYTES {
+            if self.rest.len() == self.uncovered {
+                let upcoming = self.rest.iter().rev().map(|rest| rest.upcoming(shared));
+                let prefetch = Prefetch::new(shared, upcoming, BATCH_BYTES);
+                self.uncovered -= prefetch.covered;
+                self.prefetched = prefetch.run(shared).await?;
+            }
+            let Some(rest) = self.rest.last_mut() else {
+                break;
+            };
             let Ok(Some(name)) = filter.journal(shared, rest.journal) else {
                 self.skip_deleted(filter);
                 continue;
             };
             if rest.is_state {
-                if let Some((kind, version, payload)) = read_state(shared, rest).await? {
+                if let Some((kind, version, payload)) =
+                    read_state(shared, &self.prefetched, rest).await?
+                {
                     let record = Record {
                         kind,
                         version,
@@ -113,7 +145,7 @@ impl Existing {
                 self.rest.pop();
                 continue;
             }
-            let begin = || Cursor::new(rest.journal, rest.next);
+            let begin = || Cursor::new(rest.journal, rest.next).with(&self.prefetched);
             let cursor = self.cursor.get_or_insert_with(begin);
             self.memory.clear();
             let left = usize::try_from(rest.end - rest.next).unwrap_or(usize::MAX);
@@ -167,15 +199,12 @@ impl Existing {
 /// in which case the reader finds its successor in the log.
 async fn read_state(
     shared: &Shared,
+    prefetched: &Prefetched,
     rest: &Rest,
 ) -> Result<Option<(u32, u32, Vec<u8>)>, ReadError> {
-    let locate = || {
-        let newest = shared.index().journal(rest.journal)?.snapshots[0];
-        newest.filter(|state| state.sequence == rest.next)
-    };
     let mut missing = None;
-    while let Some(located) = locate() {
-        match read::read_snapshot(shared, located).await {
+    while let Some(located) = rest.locate_state(shared) {
+        match read::read_snapshot_with(shared, prefetched, located).await {
             Err(error) if read::may_have_moved(&error, located.segment, &mut missing) => {}
             state => return state.map(Some),
         }

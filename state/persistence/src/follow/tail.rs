@@ -58,14 +58,16 @@ pub(super) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
 }
 
 impl Tail {
-    /// At the beginning of the segment that has this position.
+    /// Returns a frame that starts at or before this position, in the same segment.
     pub(super) fn before(shared: &Shared, position: u64) -> Result<Self, FollowError> {
         let (segment, first) =
             segment_at(shared, position).ok_or_else(|| gone(shared, position))?;
+        let frame = shared.index().frame_before(segment, position);
+        let (position, offset) = frame.unwrap_or((first, header::LENGTH));
         Ok(Self {
             segment,
-            offset: header::LENGTH,
-            position: first,
+            offset,
+            position,
         })
     }
 

@@ -362,7 +362,7 @@ impl Log {
             for (recent, write, last) in kept {
                 recent.locked().add(write, last);
             }
-            index.position = self.position;
+            index.advance(self.position, self.segment.end);
             if index.erased_bytes >= self.segment.length {
                 (index.erased_bytes, self.has_finished) = (0, true);
             }

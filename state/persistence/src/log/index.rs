@@ -14,6 +14,9 @@ use super::format::entry::{Entry, Kind};
 use super::format::{ERASING_VERSION, varint};
 use super::sparse::Sparse;
 
+/// The index records the start of one frame in this many bytes.
+const FRAME_SPACING: u64 = 64 << 10;
+
 /// All journals of a store, by number.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
@@ -38,6 +41,9 @@ pub(crate) struct Index {
     pub(crate) position: u64,
     /// The first position of each segment, also of the one that is being written.
     begun: BTreeMap<u32, u64>,
+    /// The position and the offset of some frames of the segment that is being written. A follower
+    /// starts at one of them instead of reading the whole segment.
+    frames: Vec<(u64, u64)>,
 }
 
 /// The journals that one segment has changed.
@@ -214,6 +220,22 @@ impl Index {
     /// A segment begins at this position. What the one before has from there on is void.
     pub(crate) fn begin(&mut self, segment: u32, position: u64) {
         self.begun.insert(segment, position);
+        self.frames = Vec::new();
+    }
+
+    /// Records the position and the offset at which the next frame will start.
+    pub(crate) fn advance(&mut self, position: u64, offset: u64) {
+        self.position = position;
+        if offset >= self.frames.last().map_or(0, |last| last.1) + FRAME_SPACING {
+            self.frames.push((position, offset));
+        }
+    }
+
+    /// Returns the position and the offset of a frame that starts at or shortly before `position`.
+    pub(crate) fn frame_before(&self, segment: u32, position: u64) -> Option<(u64, u64)> {
+        let is_current = self.begun.keys().next_back() == Some(&segment);
+        let frame = self.frames.iter().rfind(|frame| frame.0 <= position);
+        frame.copied().filter(|_| is_current)
     }
 
     /// The segments that are still there and the first position of each, the oldest first.

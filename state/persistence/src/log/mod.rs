@@ -19,6 +19,7 @@
 //! | `binding` | the number that the name of a handle stands for |
 //! | `read` | the events of one journal |
 //! | `recent` | the latest events of a handle, in memory |
+//! | `prefetch` | fetches scattered entries in batches |
 //! | `retention` | which segment goes next (pure) |
 //! | `tidy` | writes again what is still needed of it |
 //! | `view` | a log as others see it who do not write it |
@@ -46,6 +47,7 @@ pub(crate) mod gap;
 mod hold;
 pub(crate) mod index;
 mod opening;
+pub(crate) mod prefetch;
 pub(crate) mod read;
 pub(crate) mod recent;
 mod retention;

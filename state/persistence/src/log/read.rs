@@ -4,6 +4,7 @@ use super::format::ChecksumSeed;
 use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
 use super::format::table;
 use super::index::{Entries, Located};
+use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_length};
 use super::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
@@ -11,6 +12,8 @@ use crate::storage::StorageErrorKind;
 const GAP_MAX: u32 = 4 << 10;
 /// How much is read at a time, unless one entry is longer.
 const PIECE: u32 = 256 << 10;
+/// The least that is read for an entry whose length is an estimate.
+const ENTRY_MIN: usize = 512;
 
 /// A place in a journal from which it goes on.
 #[derive(Debug)]
@@ -22,6 +25,7 @@ pub(crate) struct Cursor {
     segment: u32,
     run: Option<OpenRun>,
     buffer: Vec<u8>,
+    prefetched: Prefetched,
 }
 
 /// The rest of a run.
@@ -34,11 +38,17 @@ struct OpenRun {
     offsets: Vec<u32>,
     /// The next entry in `offsets`.
     at: usize,
+    /// The size of all records of the run when it was looked up.
+    bytes: u32,
+    /// The estimated length of an entry in `offsets`.
+    entry_length: usize,
 }
 
 /// What the index says about a run.
 struct FoundRun {
     first: u64,
+    end: u64,
+    bytes: u32,
     segment: u32,
     is_cut: bool,
     /// How many of its entries were read before.
@@ -118,7 +128,14 @@ impl Cursor {
             segment: 0,
             run: None,
             buffer: Vec::new(),
+            prefetched: Prefetched::default(),
         }
+    }
+
+    /// Uses entries that were fetched together with those of other journals.
+    pub(crate) fn with(mut self, prefetched: &Prefetched) -> Self {
+        self.prefetched = prefetched.clone();
+        self
     }
 
     /// The next sequence.
@@ -157,12 +174,26 @@ impl Cursor {
         bytes_max: usize,
         events_max: usize,
     ) -> Result<bool, ReadError> {
-        if !self.has_entries() && !self.find_run(shared).await? {
+        let (bytes, events) = (bytes_max - batch.size(), events_max - batch.len());
+        if !self.has_entries() && !self.find_run(shared, bytes, events).await? {
+            self.prefetched = Prefetched::default();
             return Ok(false);
+        }
+        if let Some(run) = &self.run
+            && self.should_prefetch(shared, run.segment, run.offsets[run.at])
+        {
+            let offsets = &run.offsets[run.at..];
+            let offsets = &offsets[..events.min(offsets.len())];
+            let prefetch = Prefetch::of_entries(run.segment, offsets, run.entry_length, bytes);
+            self.prefetched = prefetch.run(shared).await?;
         }
         self.read_piece(shared, batch, bytes_max, events_max)
             .await?;
         Ok(true)
+    }
+
+    fn should_prefetch(&self, shared: &Shared, segment: u32, offset: u32) -> bool {
+        shared.reader.as_ranges().is_some() && self.prefetched.at(segment, offset).is_none()
     }
 
     fn has_entries(&self) -> bool {
@@ -210,6 +241,8 @@ impl Cursor {
         Ok(Some(FoundRun {
             first,
             segment,
+            end: run.end,
+            bytes: run.bytes,
             is_cut: run.is_cut,
             passed,
             entries,
@@ -217,9 +250,18 @@ impl Cursor {
     }
 
     /// Finds the run with the next event. `false`: there is none yet.
-    async fn find_run(&mut self, shared: &Shared) -> Result<bool, ReadError> {
+    ///
+    /// The caller is about to read up to `bytes_max` bytes or `events_max` events.
+    async fn find_run(
+        &mut self,
+        shared: &Shared,
+        bytes_max: usize,
+        events_max: usize,
+    ) -> Result<bool, ReadError> {
         let Some(FoundRun {
             first,
+            end,
+            bytes,
             segment,
             is_cut,
             passed,
@@ -230,10 +272,27 @@ impl Cursor {
         };
         self.segment = segment;
         let is_new = passed == 0;
+        let likely = |offsets: &[u32], next| likely_entry(first..end, offsets.len(), next);
+        let first_read = match &entries {
+            Entries::Here(offsets) => offsets.get(likely(offsets, self.next)),
+            Entries::InTable(at) => Some(at),
+        };
+        if is_new && first_read.is_some_and(|&at| self.should_prefetch(shared, segment, at)) {
+            let upcoming = Upcoming {
+                journal: self.journal,
+                events: self.next..self.next.saturating_add(events_max as u64),
+                ..Upcoming::default()
+            };
+            let prefetch = Prefetch::new(shared, [upcoming].into_iter(), bytes_max);
+            self.prefetched = prefetch.run(shared).await?;
+        }
         let offsets = match entries {
             Entries::Here(offsets) => offsets,
             Entries::InTable(at) => {
-                let mut offsets = read_offsets(shared, segment, at).await?;
+                let mut offsets = match self.prefetched.offsets(segment, at) {
+                    Some(offsets) => offsets,
+                    None => read_offsets(shared, segment, at).await?,
+                };
                 offsets.drain(..passed.min(offsets.len()));
                 offsets
             }
@@ -241,7 +300,14 @@ impl Cursor {
         if offsets.is_empty() {
             return Err(damaged(segment, 0, "events are missing in its table"));
         }
+        let passed_bytes = self
+            .run
+            .as_ref()
+            .filter(|_| !is_new)
+            .map_or(0, |old| old.bytes);
         let mut run = OpenRun {
+            bytes,
+            entry_length: likely_length(bytes.saturating_sub(passed_bytes), offsets.len()),
             first,
             segment,
             passed,
@@ -249,23 +315,33 @@ impl Cursor {
             at: 0,
         };
         if is_new && (self.next > first || is_cut) {
-            run.at = self.search(shared, &run).await?;
+            run.at = self
+                .search(shared, &run, likely(&run.offsets, self.next))
+                .await?;
         }
         self.run = Some(run);
         Ok(true)
     }
 
-    /// Finds the entry with the next event, by halves.
-    async fn search(&mut self, shared: &Shared, run: &OpenRun) -> Result<usize, ReadError> {
-        let (mut low, mut high) = (0, run.offsets.len());
+    /// Finds the entry with the next event, by a binary search that starts at the `likely` one.
+    async fn search(
+        &self,
+        shared: &Shared,
+        run: &OpenRun,
+        likely: usize,
+    ) -> Result<usize, ReadError> {
+        let (mut low, mut middle, mut high) = (0, likely, run.offsets.len());
         while high - low > 1 {
-            let middle = low + (high - low) / 2;
-            let offset = run.offsets[middle];
-            let (entry, _) = read_entry(shared, run.segment, offset, &mut self.buffer).await?;
-            match entry.sequence <= self.next {
-                true => low = middle,
-                false => high = middle,
+            let (segment, offset) = (run.segment, run.offsets[middle]);
+            let length = run.entry_length.max(ENTRY_MIN);
+            let bytes = entry_bytes(shared, &self.prefetched, segment, offset, length).await?;
+            let entry = check_entry(shared, segment, offset, &bytes)?;
+            match self.next.checked_sub(entry.sequence) {
+                Some(within) if within < entry.count.into() => return Ok(middle),
+                Some(_) => low = middle,
+                None => high = middle,
             }
+            middle = low + (high - low) / 2;
         }
         Ok(low)
     }
@@ -281,27 +357,16 @@ impl Cursor {
         let run = self.run.as_mut().expect("a run was found");
         let segment = run.segment;
         let place = ChecksumSeed::new(shared.store, segment.into());
-        let file = file_of(segment.into());
         let start = run.offsets[run.at];
-        let mut end = start;
-        for &offset in &run.offsets[run.at..] {
-            if offset - end > GAP_MAX || offset - start > PIECE {
-                break;
-            }
-            end = offset;
-        }
-        // The last one is read as far as its length is known.
-        let wanted = (end - start + GAP_MAX) as usize;
-        if self.buffer.len() < wanted {
-            self.buffer = vec![0; wanted];
-        }
-        let into = &mut self.buffer[..wanted];
-        let read = shared.reader.read_at(&file, start.into(), into).await?;
+        let (piece, end) = match self.prefetched.at(segment, start) {
+            Some(prefetched) => prefetched,
+            None => run.read_close(shared, &mut self.buffer).await?,
+        };
         while let Some(&offset) = run.offsets.get(run.at) {
             if offset > end || batch.size() >= bytes_max || batch.len() >= events_max {
                 return Ok(());
             }
-            let rest = &self.buffer[((offset - start) as usize).min(read)..read];
+            let rest = piece.get((offset - start) as usize..).unwrap_or_default();
             let length = match rest.len() >= PREFIX {
                 true => Entry::length(rest),
                 false => usize::MAX,
@@ -312,7 +377,7 @@ impl Cursor {
                 Some(bytes) => bytes,
                 None if offset > start => return Ok(()), // begins the next piece
                 None => {
-                    long = read_long(shared, segment, offset).await?;
+                    long = complete_entry(shared, segment, offset, rest.to_vec()).await?;
                     &long[..]
                 }
             };
@@ -338,6 +403,33 @@ impl Cursor {
     }
 }
 
+impl OpenRun {
+    /// Reads the next entries that are close together. Also returns the offset of the last one.
+    async fn read_close<'b>(
+        &self,
+        shared: &Shared,
+        buffer: &'b mut Vec<u8>,
+    ) -> Result<(&'b [u8], u32), ReadError> {
+        let start = self.offsets[self.at];
+        let mut end = start;
+        for &offset in &self.offsets[self.at..] {
+            if offset - end > GAP_MAX || offset - start > PIECE {
+                break;
+            }
+            end = offset;
+        }
+        // The last entry may be longer than the average.
+        let last = self.entry_length.min(PIECE as usize) + ENTRY_MIN;
+        let wanted = (end - start) as usize + last;
+        if buffer.len() < wanted {
+            *buffer = vec![0; wanted];
+        }
+        let (file, into) = (file_of(self.segment.into()), &mut buffer[..wanted]);
+        let read = shared.reader.read_at(&file, start.into(), into).await?;
+        Ok((&buffer[..read], end))
+    }
+}
+
 /// Whether to ask the index again: a segment can be retired between the look at the index and the read, and what is left of it lies elsewhere then.
 /// It is lost only if the index names the segment that was `missing` once more.
 pub(crate) fn may_have_moved(error: &ReadError, segment: u32, missing: &mut Option<u32>) -> bool {
@@ -350,14 +442,29 @@ pub(crate) async fn read_snapshot(
     shared: &Shared,
     located: Located,
 ) -> Result<(u32, u32, Vec<u8>), ReadError> {
-    read_whole(shared, located)
+    read_snapshot_with(shared, &Prefetched::default(), located).await
+}
+
+/// Like [`read_snapshot`], for a snapshot that may have been prefetched.
+pub(crate) async fn read_snapshot_with(
+    shared: &Shared,
+    prefetched: &Prefetched,
+    located: Located,
+) -> Result<(u32, u32, Vec<u8>), ReadError> {
+    read_whole(shared, prefetched, located)
         .await
         .inspect_err(|error| shared.failed_to_read(error))
 }
 
-async fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<u8>), ReadError> {
-    let mut buffer = Vec::new();
-    let (entry, _) = read_entry(shared, located.segment, located.offset, &mut buffer).await?;
+async fn read_whole(
+    shared: &Shared,
+    prefetched: &Prefetched,
+    located: Located,
+) -> Result<(u32, u32, Vec<u8>), ReadError> {
+    let (segment, offset) = (located.segment, located.offset);
+    let length = likely_length(located.length, 1);
+    let bytes = entry_bytes(shared, prefetched, segment, offset, length).await?;
+    let entry = check_entry(shared, segment, offset, &bytes)?;
     let mut records = entry.records;
     let record = Record::take(&mut records).filter(|_| entry.sequence == located.sequence);
     let record = record
@@ -365,32 +472,45 @@ async fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<
     Ok((record.kind, record.version, record.payload.to_vec()))
 }
 
-/// Reads one entry, and checks it.
-async fn read_entry<'b>(
+fn check_entry<'b>(
     shared: &Shared,
     segment: u32,
     offset: u32,
-    buffer: &'b mut Vec<u8>,
-) -> Result<(Entry<'b>, usize), ReadError> {
+    bytes: &'b [u8],
+) -> Result<Entry<'b>, ReadError> {
     let place = ChecksumSeed::new(shared.store, segment.into());
-    *buffer = read_long(shared, segment, offset).await?;
-    let length = buffer.len();
-    let entry = Entry::check(place, offset.into(), buffer);
-    let what = "an entry is corrupt";
-    entry
-        .map(|entry| (entry, length))
-        .ok_or_else(|| damaged(segment, offset, what))
+    let entry = Entry::check(place, offset.into(), bytes);
+    entry.ok_or_else(|| damaged(segment, offset, "an entry is corrupt"))
 }
 
-/// The bytes of one entry, however long it is.
-async fn read_long(shared: &Shared, segment: u32, offset: u32) -> Result<Vec<u8>, ReadError> {
-    let file = file_of(segment.into());
-    let mut bytes = vec![0; 512];
+/// Returns the bytes of one entry. That takes one read if it has at most `length` bytes.
+async fn entry_bytes(
+    shared: &Shared,
+    prefetched: &Prefetched,
+    segment: u32,
+    offset: u32,
+    length: usize,
+) -> Result<Vec<u8>, ReadError> {
+    if let Some(bytes) = prefetched.entry(segment, offset) {
+        return Ok(bytes.to_vec());
+    }
+    let (file, mut bytes) = (file_of(segment.into()), vec![0; length]);
     let read = shared
         .reader
         .read_at(&file, offset.into(), &mut bytes)
         .await?;
     bytes.truncate(read);
+    complete_entry(shared, segment, offset, bytes).await
+}
+
+/// Returns all bytes of the entry that starts with `bytes`.
+async fn complete_entry(
+    shared: &Shared,
+    segment: u32,
+    offset: u32,
+    mut bytes: Vec<u8>,
+) -> Result<Vec<u8>, ReadError> {
+    let (file, read) = (file_of(segment.into()), bytes.len());
     let too_long = super::TRANSACTION_MAX + HEAD_MAX;
     let length = match bytes.len() >= PREFIX {
         true => Entry::length(&bytes),

@@ -1,5 +1,7 @@
 //! The writer and the tidier, with the order of their transactions chosen by the test.
 
+use std::sync::Arc;
+
 use treewarden_test_support::seeds;
 
 use self::seeds::{Random, for_seeds};
@@ -10,7 +12,10 @@ use super::{
     AppendError, Binding, Log, OnDamage, Opening, Outcome, Series, Target, Transaction, Write,
 };
 use crate::pool::block_on;
-use crate::storage::{Fault, Operation, SimulatedDisk};
+use crate::storage::{
+    Fault, FileName, FileRange, Operation, RangeReader, Reader, SimulatedDisk, StorageError,
+    StorageFuture,
+};
 
 /// A log, and what its journals should have.
 struct Written {
@@ -39,6 +44,30 @@ fn open(disk: &SimulatedDisk) -> Log {
     Log::open(Box::new(disk.storage()), opening).unwrap().0
 }
 
+/// A reader for which the log prefetches.
+struct Batching(Arc<dyn Reader>);
+
+impl Reader for Batching {
+    fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
+        self.0.read(file, offset, into)
+    }
+
+    fn as_ranges(&self) -> Option<&dyn RangeReader> {
+        Some(self)
+    }
+}
+
+impl RangeReader for Batching {
+    fn read_ranges<'a>(&'a self, ranges: &'a [FileRange]) -> StorageFuture<'a, Vec<Vec<u8>>> {
+        let read = |range: &FileRange| {
+            let mut bytes = vec![0; range.length];
+            let read = self.read(&range.file, range.offset, &mut bytes)?;
+            Ok(bytes[..read].to_vec())
+        };
+        Box::pin(std::future::ready(ranges.iter().map(read).collect()))
+    }
+}
+
 const NAMES: [&str; 4] = ["a", "b", "c", "d"];
 
 fn write(journal: u32, kind: Kind, sequence: u64, payload: &[u8]) -> Write {
@@ -61,7 +90,11 @@ fn write(journal: u32, kind: Kind, sequence: u64, payload: &[u8]) -> Write {
 impl Written {
     fn new(seed: u64) -> Self {
         let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
-        let log = open(&disk);
+        let mut log = open(&disk);
+        if seed.is_multiple_of(2) {
+            let shared = Arc::get_mut(&mut log.shared).unwrap();
+            shared.reader = Arc::new(Batching(shared.reader.clone()));
+        }
         Self {
             disk,
             log,
@@ -321,4 +354,36 @@ fn deleted_journals_leave_nothing_in_the_index() {
     assert_eq!(written.log.shared.index().footprint(), 0);
     written.disk.cut_power();
     assert_eq!(open(&written.disk).shared.index().footprint(), 0);
+}
+
+#[test]
+fn cursors_read_uneven_entries_from_any_event_while_the_log_changes() {
+    for_seeds(20, |seed| {
+        let (mut random, mut written) = (Random::new(seed), Written::new(seed));
+        let mut cursors = Vec::new();
+        for _ in 0..60 {
+            let mut entry = write(0, Kind::Events, 0, &[]);
+            (entry.records, entry.count) = (Vec::new(), 1 + random.below(4) as u32);
+            for _ in 0..entry.count {
+                let event = written.event(0, 1 << random.below(12));
+                entry.records.extend(&event.writes()[0].records);
+            }
+            written.commit(&Transaction::One(entry)).unwrap();
+            written.append(1, random.below(2), 1500);
+            if random.below(15) == 0 {
+                written.waste();
+                written.tidy(|_| Vec::new());
+            }
+            let last = written.journals[0].last;
+            cursors.push(Cursor::new(0, 1 + random.below(last)));
+            for cursor in cursors.iter_mut().rev().take(8) {
+                let (first, mut batch) = (cursor.next(), Batch::default());
+                let (bytes, events) = (1 << random.below(16), 1 << random.below(6));
+                block_on(cursor.read(&written.log.shared, &mut batch, bytes, events)).unwrap();
+                let found = batch.events().map(|(at, event)| (at, event.payload[0]));
+                assert!(found.eq((first..cursor.next()).map(|at| (at, at as u8))));
+                assert!(batch.size() >= bytes || batch.len() >= events || cursor.next() > last);
+            }
+        }
+    });
 }

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use super::format::entry::{Kind, Record};
 use super::index::{Journal, Located};
-use super::read::{Batch, Cursor, read_snapshot};
+use super::prefetch::{Prefetch, Prefetched, Upcoming};
+use super::read::{Batch, Cursor, read_snapshot_with};
 use super::retention::{Census, next_to_go};
 use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write};
 
@@ -62,6 +63,20 @@ enum Need {
     Events(u64, u64, u64),
     Snapshot(u64, Located),
     Name(u64),
+}
+
+impl Need {
+    fn upcoming(&self) -> Upcoming {
+        let mut upcoming = Upcoming::default();
+        match *self {
+            Self::Events(journal, first, end) => {
+                (upcoming.journal, upcoming.events) = (journal, first..end);
+            }
+            Self::Snapshot(_, located) => upcoming.snapshots[0] = Some(located),
+            Self::Name(_) => {}
+        }
+        upcoming
+    }
 }
 
 /// Retires segments as long as that is worth it.
@@ -187,13 +202,21 @@ async fn write_again(
         piece,
         writes: Vec::new(),
         size: 0,
+        prefetched: Prefetched::default(),
         submit,
     };
-    for need in needs {
-        match need {
+    let mut covered = 0;
+    for (at, need) in needs.iter().enumerate() {
+        if at == covered {
+            let prefetch = Prefetch::new(shared, needs[at..].iter().map(Need::upcoming), piece);
+            covered += prefetch.covered;
+            copies.prefetched = prefetch.run(shared).await?;
+        }
+        match *need {
             Need::Events(journal, first, end) => copies.events(shared, journal, first, end).await?,
             Need::Snapshot(journal, located) => {
-                let (kind, version, payload) = read_snapshot(shared, located).await?;
+                let (kind, version, payload) =
+                    read_snapshot_with(shared, &copies.prefetched, located).await?;
                 let mut records = Vec::with_capacity(payload.len() + 16);
                 let record = Record {
                     kind,
@@ -221,6 +244,7 @@ struct Copies<'s, S> {
     piece: usize,
     writes: Vec<Write>,
     size: usize,
+    prefetched: Prefetched,
     submit: &'s mut S,
 }
 
@@ -232,7 +256,7 @@ impl<S: Submit> Copies<'_, S> {
         first: u64,
         end: u64,
     ) -> Result<(), Stopped> {
-        let mut cursor = Cursor::new(journal, first);
+        let mut cursor = Cursor::new(journal, first).with(&self.prefetched);
         let mut batch = Batch::default();
         while cursor.next() < end {
             batch.clear();

@@ -21,6 +21,7 @@ mod io;
 mod name;
 #[cfg(feature = "postgres")]
 mod postgres;
+mod ranges;
 mod revocable;
 mod simulated;
 
@@ -40,6 +41,8 @@ pub use self::postgres::Postgres;
 #[cfg(feature = "postgres")]
 #[doc(hidden)]
 pub use self::postgres::{PostgresService, ServiceStatus};
+#[doc(hidden)]
+pub use self::ranges::{FileRange, RangeReader};
 #[doc(hidden)]
 pub use self::revocable::Revocable;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
@@ -280,6 +283,12 @@ pub trait Reader: Send + Sync + 'static {
     /// Returns the asynchronous reader of a storage that waits for a network. The default is
     /// `None`.
     fn as_async(&self) -> Option<&dyn AsyncReader> {
+        None
+    }
+
+    /// Returns the reader of a storage that can batch its reads. Not part of the public API.
+    #[doc(hidden)]
+    fn as_ranges(&self) -> Option<&dyn RangeReader> {
         None
     }
 

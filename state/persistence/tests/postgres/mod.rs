@@ -12,6 +12,7 @@ use treewarden_test_support::postgres as server;
 mod service;
 mod sharing;
 mod storage;
+mod traffic;
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Stdio};

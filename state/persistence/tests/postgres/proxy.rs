@@ -15,6 +15,8 @@ pub(crate) struct Proxy {
     pub(crate) connections: AtomicU64,
     /// The number of round trips, including those of connecting.
     pub(crate) requests: AtomicU64,
+    /// The number of bytes that the server has sent.
+    pub(crate) fetched: AtomicU64,
     pub(crate) latency_ms: AtomicU64,
     /// While this is set, requests wait in the proxy.
     pub(crate) is_paused: AtomicBool,
@@ -62,7 +64,13 @@ impl Proxy {
 fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
     thread::scope(|scope| {
         scope.spawn(|| {
-            let _ = std::io::copy(&mut &*server, &mut &*client);
+            let mut bytes = vec![0; 64 << 10];
+            while let Ok(read @ 1..) = (&*server).read(&mut bytes) {
+                proxy.fetched.fetch_add(read as u64, Ordering::Relaxed);
+                if (&*client).write_all(&bytes[..read]).is_err() {
+                    break;
+                }
+            }
             let _ = client.shutdown(Shutdown::Both);
         });
         let mut bytes = vec![0; 64 << 10];

@@ -16,7 +16,8 @@ use super::cut::Placement;
 use super::format::{self, Body, Change, Mark, Summary, Value};
 use super::restoring::MARKER;
 use crate::log::index::Journal;
-use crate::log::read::{Batch, Cursor, read_snapshot};
+use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
+use crate::log::read::{Batch, Cursor, read_snapshot_with};
 use crate::log::{Hold, ReadError, Shared};
 use crate::{Store, store};
 
@@ -170,10 +171,18 @@ impl Frozen {
     async fn read(&self, wants: Vec<Want>) -> Result<Piece, String> {
         let (mut changes, mut bodies) = (Vec::new(), Vec::new());
         let (mut served, mut partial, mut spent) = (0, None, 0);
-        for want in wants {
-            let copied = self.copy(&want, &mut spent).await;
-            let (change, body, is_complete) =
-                copied.map_err(|error| format!("failed to read {:?}: {error}", want.journal))?;
+        let (mut prefetched, mut covered) = (Prefetched::default(), 0);
+        for want in &wants {
+            let failed = |error| format!("failed to read {:?}: {error}", want.journal);
+            if served == covered {
+                let upcoming = wants[served..].iter();
+                let upcoming = upcoming.map(|want| self.upcoming(want).unwrap_or_default());
+                let prefetch = Prefetch::new(&self.shared, upcoming, BLOCK_BYTES - spent);
+                covered += prefetch.covered;
+                prefetched = prefetch.run(&self.shared).await.map_err(failed)?;
+            }
+            let copied = self.copy(want, &prefetched, &mut spent).await;
+            let (change, body, is_complete) = copied.map_err(failed)?;
             match is_complete {
                 true => served += 1,
                 false => partial.clone_from(&change.summary),
@@ -194,11 +203,26 @@ impl Frozen {
         })
     }
 
+    /// Returns what [`copy`](Self::copy) is likely to read.
+    fn upcoming(&self, want: &Want) -> Option<Upcoming> {
+        let index = self.shared.index();
+        let number = index.find(&want.journal)?;
+        let journal = index.journal(number)?;
+        let known = want.known.as_ref().filter(|_| want.is_continued);
+        let skipped = known.map_or(0, |known| known.last).max(journal.deleted);
+        Some(Upcoming {
+            journal: number,
+            events: skipped.saturating_add(1)..u64::MAX,
+            snapshots: journal.snapshots,
+        })
+    }
+
     /// Copies what the backup lacks of a journal, or the first events of that. Also returns
     /// whether the journal is complete.
     async fn copy(
         &self,
         want: &Want,
+        prefetched: &Prefetched,
         spent: &mut usize,
     ) -> Result<(Change, Body, bool), ReadError> {
         let missing = |sequence| ReadError::Missing {
@@ -219,7 +243,7 @@ impl Frozen {
         let mut kept = want.known.clone().filter(overlaps);
         if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
             let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
-            let (mut cursor, mut checksum) = (Cursor::new(number, deleted + 1), 0);
+            let (mut cursor, mut checksum) = (Cursor::new(number, deleted + 1).with(prefetched), 0);
             while is_comparable && cursor.next() <= known.last {
                 let events = self.events(&mut cursor, known.last, spent).await?;
                 let events = events.ok_or_else(|| missing(cursor.next()))?;
@@ -250,7 +274,7 @@ impl Frozen {
             first: summary.last + 1,
             ..Body::default()
         };
-        let mut cursor = Cursor::new(number, body.first);
+        let mut cursor = Cursor::new(number, body.first).with(prefetched);
         while summary.last < last && (body.events.is_empty() || *spent < BLOCK_BYTES) {
             let events = self.events(&mut cursor, last, spent).await?;
             for event in events.ok_or_else(|| missing(summary.last + 1))? {
@@ -263,7 +287,8 @@ impl Frozen {
         if is_complete {
             let mut values = Vec::new();
             for located in snapshots.into_iter().flatten() {
-                let (kind, version, payload) = read_snapshot(&self.shared, located).await?;
+                let (kind, version, payload) =
+                    read_snapshot_with(&self.shared, prefetched, located).await?;
                 let value = self.value(kind, version, payload.into(), spent);
                 values.push((located.sequence, value));
             }

@@ -7,6 +7,7 @@
 //! - If the server rejects a statement, the batch is split until the error has reached only the
 //!   calls that cause it.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,12 +20,13 @@ use tokio_postgres::Row;
 use tokio_postgres::types::{ToSql, Type};
 
 use super::failure::Failure;
+use super::operations::Chunks;
 use super::pool::Pool;
 use super::schema::Schema;
 use super::service::GUARD_SETTING;
 use crate::storage::StorageErrorKind::Failed;
 
-const CALLS_MAX: usize = 256;
+pub(super) const CALLS_MAX: usize = 256;
 /// Each schema adds locks to the transaction, and the server's lock table is small.
 const SCHEMAS_MAX: usize = 32;
 /// A batch is closed when its calls move this many bytes.
@@ -53,6 +55,18 @@ impl Function {
             Self::List => "log_list",
             Self::Read => "log_read",
         }
+    }
+
+    /// Returns the columns to select, if the statement already has this many requests and
+    /// parameters.
+    fn columns(self, requests: i64, parameters: usize) -> Cow<'static, str> {
+        let Self::Read = self else {
+            return "*".into();
+        };
+        // `starts` and `ends` are the fifth and the sixth array of `log_read`.
+        let element = |array| format!("(${})[request + 1 - {requests}]", parameters + array);
+        let chunk = Chunks::trimmed(("chunk_at", "chunk_bytes"), (&element(5), &element(6)));
+        format!("request, {chunk}").into()
     }
 }
 
@@ -203,7 +217,7 @@ fn split(calls: &[&Call], failure: &Failure) -> Vec<usize> {
     }
 }
 
-fn by_request(rows: Vec<Row>, calls: usize) -> Result<Vec<Vec<Row>>, Failure> {
+pub(super) fn by_request(rows: Vec<Row>, calls: usize) -> Result<Vec<Vec<Row>>, Failure> {
     let mut replies: Vec<Vec<Row>> = (0..calls).map(|_| Vec::new()).collect();
     for row in rows {
         let request: i64 = row.try_get(0)?;
@@ -220,7 +234,11 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     for calls in calls.chunk_by(|a, b| a.schema == b.schema && a.guard == b.guard) {
         let (schema, function) = (&calls[0].schema, calls[0].function.name());
         let union = if first == 0 { "" } else { " UNION ALL " };
-        let _ = write!(statement, "{union}SELECT * FROM {schema}.{function}(");
+        let columns = calls[0].function.columns(first, arrays.len());
+        let _ = write!(
+            statement,
+            "{union}SELECT {columns} FROM {schema}.{function}("
+        );
         let _ = match &calls[0].guard {
             None => write!(statement, "'{schema}'"),
             Some(guard) => write!(

@@ -1,7 +1,8 @@
 //! A cache of file ids and blocks, which saves round trips.
 //!
-//! The events of many journals are interleaved. A small read therefore fetches a whole block, which
-//! the next journal can reuse. All stores of a server share the memory for blocks.
+//! A read normally fetches only its own bytes. A whole block is fetched once the protocol overhead
+//! of the reads in it has reached half its size, so only blocks with many small reads are cached.
+//! All stores of a server share the memory for blocks.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,6 +18,8 @@ pub(super) const BLOCK: usize = 128 << 10;
 const CAPACITY: usize = 32 << 20;
 /// The approximate memory that a block takes in addition to its bytes.
 const OVERHEAD: usize = 256;
+/// The number of uncached blocks whose reads are counted. The counts restart above it.
+const COUNTED_MAX: usize = 4 * CAPACITY / BLOCK;
 
 /// A part of a file. Its bytes never change, but one shorter than [`BLOCK`] may have grown.
 pub(super) type Block = Arc<[u8]>;
@@ -35,6 +38,8 @@ struct Recent {
     /// Each block with the time of its last use.
     blocks: BTreeMap<Key, (u64, Block)>,
     by_use: BTreeMap<u64, Key>,
+    /// The protocol overhead of the reads in each uncached block, in bytes.
+    overheads: BTreeMap<Key, usize>,
     time: u64,
     bytes: usize,
 }
@@ -55,6 +60,7 @@ impl Recent {
 
     fn insert(&mut self, key: Key, block: Block) {
         self.remove(key);
+        self.overheads.remove(&key);
         self.time += 1;
         self.bytes += block.len() + OVERHEAD;
         self.blocks.insert(key, (self.time, block));
@@ -101,6 +107,22 @@ impl Cache {
 
     pub(super) fn forget_id(&self, file: &FileName) {
         self.ids.locked().remove(file);
+    }
+
+    /// Counts a read that would take `overhead` bytes in addition to its data. Returns whether its
+    /// block is cached, or should be.
+    pub(super) fn admits(&self, file: i64, start: u64, overhead: usize) -> bool {
+        let key = (self.owner, file, start);
+        let mut recent = self.blocks.recent.locked();
+        if recent.blocks.contains_key(&key) {
+            return true;
+        }
+        if recent.overheads.len() > COUNTED_MAX {
+            recent.overheads.clear();
+        }
+        let sum = recent.overheads.entry(key).or_default();
+        *sum += overhead;
+        *sum >= BLOCK / 2
     }
 
     pub(super) fn block(&self, file: i64, start: u64) -> Option<Block> {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::try_join_all;
 use tokio::sync::Mutex;
 use tokio_postgres::Row;
 use tokio_postgres::error::SqlState;
@@ -45,6 +46,13 @@ pub(super) struct Append {
     pub(super) bytes: Arc<[u8]>,
 }
 
+/// A byte range of the file `id`.
+pub(super) struct Read {
+    pub(super) file: FileName,
+    pub(super) id: i64,
+    pub(super) range: (i64, i64),
+}
+
 /// The result of a claim.
 pub(super) struct Claim {
     pub(super) format: Format,
@@ -59,6 +67,15 @@ pub(super) type Listing = Vec<(FileInfo, i64)>;
 pub(super) struct Chunks(pub(super) Vec<Row>);
 
 impl Chunks {
+    /// Returns the SQL for these two columns, so that the server sends only the requested bytes.
+    pub(super) fn trimmed((at, bytes): (&str, &str), (start, end): (&str, &str)) -> String {
+        // `substr` takes 32-bit numbers, and also counts the positions before the first byte.
+        format!(
+            "{at} + greatest({start} - {at}, 0), \
+             substr({bytes}, least({start} - {at} + 1, 1 << 30)::int, ({end} - {start})::int)"
+        )
+    }
+
     pub(super) fn in_order(&self) -> Result<Vec<(u64, &[u8])>, Failure> {
         let mut chunks = Vec::with_capacity(self.0.len());
         for row in &self.0 {
@@ -172,35 +189,43 @@ impl Link {
         Ok(id)
     }
 
-    /// Returns the chunks that overlap a range of a file.
-    pub(super) async fn read(
-        self: &Arc<Self>,
-        file: &FileName,
-        id: i64,
-        offset: u64,
-        length: usize,
-    ) -> Result<Chunks, Failure> {
-        let (file, range) = (file.clone(), (offset as i64, offset as i64 + length as i64));
+    /// Returns the chunks of each range. The ranges share round trips.
+    pub(super) async fn read(self: &Arc<Self>, reads: Arc<[Read]>) -> Result<Vec<Chunks>, Failure> {
         let reading = self.request(move |Attempt { link, .. }| {
-            let file = file.clone();
+            let reads = reads.clone();
             async move {
                 match link.layout.last_seen(&link).await? {
-                    Some(Format::One) => match format1::read(&link, id, range).await {
-                        // The table was dropped by a removal, and not by a migration.
-                        Err(failure)
-                            if failure.is(&SqlState::UNDEFINED_TABLE)
-                                && link.format().await? == Some(Format::One) =>
-                        {
-                            Err(Failure::no_file())
-                        }
-                        read => read,
-                    },
-                    Some(Format::Two) => format2::read(&link, &file, id, range).await,
+                    Some(Format::One) => link.read_tables(&reads).await,
+                    Some(Format::Two) => {
+                        let calls = reads.iter();
+                        let calls = calls.map(|it| format2::read(&link, &it.file, it.id, it.range));
+                        // Yielding between the calls would split their batch.
+                        tokio::task::coop::unconstrained(try_join_all(calls)).await
+                    }
                     None => Err(Failure::no_file()),
                 }
             }
         });
         reading.await
+    }
+
+    /// Reads from format 1, which has a table for each file.
+    async fn read_tables(&self, reads: &[Read]) -> Result<Vec<Chunks>, Failure> {
+        let mut chunks = Vec::with_capacity(reads.len());
+        let files: Vec<_> = reads.chunk_by(|a, b| a.id == b.id).collect();
+        for reads in files {
+            match format1::read(self, reads).await {
+                // The table was dropped by a removal, and not by a migration.
+                Err(failure)
+                    if failure.is(&SqlState::UNDEFINED_TABLE)
+                        && self.format().await? == Some(Format::One) =>
+                {
+                    return Err(Failure::no_file());
+                }
+                read => chunks.extend(read?),
+            }
+        }
+        Ok(chunks)
     }
 
     /// Returns the format of this store's schema, or `None` if it has no tables.

@@ -1,17 +1,23 @@
-//! Reads files through the cache.
+//! Reads exact byte ranges of files, or whole blocks where the cache admits them.
 
 use std::sync::Arc;
 
+use super::batch::CALLS_MAX;
 use super::cache::{BLOCK, Block};
 use super::failure::Failure;
 use super::link::Link;
-use super::operations::Chunks;
+use super::operations::{Chunks, Read};
 use super::{block_on, storage_error};
 use crate::storage::StorageErrorKind::{Failed, NotFound};
-use crate::storage::{AsyncReader, FileName, Reader, Revocable, StorageError, StorageFuture};
+use crate::storage::{
+    AsyncReader, FileName, FileRange, RangeReader, Reader, Revocable, StorageError, StorageFuture,
+};
 
 /// The approximate maximum size of one response. The server keeps it in `work_mem`.
 const RESPONSE_MAX: usize = 1 << 20;
+/// The approximate protocol overhead of a statement, and of each range in it, in bytes.
+const STATEMENT_OVERHEAD: usize = 1024;
+const RANGE_OVERHEAD: usize = 128;
 
 pub(super) struct PostgresReader(pub(super) Result<Arc<Link>, Failure>);
 
@@ -21,6 +27,10 @@ impl Reader for PostgresReader {
     }
 
     fn as_async(&self) -> Option<&dyn AsyncReader> {
+        Some(self)
+    }
+
+    fn as_ranges(&self) -> Option<&dyn RangeReader> {
         Some(self)
     }
 
@@ -43,6 +53,51 @@ impl AsyncReader for PostgresReader {
             })
         })
     }
+}
+
+impl RangeReader for PostgresReader {
+    fn read_ranges<'a>(&'a self, ranges: &'a [FileRange]) -> StorageFuture<'a, Vec<Vec<u8>>> {
+        Box::pin(async move {
+            let mut all = Vec::with_capacity(ranges.len());
+            // One batch at a time, so that other readers do not wait behind all of them.
+            for ranges in ranges.chunks(CALLS_MAX) {
+                let read = async { read_batch(&self.0.clone()?, ranges).await }.await;
+                all.extend(read.map_err(|failure| {
+                    let (FileRange { file, offset, .. }, count) = (&ranges[0], ranges.len());
+                    let attempt = format!("read {count} ranges from {file} at offset {offset} on");
+                    storage_error(&self.0, failure, &attempt)
+                })?);
+            }
+            Ok(all)
+        })
+    }
+}
+
+async fn read_batch(link: &Arc<Link>, ranges: &[FileRange]) -> Result<Vec<Vec<u8>>, Failure> {
+    let overhead = STATEMENT_OVERHEAD / ranges.len() + RANGE_OVERHEAD;
+    let mut all = vec![Vec::new(); ranges.len()];
+    let (mut reads, mut targets) = (Vec::new(), Vec::new());
+    for (range, bytes) in ranges.iter().zip(&mut all) {
+        let (name, offset, length) = (&range.file, range.offset, range.length);
+        bytes.resize(length, 0);
+        match link.cache.id(name).map(|id| File { link, name, id }) {
+            Some(file) if length <= RESPONSE_MAX && !file.uses_cache(offset, length, overhead) => {
+                reads.push(file.range(offset, length));
+                targets.push((offset, bytes));
+            }
+            _ => {
+                let filled = read(link, name, offset, bytes).await?;
+                bytes.truncate(filled);
+            }
+        }
+    }
+    if !reads.is_empty() {
+        for (chunks, (offset, bytes)) in link.read(reads.into()).await?.iter().zip(targets) {
+            let filled = copy(chunks, offset, bytes)?;
+            bytes.truncate(filled);
+        }
+    }
+    Ok(all)
 }
 
 async fn read(
@@ -71,34 +126,48 @@ struct File<'a> {
 
 impl File<'_> {
     async fn read(&self, offset: u64, into: &mut [u8]) -> Result<usize, Failure> {
+        if self.uses_cache(offset, into.len(), STATEMENT_OVERHEAD) {
+            let skipped = (offset % BLOCK as u64) as usize;
+            let block = self
+                .block(offset - skipped as u64, skipped + into.len())
+                .await?;
+            let bytes = block.get(skipped..).unwrap_or_default();
+            let read = bytes.len().min(into.len());
+            into[..read].copy_from_slice(&bytes[..read]);
+            return Ok(read);
+        }
         let mut filled = 0;
-        while filled < into.len() {
-            let from = offset + filled as u64;
-            let rest = into.len() - filled;
-            // A large read is a sequential scan, so it bypasses the cache.
-            let (wanted, read) = match rest >= BLOCK {
-                true => {
-                    let wanted = rest.min(RESPONSE_MAX);
-                    let chunks = self.link.read(self.name, self.id, from, wanted).await?;
-                    (wanted, copy(&chunks, from, &mut into[filled..][..wanted])?)
-                }
-                false => {
-                    let start = from - from % BLOCK as u64;
-                    let skipped = (from - start) as usize;
-                    let wanted = rest.min(BLOCK - skipped);
-                    let block = self.block(start, skipped + wanted).await?;
-                    let bytes = block.get(skipped..).unwrap_or_default();
-                    let read = bytes.len().min(wanted);
-                    into[filled..filled + read].copy_from_slice(&bytes[..read]);
-                    (wanted, read)
-                }
-            };
+        for piece in into.chunks_mut(RESPONSE_MAX) {
+            let read = self.fetch(offset + filled as u64, piece).await?;
             filled += read;
-            if read < wanted {
+            if read < piece.len() {
                 break;
             }
         }
         Ok(filled)
+    }
+
+    /// Counts a read, and returns whether it is within one block that the cache admits.
+    fn uses_cache(&self, offset: u64, length: usize, overhead: usize) -> bool {
+        let skipped = offset % BLOCK as u64;
+        skipped as usize + length <= BLOCK
+            && self.link.cache.admits(self.id, offset - skipped, overhead)
+    }
+
+    fn range(&self, offset: u64, length: usize) -> Read {
+        Read {
+            file: self.name.clone(),
+            id: self.id,
+            range: (offset as i64, offset as i64 + length as i64),
+        }
+    }
+
+    async fn fetch(&self, offset: u64, into: &mut [u8]) -> Result<usize, Failure> {
+        let chunks = self
+            .link
+            .read([self.range(offset, into.len())].into())
+            .await?;
+        copy(&chunks[0], offset, into)
     }
 
     /// Returns the block at `start`, with at least `length` bytes if the file has that many.
@@ -114,11 +183,10 @@ impl File<'_> {
             return Ok(cached);
         }
         // Only the bytes that were appended since are fetched.
-        let (from, wanted) = (start + cached.len() as u64, BLOCK - cached.len());
-        let chunks = self.link.read(self.name, self.id, from, wanted).await?;
+        let from = start + cached.len() as u64;
         let mut bytes = cached.to_vec();
         bytes.resize(BLOCK, 0);
-        let read = copy(&chunks, from, &mut bytes[cached.len()..])?;
+        let read = self.fetch(from, &mut bytes[cached.len()..]).await?;
         let block: Block = bytes[..cached.len() + read].into();
         cache.set_block(self.id, start, block.clone());
         Ok(block)

@@ -21,10 +21,11 @@ use tokio_postgres::types::Type;
 use self::change::Writer;
 pub(super) use self::migration::migrate;
 pub(super) use self::transaction::{DURABLY, transaction};
+use super::batch::by_request;
 use super::failure::Failure;
 use super::home::Home;
 use super::link::{Attempt, Link};
-use super::operations::{Change, Chunks, Listing};
+use super::operations::{Change, Chunks, Listing, Read};
 use super::right::Right;
 use super::schema::Schema;
 use crate::storage::{DurableEnd, FileInfo};
@@ -156,14 +157,27 @@ pub(super) async fn recorded_end(link: &Link) -> Result<Option<DurableEnd>, Fail
     client.watch(end::read(&client, &link.schema)).await
 }
 
-pub(super) async fn read(link: &Link, id: i64, range: (i64, i64)) -> Result<Chunks, Failure> {
-    let (client, table) = (link.server.pool.get().await?, table(&link.schema, id));
-    // The first row may begin before the range.
-    let select = format!(
-        "SELECT at, bytes FROM {table} \
-         WHERE at >= (SELECT max(at) FROM {table} WHERE at <= $1) AND at < $2"
+/// Reads ranges of one file.
+pub(super) async fn read(link: &Link, reads: &[Read]) -> Result<Vec<Chunks>, Failure> {
+    let (client, table) = (
+        link.server.pool.get().await?,
+        table(&link.schema, reads[0].id),
     );
-    let parameters = [(&range.0 as _, Type::INT8), (&range.1 as _, Type::INT8)];
-    let read = async { Ok(Chunks(client.query_typed(&select, &parameters).await?)) };
-    client.watch(read).await
+    let chunk = Chunks::trimmed(("at", "bytes"), ("r.start", "r.stop"));
+    // The first row may begin before the range. The offset keeps the planner from a join that
+    // scans the whole table.
+    let select = format!(
+        "SELECT r.number - 1, {chunk} \
+         FROM unnest($1, $2) WITH ORDINALITY r (start, stop, number), LATERAL ( \
+         SELECT at, bytes FROM {table} \
+         WHERE at >= (SELECT max(at) FROM {table} WHERE at <= r.start) AND at < r.stop OFFSET 0) c"
+    );
+    let (starts, stops): (Vec<_>, Vec<_>) = reads.iter().map(|read| read.range).unzip();
+    let parameters = [
+        (&starts as _, Type::INT8_ARRAY),
+        (&stops as _, Type::INT8_ARRAY),
+    ];
+    let read = async { Ok(client.query_typed(&select, &parameters).await?) };
+    let rows = by_request(client.watch(read).await?, reads.len())?;
+    Ok(rows.into_iter().map(Chunks).collect())
 }
