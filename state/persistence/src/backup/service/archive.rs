@@ -1,6 +1,7 @@
 //! [`Archive`]: the backups of one service, in a directory or in object storage.
 
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -30,7 +31,7 @@ const MANIFEST_BYTES_MAX: u64 = 512 << 20;
 pub struct Archive {
     pub(super) dir: Arc<Path>,
     /// The error says why `dir` cannot be used.
-    location: Result<Arc<dyn Location>, String>,
+    pub(super) location: Result<Arc<dyn Location>, String>,
 }
 
 impl Archive {
@@ -139,15 +140,14 @@ impl Archive {
         Err(ServiceBackupError::damaged(self.path(name), problem))
     }
 
-    /// Reads a piece of a pack, and verifies its checksum.
-    pub(super) async fn read(&self, pack: Name, extent: Extent) -> Result<Vec<u8>> {
-        let range = extent.offset..extent.offset.saturating_add(extent.length.into());
+    /// Reads a range of a pack, or less if the pack ends. The caller verifies the bytes.
+    pub(super) async fn read(&self, pack: Name, range: Range<u64>) -> Result<Vec<u8>> {
         let read = self.with(pack.path(), |at, file| at.read(file, range));
-        let bytes = read.await.map_err(missing_is_damage)?;
-        match bytes.len() == extent.length as usize && crc32c::crc32c(&bytes) == extent.checksum {
-            true => Ok(bytes),
-            false => Err(self.corrupt(pack, extent)),
-        }
+        read.await.map_err(missing_is_damage)
+    }
+
+    pub(super) fn is_remote(&self) -> bool {
+        self.location().is_ok_and(Location::is_remote)
     }
 
     pub(super) fn corrupt(&self, pack: Name, extent: Extent) -> ServiceBackupError {

@@ -1,7 +1,8 @@
 //! [`ServiceBackup`]: a backup together with the earlier ones that it builds on.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Range;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::de::DeserializeOwned;
@@ -9,14 +10,16 @@ use treewarden_base::env::HashMap;
 
 use super::archive::Archive;
 use super::error::{Result, ServiceBackupError};
-use super::format::{self, Block, Body, Change, Extent, Manifest, Summary};
+use super::format::{Block, Body, Change, Extent, Manifest, Summary};
 use super::names::{Id, Kind, Name};
+use super::windows::Windows;
 
 /// One finished backup of a service.
 pub struct ServiceBackup {
     pub(super) archive: Archive,
     /// The full backup first, and this one last.
     pub(super) links: Vec<(Name, Manifest)>,
+    windows: Windows,
 }
 
 /// A description of a [`ServiceBackup`].
@@ -97,14 +100,21 @@ impl Archive {
             links.push((name, manifest));
         }
         links.reverse();
-        let archive = self.clone();
-        let backup = ServiceBackup { archive, links };
+        let backup = ServiceBackup::new(self, links);
         backup.check_packs().await?;
         Ok(backup)
     }
 }
 
 impl ServiceBackup {
+    pub(super) fn new(archive: &Archive, links: Vec<(Name, Manifest)>) -> Self {
+        Self {
+            archive: archive.clone(),
+            windows: Windows::new(links.len()),
+            links,
+        }
+    }
+
     /// Returns its description.
     #[must_use]
     pub fn info(&self) -> ServiceBackupInfo {
@@ -132,12 +142,20 @@ impl ServiceBackup {
     ///
     /// Fails with [`Damaged`](ServiceBackupError::Damaged) at the first damaged file.
     pub async fn verify(&self, mut progress: impl FnMut(u64)) -> Result<()> {
-        let mut bytes = 0;
+        let mut packs = BTreeMap::<Name, Vec<Block>>::new();
         for part in 0..self.newest().1.parts.len() {
             for (pack, block) in self.blocks(part) {
-                self.read_block(pack, block).await?;
-                bytes += u64::from(block.changes.length) + u64::from(block.bodies.length);
-                progress(bytes);
+                packs.entry(pack).or_default().push(block);
+            }
+        }
+        let mut verified = 0;
+        for (pack, blocks) in packs {
+            let end = blocks.iter().map(|block| block.range().end).max();
+            let bytes = self.archive.read(pack, 0..end.unwrap_or_default()).await?;
+            for block in blocks {
+                self.decode_block(pack, block, (&bytes, 0))?;
+                verified += block.length();
+                progress(verified);
             }
         }
         Ok(())
@@ -171,7 +189,10 @@ impl ServiceBackup {
     pub(super) async fn fold(&self, part: usize) -> Result<HashMap<String, Folded>> {
         let mut journals = HashMap::<String, Folded>::default();
         for (number, (pack, block)) in self.blocks(part).into_iter().enumerate() {
-            for change in self.read::<Change>(pack, block.changes).await? {
+            let bytes = self.read(pack, block, block.changes.range()).await?;
+            for change in
+                self.decode::<Change>(pack, block.changes, (&bytes, block.changes.offset))?
+            {
                 let before = journals.remove(&change.journal);
                 let before = before.filter(|_| !change.is_reset);
                 let Some(summary) = change.summary else {
@@ -191,17 +212,43 @@ impl ServiceBackup {
     }
 
     pub(super) async fn read_block(&self, pack: Name, block: Block) -> Result<Vec<(Change, Body)>> {
-        let changes = self.read::<Change>(pack, block.changes).await?;
-        let bodies = self.read::<Body>(pack, block.bodies).await?;
+        let bytes = self.read(pack, block, block.range()).await?;
+        self.decode_block(pack, block, (&bytes, block.changes.offset))
+    }
+
+    /// Reads a range within `block`.
+    async fn read(&self, pack: Name, block: Block, range: Range<u64>) -> Result<Vec<u8>> {
+        match self.archive.is_remote() && self.windows.suit(block) {
+            true => self.windows.read(&self.archive, pack, range).await,
+            false => self.archive.read(pack, range).await,
+        }
+    }
+
+    /// `read` has bytes of the pack, and the offset of the first one.
+    fn decode_block(
+        &self,
+        pack: Name,
+        block: Block,
+        read: (&[u8], u64),
+    ) -> Result<Vec<(Change, Body)>> {
+        let changes = self.decode::<Change>(pack, block.changes, read)?;
+        let bodies = self.decode::<Body>(pack, block.bodies, read)?;
         match changes.len() == bodies.len() {
             true => Ok(changes.into_iter().zip(bodies).collect()),
             false => Err(self.archive.corrupt(pack, block.changes)),
         }
     }
 
-    async fn read<T: DeserializeOwned>(&self, pack: Name, extent: Extent) -> Result<Vec<T>> {
-        let bytes = self.archive.read(pack, extent).await?;
-        format::decode(&bytes).ok_or_else(|| self.archive.corrupt(pack, extent))
+    fn decode<T: DeserializeOwned>(
+        &self,
+        pack: Name,
+        extent: Extent,
+        (bytes, start): (&[u8], u64),
+    ) -> Result<Vec<T>> {
+        extent.decode(bytes, start).ok_or_else(|| {
+            self.windows.forget(pack);
+            self.archive.corrupt(pack, extent)
+        })
     }
 }
 

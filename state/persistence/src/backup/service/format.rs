@@ -10,6 +10,7 @@
 //! builds on without reading any event.
 
 use std::fmt;
+use std::ops::Range;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -144,6 +145,30 @@ impl Manifest {
 
     pub(super) fn bytes(&self) -> u64 {
         self.packs.iter().sum()
+    }
+}
+
+impl Block {
+    pub(super) fn length(self) -> u64 {
+        u64::from(self.changes.length) + u64::from(self.bodies.length)
+    }
+
+    /// Returns its place in the pack. The bodies follow the changes.
+    pub(super) fn range(self) -> Range<u64> {
+        self.changes.offset..self.changes.offset.saturating_add(self.length())
+    }
+}
+
+impl Extent {
+    pub(super) fn range(self) -> Range<u64> {
+        self.offset..self.offset.saturating_add(self.length.into())
+    }
+
+    /// Verifies and decodes the extent. `bytes` are those of its pack from the offset `start` on.
+    pub(super) fn decode<T: DeserializeOwned>(self, bytes: &[u8], start: u64) -> Option<T> {
+        let skipped = usize::try_from(self.offset.checked_sub(start)?).ok()?;
+        let bytes = bytes.get(skipped..)?.get(..self.length as usize)?;
+        (crc32c::crc32c(bytes) == self.checksum).then(|| decode(bytes))?
     }
 }
 

@@ -36,6 +36,7 @@ mod runner;
 mod taking;
 #[cfg(test)]
 mod tests;
+mod windows;
 
 pub use self::archive::Archive;
 pub use self::chain::{ServiceBackup, ServiceBackupInfo};

@@ -77,8 +77,7 @@ impl Taking<'_> {
         };
         let parent = links.last().map(|(_, parent)| parent);
         links.push((name, self.draft(id, parent, marks)));
-        let archive = self.archive.clone();
-        let mut backup = ServiceBackup { archive, links };
+        let mut backup = ServiceBackup::new(self.archive, links);
         self.archive.create(name.chain).await?;
         if let Err(error) = self.write(&mut backup, cut).await {
             if let Err(error) = self.archive.discard(name).await {

@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
@@ -14,6 +15,7 @@ use treewarden_test_support::seeds::seeds;
 use treewarden_test_support::{TempDir, temp_dir, until, until_async};
 
 use super::internal::{Cut, Mark, OneStore, PartId, Source};
+use super::location::{Location, Pending};
 use super::names::{Id, Kind, Name, expired};
 use super::*;
 use crate::storage::SimulatedDisk;
@@ -262,6 +264,88 @@ async fn damage_in_any_file_is_found_and_never_restored() {
     fs::remove_file(&packs[0]).unwrap();
     assert!(backups.take().await.unwrap().is_full);
     assert!(restored(&archive, None).await.unwrap() == dump(&service.store()).await);
+}
+
+/// A read-only directory that passes for object storage, and counts its reads.
+#[derive(Debug)]
+struct Remote(Arc<dyn Location>, AtomicUsize);
+
+impl Location for Remote {
+    fn is_remote(&self) -> bool {
+        true
+    }
+
+    fn list(&self) -> Pending<'_, Vec<Name>> {
+        self.0.list()
+    }
+
+    fn length<'a>(&'a self, file: &'a Path) -> Pending<'a, u64> {
+        self.0.length(file)
+    }
+
+    fn read<'a>(&'a self, file: &'a Path, range: Range<u64>) -> Pending<'a, Vec<u8>> {
+        self.1.fetch_add(1, Relaxed);
+        self.0.read(file, range)
+    }
+
+    fn create(&self, _: Id) -> Pending<'_, ()> {
+        unreachable!()
+    }
+
+    fn write(&self, _: Name, _: Bytes) -> Pending<'_, ()> {
+        unreachable!()
+    }
+
+    fn write_note<'a>(&'a self, _: &'a Path, _: Bytes) -> Pending<'a, ()> {
+        unreachable!()
+    }
+
+    fn remove(&self, _: Name) -> Pending<'_, ()> {
+        unreachable!()
+    }
+}
+
+#[tokio::test]
+async fn object_storage_gets_a_few_requests_for_each_pack() {
+    let service = Service::start(1 << 20).await;
+    let source = OneStore {
+        ranges: 32,
+        placement: |name| name.parse().ok(),
+        ..service.source()
+    };
+    let backups = Backups::new(&service.system, "shop", Some(service.config()), source);
+    // The first pack has two windows, and a block that is in both.
+    for size in [40_000, 10, 10] {
+        for range in 0..32_u8 {
+            service
+                .append(&range.to_string(), &[&vec![range; size]])
+                .await;
+        }
+        backups.take().await.unwrap();
+    }
+    let mut archive = service.archive();
+    let remote = Arc::new(Remote(archive.location.clone().unwrap(), 0.into()));
+    archive.location = Ok(remote.clone());
+    let (expected, manifests) = (dump(&service.store()).await, 3);
+    assert!(restored(&archive, None).await.unwrap() == expected);
+    // A slow machine may see the windows expire.
+    let requests = remote.1.swap(0, Relaxed);
+    assert!(requests <= manifests + 2 * 4, "{requests} requests");
+    let backup = archive.open(None).await.unwrap();
+    backup.verify(|_| {}).await.unwrap();
+    assert_eq!(remote.1.load(Relaxed), manifests + 3);
+
+    // Damaged bytes do not stay in the cache.
+    let pack = archive.path(backup.blocks(0)[0].0);
+    let (intact, copy) = (
+        fs::read(&pack).unwrap(),
+        Service::start(1 << 20).await.store(),
+    );
+    fs::write(&pack, vec![0; intact.len()]).unwrap();
+    backup.restore_into(&copy, |_, _| true).await.unwrap_err();
+    fs::write(&pack, intact).unwrap();
+    backup.restore_into(&copy, |_, _| true).await.unwrap();
+    assert!(dump(&copy).await == expected);
 }
 
 /// Changes the store before each cut, and fails the last range of the first cuts.

@@ -19,6 +19,11 @@ pub(super) type Pending<'a, T> = BoxFuture<'a, io::Result<T>>;
 
 /// The I/O of an archive. Paths are relative to the archive, and a missing file is `NotFound`.
 pub(super) trait Location: Debug + Send + Sync {
+    /// Returns whether each operation is a slow request, so that reading ahead pays.
+    fn is_remote(&self) -> bool {
+        false
+    }
+
     /// Returns the files that belong to backups.
     fn list(&self) -> Pending<'_, Vec<Name>>;
 

@@ -138,6 +138,10 @@ fn check_endpoint(endpoint: &str, allows_http: bool) -> Result<(), &'static str>
 }
 
 impl Location for Bucket {
+    fn is_remote(&self) -> bool {
+        true
+    }
+
     fn list(&self) -> Pending<'_, Vec<Name>> {
         Box::pin(async {
             let (mut objects, mut names) = (self.client.list(Some(&self.prefix)), Vec::new());
