@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use super::format::entry::{Entry, Kind};
 use super::format::{ERASING_VERSION, varint};
+use super::pinned::Pins;
 use super::sparse::Sparse;
 
 /// The index records the start of one frame in this many bytes.
@@ -20,7 +21,9 @@ const FRAME_SPACING: u64 = 64 << 10;
 /// All journals of a store, by number.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
+    /// A journal must be saved in `pins` before its content changes.
     journals: Sparse<Journal>,
+    pub(super) pins: Pins,
     /// The journals whose names are durable.
     numbers: BTreeMap<Arc<str>, u64>,
     /// The number of the next new journal.
@@ -163,22 +166,36 @@ impl Index {
     }
 
     pub(crate) fn journal_mut(&mut self, number: u64) -> Option<&mut Journal> {
-        self.journals.get_mut(number)
+        let journal = self.journals.get_mut(number)?;
+        self.pins.save(number, journal);
+        Some(journal)
+    }
+
+    /// Replaces the offsets of a journal's run with their place in the table. The content of the
+    /// journal stays the same, so pins need no copy of it.
+    pub(super) fn use_table(&mut self, journal: u64, run: usize, at: u32) {
+        let journal = self.journals.get_mut(journal);
+        if let Some(run) = journal.and_then(|journal| journal.runs.get_mut(run)) {
+            run.entries = Entries::InTable(at);
+        }
     }
 
     /// Returns a journal that `segment` refers to, and adds it if it is new. Its name may be in a
     /// later segment.
     pub(crate) fn mention(&mut self, number: u64, segment: u32) -> &mut Journal {
         self.next_number = self.next_number.max(number.saturating_add(1));
-        self.journals.get_or_insert_with(number, || Journal {
+        let journal = self.journals.get_or_insert_with(number, || Journal {
             since: segment,
             ..Journal::default()
-        })
+        });
+        self.pins.save(number, journal);
+        journal
     }
 
     /// Removes a journal. Its name may already belong to a successor.
     pub(crate) fn remove(&mut self, number: u64) -> Option<Journal> {
         let journal = self.journals.remove(number)?;
+        self.pins.save(number, &journal);
         if self.find(&journal.name) == Some(number) {
             self.numbers.remove(&journal.name);
         }
@@ -288,7 +305,7 @@ impl Index {
             journal.deleted = journal.deleted.max(deleted);
         }
         self.apply(Mark::new(entry, segment, offset));
-        let journal = self.journals.get_mut(entry.subject);
+        let journal = self.journal_mut(entry.subject);
         if let Some(journal) = journal.filter(|_| entry.kind != Kind::Type) {
             journal.tail = journal.last;
         }

@@ -15,6 +15,7 @@
 //! | `compose` | checks appends, and turns them into entries |
 //! | `segment` | begins and finishes segments |
 //! | `index` | where the entries of each journal are |
+//! | `pinned` | the index as it was at one moment |
 //! | `sparse` | the map that holds the journals of the index |
 //! | `binding` | the number that the name of a handle stands for |
 //! | `read` | the events of one journal |
@@ -47,6 +48,8 @@ pub(crate) mod gap;
 mod hold;
 pub(crate) mod index;
 mod opening;
+#[cfg_attr(not(feature = "service-backup"), allow(dead_code))]
+pub(crate) mod pinned;
 pub(crate) mod prefetch;
 pub(crate) mod read;
 pub(crate) mod recent;

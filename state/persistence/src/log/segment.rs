@@ -4,7 +4,7 @@ use super::format::ChecksumSeed;
 use super::format::frame::{FrameBuilder, FrameHead, Holds};
 use super::format::header::{self, Header};
 use super::format::table::{self, TabledRun};
-use super::index::{Entries, Touched};
+use super::index::Touched;
 use super::scan::Expected;
 use super::{Log, Shared, file_of};
 use crate::storage::{FileName, Storage, StorageError, StorageErrorKind};
@@ -124,12 +124,7 @@ pub(crate) async fn write_table(
 pub(crate) fn use_table(shared: &Shared, runs: Vec<TabledRun>) {
     let mut index = shared.index();
     for TabledRun { journal, run, at } in runs {
-        if let Some(run) = index
-            .journal_mut(journal)
-            .and_then(|journal| journal.runs.get_mut(run))
-        {
-            run.entries = Entries::InTable(at);
-        }
+        index.use_table(journal, run, at);
     }
 }
 

@@ -115,7 +115,7 @@ pub(crate) async fn retire(
 ) -> Result<(), Stopped> {
     tracing::debug!(segment, "retiring a segment");
     write_again(shared, segment, piece, submit).await?;
-    // A backup that has started in the meantime may have copied an index that refers to the
+    // A backup that has started in the meantime may have pinned an index that refers to the
     // segment. One that starts after this check finds the new locations.
     if shared.is_held(segment) {
         return Err(Stopped::Held);

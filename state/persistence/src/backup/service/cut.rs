@@ -44,7 +44,7 @@ pub async fn pause(store: &Store) -> impl Send + use<> {
 pub struct LocalCut(BTreeMap<PartId, Arc<Frozen>>);
 
 impl LocalCut {
-    /// Adds the current content of the store of one range. It copies the store's index.
+    /// Adds the current content of the store of one range.
     pub fn add(&mut self, part: PartId, store: &Store, placement: Placement) {
         let frozen = Frozen::new(store, Some(part.range), placement);
         self.0.insert(part, Arc::new(frozen));

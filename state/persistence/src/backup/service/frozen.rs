@@ -1,6 +1,6 @@
 //! [`Frozen`]: reads the journals of a running store as they were at one moment.
 //!
-//! It has a copy of the store's index, and holds the log files to which that copy refers.
+//! It pins the store's index, and holds the log files to which that index refers.
 //!
 //! A journal can be deleted and written again under the same name, so equal sequence numbers do
 //! not prove equal events. A journal is known to continue an earlier backup if some of its data is
@@ -16,6 +16,7 @@ use super::cut::Placement;
 use super::format::{self, Body, Change, Mark, Summary, Value};
 use super::restoring::MARKER;
 use crate::log::index::Journal;
+use crate::log::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
 use crate::log::{Hold, ReadError, Shared};
@@ -67,14 +68,17 @@ pub(super) struct Piece {
     pub(super) block: Option<(Bytes, Bytes)>,
 }
 
+/// The names and the numbers of journals, sorted by name.
+type Names = Vec<(Arc<str>, u64)>;
+
 pub(super) struct Frozen {
     store: Store,
-    shared: Shared,
+    pinned: Pinned,
     pub(super) mark: Mark,
     /// The store's range, unless it has all of them.
     range: Option<u16>,
     placement: Placement,
-    journals: OnceLock<HashMap<u16, Vec<Arc<str>>>>,
+    journals: OnceLock<HashMap<u16, Names>>,
     _hold: Hold,
 }
 
@@ -83,21 +87,16 @@ impl Frozen {
         let live = &store.inner.shared;
         let bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
         let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
-        let mut shared = Shared::new(live.store, live.reader.clone());
-        shared.is_replicated = live.is_replicated;
-        let index = live.index().clone();
+        let pinned = Pinned::new(live);
         let mark = Mark {
             store: live.store.0,
             history: store.history(),
-            position: index.position,
-            segment: index.begun().keys().last().copied().unwrap_or_default(),
+            position: pinned.position,
+            segment: pinned.segment,
         };
-        *shared.index() = index;
-        // Types are defined before their events are durable, so they are copied second.
-        *shared.types_mut() = live.types().clone();
         Self {
             store: store.clone(),
-            shared,
+            pinned,
             mark,
             range,
             placement,
@@ -124,25 +123,28 @@ impl Frozen {
                 Ok(store::blocking(&store, list).await)
             }
             Request::Read(wants) => {
-                let read = async move { Ok(format::encode(&self.read(wants).await?)) };
+                let read = async move {
+                    let excerpt = self.excerpt(range, &wants);
+                    Ok(format::encode(&excerpt.read(wants).await?))
+                };
                 store.run_read(read).await
             }
         }
     }
 
-    fn list(&self, range: u16, offset: usize) -> Vec<Listed> {
+    fn names(&self, range: u16) -> &[(Arc<str>, u64)] {
         let by_range = self.journals.get_or_init(|| self.place_journals());
-        let names = by_range.get(&range).and_then(|names| names.get(offset..));
-        let names = names.unwrap_or_default().iter().take(PAGE);
-        let index = self.shared.index();
-        let listed = |name: &Arc<str>| {
-            let journal = index.find(name).and_then(|number| index.journal(number));
-            let journal = journal.expect("the name is from this index");
+        by_range.get(&range).map_or(&[], Vec::as_slice)
+    }
+
+    fn list(&self, range: u16, offset: usize) -> Vec<Listed> {
+        let names = self.names(range).iter().skip(offset).take(PAGE);
+        let listed = |journal: &Journal| {
             let located = journal.snapshots.iter().flatten();
             let (deleted, last, _) = span(journal);
             let runs = journal.runs.iter().map(|run| run.segment);
             Listed {
-                journal: name.to_string(),
+                journal: journal.name.to_string(),
                 deleted,
                 last,
                 snapshots: located
@@ -152,22 +154,46 @@ impl Frozen {
                 oldest_segment: runs.chain(located.map(|it| it.segment)).min(),
             }
         };
-        names.map(listed).collect()
+        let listed = names.map(|(_, number)| self.pinned.with_journal(*number, listed));
+        listed
+            .map(|it| it.expect("the number is from this index"))
+            .collect()
     }
 
-    fn place_journals(&self) -> HashMap<u16, Vec<Arc<str>>> {
-        let mut by_range = HashMap::<_, Vec<_>>::default();
-        for journal in crate::backup::files::journals_of(&self.shared) {
+    fn place_journals(&self) -> HashMap<u16, Names> {
+        let mut by_range = HashMap::<_, Names>::default();
+        self.pinned.for_each_name(|number, name| {
             // These describe the store itself, and mean nothing in another one.
-            let is_local = *journal.name == *MARKER || journal.name.starts_with("$follower/");
-            if let Some(range) = (self.placement)(&journal.name).filter(|_| !is_local) {
+            let is_local = *name == *MARKER || name.starts_with("$follower/");
+            if let Some(range) = (self.placement)(&name).filter(|_| !is_local) {
                 let range = self.range.unwrap_or(range);
-                by_range.entry(range).or_default().push(journal.name);
+                by_range.entry(range).or_default().push((name, number));
             }
+        });
+        for names in by_range.values_mut() {
+            names.sort_unstable();
+            names.shrink_to_fit();
         }
         by_range
     }
 
+    fn excerpt(&self, range: u16, wants: &[Want]) -> Excerpt {
+        let names = self.names(range);
+        let numbers = wants.iter().filter_map(|want| {
+            let at = names.binary_search_by_key(&&*want.journal, |(name, _)| name);
+            Some(names[at.ok()?].1)
+        });
+        let shared = self.pinned.excerpt(numbers);
+        Excerpt { shared }
+    }
+}
+
+/// The journals of one request.
+struct Excerpt {
+    shared: Shared,
+}
+
+impl Excerpt {
     async fn read(&self, wants: Vec<Want>) -> Result<Piece, String> {
         let (mut changes, mut bodies) = (Vec::new(), Vec::new());
         let (mut served, mut partial, mut spent) = (0, None, 0);
