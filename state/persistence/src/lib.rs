@@ -68,6 +68,8 @@ pub mod timers;
 
 pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
 #[doc(hidden)]
+pub use store::CompactionBudget;
+#[doc(hidden)]
 pub use store::gathering::Gathering;
 pub use store::{
     Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, PurgeError,

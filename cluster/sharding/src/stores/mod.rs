@@ -28,7 +28,7 @@ use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::ShardId;
 use treewarden_persistence::storage::{Replicas, Storage, StorageError, StorageErrorKind};
-use treewarden_persistence::{OpenError, Store, StoreOptions};
+use treewarden_persistence::{CompactionBudget, OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
 use self::guard::{Guard, OnLoss};
@@ -49,6 +49,8 @@ const SEAL_AFTER: Duration = Duration::from_secs(1);
 /// The scrub rate of each store in bytes per second. All stores together read as much as one
 /// usually does.
 const SCRUB_RATE: u64 = 16 << 10;
+/// By this many bytes, the stores of an app on one node may together exceed twice their live data.
+const COMPACTION_BUDGET: u64 = 8 << 20;
 /// The first and the longest pause before a store that failed to open is tried again.
 const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(2));
 
@@ -77,6 +79,7 @@ struct Inner {
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<Arc<Work>>>,
     is_of_app: AtomicBool,
+    budget: CompactionBudget,
     /// The counters of the stores that this node has closed.
     closed: std::sync::Mutex<treewarden_persistence::Stats>,
 }
@@ -146,6 +149,7 @@ impl Stores {
             works: Default::default(),
             closed: Default::default(),
             is_of_app: Default::default(),
+            budget: CompactionBudget::new(COMPACTION_BUDGET),
         }))
     }
 
@@ -427,10 +431,14 @@ impl Stores {
             if self.local(range).is_abandoned.load(Ordering::Relaxed) {
                 return Err(failed(range, "the range has left this node"));
             }
-            let options = StoreOptions::new()
+            let mut options = StoreOptions::new()
                 .token(token)
                 .seal_after(SEAL_AFTER)
                 .scrub_rate(SCRUB_RATE);
+            // Other programs may have unnamed followers, which rely on the current file to resume.
+            if self.is_of_app() {
+                options = options.compaction_budget(self.0.budget.clone());
+            }
             match (self.0.open)(range.0, options).await {
                 // A stale owner may have interfered. If its token is the higher one, the next
                 // attempt fails with that error.

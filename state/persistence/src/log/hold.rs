@@ -6,9 +6,15 @@
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use super::Shared;
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
+
+/// How long a follower without a hold is expected back. In a rolling deployment, each version of a
+/// program forgets the followers of the other one.
+const RETURN_WITHIN: Duration = Duration::from_secs(30 * 60);
 
 /// Retains a store's log files until it is dropped. See [`Store::hold`](crate::Store::hold).
 pub struct Hold {
@@ -47,6 +53,17 @@ impl Shared {
         let mut holds = self.holds.locked();
         holds.push(Arc::downgrade(&held));
         Hold { held }
+    }
+
+    /// Records that a follower has no hold, although it may return with its cursor.
+    pub(crate) fn expect_follower(&self) {
+        *self.unheld_at.locked() = Some(env::now());
+    }
+
+    /// Returns whether such a follower may still return, so that no file should be retired early.
+    pub(crate) fn expects_follower(&self) -> bool {
+        let unheld_at = *self.unheld_at.locked();
+        unheld_at.is_some_and(|at| env::since(at) < RETURN_WITHIN)
     }
 
     /// Returns whether a reader needs `segment` or an earlier one.

@@ -11,7 +11,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use super::format::entry::{Entry, Kind};
-use super::format::{ERASING_VERSION, varint};
+use super::format::{ERASING_VERSION, header, varint};
 use super::pinned::Pins;
 use super::sparse::Sparse;
 
@@ -47,6 +47,8 @@ pub(crate) struct Index {
     /// The position and the offset of some frames of the segment that is being written. A follower
     /// starts at one of them instead of reading the whole segment.
     frames: Vec<(u64, u64)>,
+    /// The size of the frames of the segment that is being written.
+    pub(crate) current_bytes: u64,
 }
 
 /// The journals that one segment has changed.
@@ -234,15 +236,20 @@ impl Index {
             .map(|(&segment, &bytes)| (segment, bytes))
     }
 
+    /// Returns the size of the frames of all segments.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.finished.values().sum::<u64>() + self.current_bytes
+    }
+
     /// A segment begins at this position. What the one before has from there on is void.
     pub(crate) fn begin(&mut self, segment: u32, position: u64) {
         self.begun.insert(segment, position);
-        self.frames = Vec::new();
+        (self.frames, self.current_bytes) = (Vec::new(), 0);
     }
 
     /// Records the position and the offset at which the next frame will start.
     pub(crate) fn advance(&mut self, position: u64, offset: u64) {
-        self.position = position;
+        (self.position, self.current_bytes) = (position, offset - header::LENGTH);
         if offset >= self.frames.last().map_or(0, |last| last.1) + FRAME_SPACING {
             self.frames.push((position, offset));
         }

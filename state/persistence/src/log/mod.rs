@@ -72,6 +72,7 @@ use std::collections::BTreeMap;
 use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
+use std::time::Instant;
 
 pub(crate) use self::binding::Binding;
 #[cfg(any(test, feature = "actors"))]
@@ -101,6 +102,8 @@ pub(crate) struct Shared {
     types: RwLock<Types>,
     /// Those who read the files of the log.
     holds: Mutex<Vec<Weak<hold::Held>>>,
+    /// When a follower was last found to have no hold, although it may return.
+    unheld_at: Mutex<Option<Instant>>,
     damaged: Mutex<BTreeMap<FileName, Damage>>,
     /// Held while segments are being retired.
     pub(crate) compacting: tokio::sync::Mutex<()>,
@@ -123,6 +126,7 @@ impl Shared {
             index: Mutex::default(),
             types: RwLock::default(),
             holds: Mutex::default(),
+            unheld_at: Mutex::default(),
             damaged: Mutex::default(),
             compacting: tokio::sync::Mutex::default(),
             compaction_error: Mutex::default(),

@@ -217,6 +217,7 @@ impl Log {
                 index: Mutex::new(index),
                 types: RwLock::new(types),
                 holds: Mutex::default(),
+                unheld_at: Mutex::default(),
                 damaged: Mutex::default(),
                 compaction_error: Default::default(),
                 compacting: tokio::sync::Mutex::default(),

@@ -23,13 +23,17 @@ const COMBINED_MAX: usize = super::TRANSACTION_MAX / 4;
 const ENTRY_OVERHEAD: u64 = 24;
 
 /// The reason why compaction has stopped.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum Stopped {
+    #[error(transparent)]
     Append(AppendError),
+    #[error(transparent)]
     Read(ReadError),
     /// This journal needs something of the segment that was not written again.
+    #[error("the journal {0:?} still needs an old log file")]
     Needed(Arc<str>),
     /// A reader has taken a hold on the segment while its live data was copied.
+    #[error("a reader still needs an old log file")]
     Held,
 }
 
@@ -102,6 +106,61 @@ pub(super) async fn tidy_in_pieces(
             Err(Stopped::Held) => break,
             retired => retired?,
         }
+    }
+    Ok(())
+}
+
+/// Returns by how many bytes the log is longer than twice its live data.
+///
+/// A log that has just been rewritten has no excess, so [`shrink`] never repeats its own work.
+pub(crate) fn excess(shared: &Shared) -> u64 {
+    let bytes = shared.index().bytes();
+    let mut live: u64 = shared
+        .types()
+        .names()
+        .iter()
+        .map(|name| name.len() as u64 + ENTRY_OVERHEAD)
+        .sum();
+    for_each_journal(shared, |_, journal| {
+        let runs = journal.runs.iter().map(|run| journal.needed_of(run));
+        let snapshots = journal
+            .snapshots
+            .iter()
+            .flatten()
+            .map(|it| it.length.into());
+        let entries = runs.chain(snapshots).chain([journal.name.len() as u64]);
+        live += entries.map(|bytes| bytes + ENTRY_OVERHEAD).sum::<u64>();
+    });
+    bytes.saturating_sub(2 * live)
+}
+
+/// Retires segments while the log has an [`excess`], however few it has. If the current segment is
+/// most of the log, it is finished first.
+pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
+    let finished = || Vec::from_iter(shared.index().finished().map(|(segment, _)| segment));
+    // A reader that is behind must not cause a new segment on each call.
+    if finished()
+        .first()
+        .is_some_and(|&oldest| shared.is_held(oldest))
+        || shared.expects_follower()
+    {
+        return Err(Stopped::Held);
+    }
+    let is_mostly_current = {
+        let index = shared.index();
+        2 * index.current_bytes > index.bytes()
+    };
+    if is_mostly_current {
+        submit.submit(Transaction::new_segment()).await?;
+    }
+    for segment in finished() {
+        if shared.is_held(segment) || shared.expects_follower() {
+            return Err(Stopped::Held);
+        }
+        if excess(shared) == 0 {
+            break;
+        }
+        retire(shared, segment, PIECE, submit).await?;
     }
     Ok(())
 }

@@ -88,6 +88,7 @@ impl Store {
     pub async fn forget_follower(&self, name: &str) -> Result<(), AppendError> {
         let bookmark = self.inner.bookmarks.named().remove(name);
         if bookmark.is_some() {
+            self.inner.shared.expect_follower();
             self.write_bookmark(name, &[]).await?;
         }
         Ok(())
@@ -115,16 +116,17 @@ impl Store {
 
     /// Has the store remember a bookmark that was moved.
     pub(crate) async fn remember(&self, name: &str, bookmark: &Bookmark) {
-        let Some((segment, bytes_max)) = bookmark.take_unwritten() else {
+        let Some((segment, bytes_max)) = bookmark.unwritten() else {
             return;
         };
         let mut payload = Vec::new();
         varint::put(&mut payload, segment.into());
         varint::put(&mut payload, bytes_max);
         if let Err(error) = self.write_bookmark(name, &payload).await {
-            // The old one keeps more than is needed, and the next one is written in time.
-            crate::log_limited!(warn, follower = name, %error, "failed to record a follower's position; after a restart, more of the log is retained than necessary");
+            crate::log_limited!(warn, follower = name, %error, "failed to record a follower's position; it will be retried");
+            return;
         }
+        bookmark.kept().written = Some((segment, bytes_max));
     }
 
     async fn write_bookmark(&self, name: &str, payload: &[u8]) -> Result<(), AppendError> {
@@ -145,6 +147,7 @@ impl Store {
                 Ok(found) => found,
                 Err(error) => {
                     tracing::warn!(journal = %name, %error, "failed to read a follower's position; no log is retained for it until it reads again");
+                    self.inner.shared.expect_follower();
                     continue;
                 }
             };
@@ -162,6 +165,8 @@ impl Store {
                     .bookmarks
                     .named()
                     .insert(name, Arc::new(bookmark));
+            } else {
+                self.inner.shared.expect_follower();
             }
         }
     }
@@ -204,10 +209,10 @@ impl Bookmark {
     }
 
     /// What the journal does not say yet.
-    fn take_unwritten(&self) -> Option<(u32, u64)> {
-        let mut kept = self.kept();
+    fn unwritten(&self) -> Option<(u32, u64)> {
+        let kept = self.kept();
         let now = (kept.segment, kept.bytes_max);
-        (kept.written.replace(now) != Some(now)).then_some(now)
+        (kept.written != Some(now)).then_some(now)
     }
 
     fn kept(&self) -> MutexGuard<'_, Kept> {

@@ -17,9 +17,11 @@
 //! | `gathering` | whether a group waits a moment for more (pure) |
 //! | `writer` | the task that writes |
 //! | `tidier` | the task that frees the space of old segments |
+//! | `budget` | one limit for the garbage of many stores |
 
 mod appending;
 pub(crate) mod bookmarks;
+mod budget;
 mod copies;
 #[cfg(feature = "actors")]
 mod figures;
@@ -45,6 +47,7 @@ use tokio::sync::{Semaphore, watch};
 pub use self::appending::{Appended, Appending};
 use self::bookmarks::Bookmarks;
 pub use self::bookmarks::FollowerRetention;
+pub use self::budget::CompactionBudget;
 use self::copies::Copies;
 pub use self::journal::{Journal, Snapshot, SnapshotError};
 pub use self::options::StoreOptions;

@@ -14,7 +14,7 @@ use super::copies::{Copies, Waiting};
 use super::queue::Queue;
 use super::reads::Reads;
 use super::writer::{Counters, Gather, Tidier, Writer};
-use super::{Inner, Mode, Store};
+use super::{CompactionBudget, Inner, Mode, Store};
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
 use crate::pool::{Lane, Task, block_on};
@@ -39,6 +39,7 @@ pub struct StoreOptions {
     is_internal: bool,
     copies: Waiting,
     token: Option<Token>,
+    budget: Option<CompactionBudget>,
 }
 
 impl Default for StoreOptions {
@@ -54,6 +55,7 @@ impl Default for StoreOptions {
             is_internal: false,
             copies: Waiting::No,
             token: None,
+            budget: None,
         }
     }
 }
@@ -158,6 +160,14 @@ impl StoreOptions {
     /// store that depends on them.
     pub fn internal(mut self) -> Self {
         self.is_internal = true;
+        self
+    }
+
+    /// Makes the store share a limit for garbage with other stores, unless it is
+    /// [`inline`](Self::inline). Not part of the public API.
+    #[doc(hidden)]
+    pub fn compaction_budget(mut self, budget: CompactionBudget) -> Self {
+        self.budget = Some(budget);
         self
     }
 
@@ -269,7 +279,9 @@ impl StoreOptions {
         let scrubbed = Arc::new(Scrubbed::default());
         let scrubber = (!self.is_inline && self.scrub_rate > 0)
             .then(|| scrub::start(shared.clone(), scrubbed.clone(), self.scrub_rate));
+        let budget = self.budget.clone().filter(|_| !self.is_inline);
         let writer = Writer {
+            budget: budget.clone(),
             log,
             tidier,
             counters: counters.clone(),
@@ -305,6 +317,9 @@ impl StoreOptions {
             inner: Arc::new(inner),
         };
         store.load_bookmarks().await;
+        if let Some(budget) = budget {
+            budget.join(&store.inner.shared, &store.inner.queue);
+        }
         Ok(store)
     }
 

@@ -57,7 +57,7 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
 }
 
 /// Waits for a notification or a retry. Returns `false` if the store has closed.
-async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
+pub(super) async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
     let retry_at = (failures > 0).then(|| env::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
     let (mut changed, mut alarm) = (pin!(notified.changed()), Alarm::default());
     poll_fn(|cx| match changed.as_mut().poll(cx) {
@@ -97,7 +97,7 @@ pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
 }
 
 /// Submits through the queue, like any other append.
-struct Queued(Arc<Queue>);
+pub(super) struct Queued(pub(super) Arc<Queue>);
 
 impl Submit for Queued {
     async fn submit(&mut self, transaction: Transaction) -> Outcome {

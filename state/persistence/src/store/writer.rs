@@ -15,7 +15,7 @@ use treewarden_base::env;
 use super::copies::Copies;
 use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
-use super::tidier;
+use super::{CompactionBudget, tidier};
 use crate::log::{AppendError, Log, Outcome, Transaction};
 use crate::pool::{self, Alarm, Lane, block_on};
 use crate::storage::StorageError;
@@ -55,6 +55,7 @@ pub(crate) struct Writer {
     /// Somebody else writes the store now.
     pub(crate) fence: Arc<OnceLock<StorageError>>,
     pub(crate) tidier: Tidier,
+    pub(crate) budget: Option<CompactionBudget>,
 }
 
 /// Where compaction runs.
@@ -181,6 +182,9 @@ impl Writer {
             expected = queue.len() + outcomes.len();
             self.answer(requests.drain(..count), outcomes, size, queue);
             self.tidy_up_if_due(queue);
+            if let Some(budget) = &self.budget {
+                budget.count(size as u64);
+            }
         }
         expected
     }
