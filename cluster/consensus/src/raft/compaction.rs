@@ -26,6 +26,8 @@ pub struct Compaction {
     requested: Option<(u64, Duration)>,
     /// The end of the requested purge, which waits while those entries are being replicated.
     purging: u64,
+    /// Whether the next call should take a snapshot, however few entries it would cover.
+    is_early: bool,
 }
 
 /// Each field is the index of the first entry that is not in that state.
@@ -45,6 +47,11 @@ pub(super) enum Work {
 }
 
 impl Compaction {
+    /// Makes a snapshot due in the next call. It is still not taken while a purge is pending.
+    pub fn snapshot_early(&mut self) {
+        self.is_early = true;
+    }
+
     /// Returns the next step. A snapshot is due after `snapshot_every` entries, or if `is_large`.
     pub(super) fn poll(
         &mut self,
@@ -58,6 +65,7 @@ impl Compaction {
             covered,
             purged,
         } = log;
+        let is_early = std::mem::take(&mut self.is_early);
         if purged < self.purging {
             return None;
         }
@@ -66,7 +74,7 @@ impl Compaction {
             return Some(Work::Purge(covered - 1));
         }
         let grown = applied.saturating_sub(covered);
-        if grown == 0 || grown < snapshot_every && !is_large {
+        if grown == 0 || grown < snapshot_every && !is_large && !is_early {
             return None;
         }
         let is_requested =

@@ -51,7 +51,8 @@ pub(crate) struct Disk {
     unchanged: BTreeSet<u64>,
     /// The edition of the latest snapshot.
     edition: u64,
-    removed: Vec<FileName>,
+    /// The removed files that are still on disk, with their lengths.
+    removed: Vec<(FileName, u64)>,
     suspects: Suspects,
     /// The files that may have buffered bytes, and an upper bound of those bytes.
     unflushed: BTreeSet<u64>,
@@ -250,7 +251,8 @@ impl Disk {
             Effect::Cut { id, length } => self.cut(id, length),
             Effect::Remove(id) => {
                 let file = self.files.remove(&id);
-                self.removed.extend(file.map(|file| file.name));
+                self.removed
+                    .extend(file.map(|file| (file.name, file.checksums.length())));
                 self.suspects.forget(id, 0);
                 Ok(())
             }
@@ -343,19 +345,24 @@ impl Disk {
         self.removed.len()
     }
 
+    /// Returns the size of the removed files that are still on disk.
+    pub(crate) fn removed_bytes(&self) -> u64 {
+        self.removed.iter().map(|(_, length)| length).sum()
+    }
+
     /// Returns the name of the latest removed file that is still on disk.
     pub(crate) fn last_removed(&self) -> Option<FileName> {
-        self.removed.last().cloned()
+        self.removed.last().map(|(name, _)| name.clone())
     }
 
     pub(crate) fn awaits_sweep(&self, name: &FileName) -> bool {
-        self.removed.contains(name)
+        self.removed.iter().any(|(other, _)| other == name)
     }
 
     /// Deletes the first `count` removed files, whose removal can no longer be replayed.
     pub(crate) fn sweep(&mut self, count: usize) -> Result<(), StorageError> {
         let count = count.min(self.removed.len());
-        for file in &self.removed[..count] {
+        for (file, _) in &self.removed[..count] {
             remove(self.storage.get()?, file)?;
         }
         // After an error they stay listed, so the next sweep tries again.
@@ -536,7 +543,7 @@ impl Disk {
                 self.files.insert(id, file);
             } else {
                 self.suspects.forget(id, 0);
-                self.removed.push(file.name);
+                self.removed.push((file.name, file.checksums.length()));
             }
         }
     }

@@ -65,6 +65,10 @@ const COMMIT_DELAY: Duration = Duration::from_millis(100);
 const AWAY: Duration = Duration::from_secs(1);
 /// By this factor a checkpoint can be postponed, if it is expensive or a replica is behind.
 const CHECKPOINT_STRETCH: u64 = 20;
+/// Removed files stay on disk until a checkpoint. One is due when they have this size, or the
+/// smaller size if the volume is idle.
+const REMOVED_BYTES_MAX: u64 = 32 << 20;
+const REMOVED_BYTES_IDLE_MAX: u64 = 1 << 20;
 
 /// The log is also in memory, so it is kept as short as the cost of checkpoints allows.
 pub(crate) const LOG_BOUNDS: LogBounds = LogBounds {
@@ -349,6 +353,19 @@ impl<R: AsyncRuntime> Replica<R> {
             && grown >= machine.lock().await.state.checkpoint_cost()
     }
 
+    /// Returns whether a checkpoint would free much disk space.
+    async fn has_garbage(&self, is_idle: bool) -> bool {
+        let machine = &self.0.machine;
+        let limit = match is_idle {
+            true => REMOVED_BYTES_IDLE_MAX,
+            false => REMOVED_BYTES_MAX,
+        };
+        machine.grown() > 0
+            && machine.lock().await.disk.removed_bytes() > limit
+            && !machine.is_sending()
+            && !self.is_degraded(AWAY)
+    }
+
     /// Moves the membership towards `wanted`, if this replica leads. New replicas vote only after
     /// they have received all data.
     ///
@@ -556,6 +573,7 @@ async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
 /// Keeps the log and the buffers of the files short.
 async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
     let (mut compaction, mut flushed) = (Compaction::default(), Duration::ZERO);
+    let mut applied = 0;
     loop {
         let now = ticker.tick().await;
         let Some(parts) = parts.upgrade() else {
@@ -565,12 +583,18 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             tracing::error!(%error, "a volume replica has stopped; the node will reopen it");
             return;
         }
-        if Replica(parts.clone()).is_log_long().await {
+        let replica = Replica(parts.clone());
+        if replica.is_log_long().await {
             parts.group.compact(&mut compaction, now).await;
         }
         if now + ticker.period > flushed + FLUSH_EVERY {
             parts.machine.flush::<R>().await;
             flushed = now;
+            let before = std::mem::replace(&mut applied, replica.applied());
+            if replica.has_garbage(applied == before).await {
+                compaction.snapshot_early();
+                parts.group.compact(&mut compaction, now).await;
+            }
         }
     }
 }

@@ -106,6 +106,31 @@ fn a_replica_keeps_only_its_lock_file_open() {
 }
 
 #[test]
+fn idle_volume_frees_the_space_of_removed_files() {
+    use treewarden_persistence::storage::{Epoch, FileName};
+
+    let scratch = temp_dir();
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    parts[0].sees(is_well);
+    let files_of = |part: &Part| -> usize {
+        let replicas = entries(&scratch.path().join(part.name).join("volumes/files"), "");
+        replicas.iter().map(|dir| entries(dir, "f-").len()).sum()
+    };
+    let (mut storage, file) = (
+        parts[0].volumes.storage("shop"),
+        FileName::new("old").unwrap(),
+    );
+    storage.claim(Epoch(0)).unwrap();
+    storage.create(&file).unwrap();
+    storage.append(&file, 0, &vec![7; 1_200_000]).unwrap();
+    storage.sync().unwrap();
+    parts[0].sees(|_| parts.iter().all(|part| files_of(part) > 0));
+    storage.remove(&file).unwrap();
+    storage.sync().unwrap();
+    parts[0].sees(|_| parts.iter().all(|part| files_of(part) == 0));
+}
+
+#[test]
 fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
