@@ -20,6 +20,8 @@ use crate::disk;
 use crate::error::AppError;
 
 const REPLICAS: usize = 3;
+/// The Raft log keeps about three files, although a checkpoint soon makes their entries obsolete.
+const RAFT_FILE_LENGTH: u64 = 16 << 20;
 
 pub(crate) struct Cluster {
     pub(crate) node: Arc<Node>,
@@ -91,7 +93,7 @@ impl Cluster {
                 let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
                 let volumes =
                     VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES))
-                        .log_file_length(disk::file_length(&dir.path));
+                        .log_file_length(disk::file_length(&dir.path).min(RAFT_FILE_LENGTH));
                 let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
                 let folders = volumes.clone();
                 let stores = Stores::new(move |range| folders.storage(store_name(range)));
