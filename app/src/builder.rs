@@ -5,12 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use treewarden_cluster::Node;
-use treewarden_consensus::Consensus;
 use treewarden_runtime::System;
-use treewarden_sharding::Sharding;
 use treewarden_supervisor::Child;
-use treewarden_volumes::Volumes;
 
 use super::config::{AppConfig, check_name};
 use super::deployment::Deployment;
@@ -140,6 +136,7 @@ impl App {
     pub fn child(mut self) -> Child {
         super::messaging::install(&mut self);
         super::admin::install(&mut self);
+        #[cfg(feature = "cluster")]
         super::clocks::install(&mut self);
         super::disk::install(&mut self);
         let services = std::mem::take(&mut self.range_services);
@@ -161,35 +158,6 @@ impl App {
     #[must_use]
     pub fn system(&self) -> &System {
         &self.shared.system
-    }
-
-    /// Returns the node, or `None` in a single process.
-    #[must_use]
-    pub fn node(&self) -> Option<&Arc<Node>> {
-        Some(&self.deployment.cluster()?.node)
-    }
-
-    /// Returns the Raft store, or `None` in a single process.
-    #[must_use]
-    pub fn consensus(&self) -> Option<&Consensus> {
-        Some(&self.deployment.cluster()?.consensus)
-    }
-
-    /// Returns the sharding, or `None` in a single process.
-    #[must_use]
-    pub fn sharding(&self) -> Option<&Sharding> {
-        Some(&self.deployment.cluster()?.sharding)
-    }
-
-    #[cfg(feature = "testkit")]
-    pub(crate) fn stores(&self) -> Option<&treewarden_sharding::Stores> {
-        Some(&self.deployment.cluster()?.stores)
-    }
-
-    /// Returns the volumes, or `None` in a single process or on PostgreSQL.
-    #[must_use]
-    pub fn volumes(&self) -> Option<&Volumes> {
-        self.deployment.cluster()?.volumes.as_ref()
     }
 }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+#[cfg(feature = "cluster")]
 use treewarden_cluster::NodeConfig;
 use treewarden_persistence::backup::service::{Archive, BackupConfig};
 use treewarden_supervisor::config::{self, Config, Sources};
@@ -56,6 +57,7 @@ const NAME_BYTES_MAX: usize = 48;
 pub struct AppConfig {
     pub(super) name: String,
     pub(super) settings: Settings,
+    #[cfg(feature = "cluster")]
     pub(super) node: Option<NodeConfig>,
     /// What was read, including the settings for the supervision tree.
     pub(super) read: Option<Config<Settings>>,
@@ -156,6 +158,7 @@ impl AppConfig {
         Self {
             name: name.into(),
             settings: Settings::default(),
+            #[cfg(feature = "cluster")]
             node: None,
             read: None,
         }
@@ -230,6 +233,7 @@ impl AppConfig {
 
     /// Makes this process a node of a cluster. It replaces the setting `node_file`. The node's
     /// configuration must name the [voters](NodeConfig::consensus).
+    #[cfg(feature = "cluster")]
     pub fn node(mut self, node: NodeConfig) -> Self {
         self.node = Some(node);
         self
@@ -423,7 +427,9 @@ impl AppConfig {
                 )));
             }
         }
-        let is_cluster = self.node.is_some() || settings.node_file.is_some();
+        let is_cluster = settings.node_file.is_some();
+        #[cfg(feature = "cluster")]
+        let is_cluster = is_cluster || self.node.is_some();
         let has_database = settings.database_url.is_some();
         let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
         let problem = match settings.replicas {

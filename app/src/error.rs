@@ -3,6 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
+#[cfg(feature = "cluster")]
 use treewarden_cluster::node::{NodeError, NodeFileError};
 use treewarden_persistence::storage::StorageError;
 use treewarden_supervisor::config::ConfigError;
@@ -15,9 +16,11 @@ pub enum AppError {
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// The node file is invalid.
+    #[cfg(feature = "cluster")]
     #[error(transparent)]
     NodeFile(#[from] NodeFileError),
     /// The node has failed to start.
+    #[cfg(feature = "cluster")]
     #[error(transparent)]
     Node(#[from] NodeError),
     /// The PostgreSQL server cannot be used.
@@ -40,6 +43,14 @@ pub enum AppError {
 }
 
 impl AppError {
+    #[cfg(not(all(feature = "cluster", feature = "postgres")))]
+    pub(super) fn missing_feature(setting: &str, feature: &str) -> Self {
+        Self::Invalid(format!(
+            "the setting {setting} needs treewarden's Cargo feature {feature}; rebuild the program \
+             with it, or remove the setting"
+        ))
+    }
+
     pub(super) fn invalid(text: impl ToString) -> Self {
         Self::Invalid(text.to_string())
     }

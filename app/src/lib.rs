@@ -13,13 +13,21 @@
 //! | both | three or more | PostgreSQL |
 //!
 //! See `docs/concepts/app.md` for an example, and for the guarantees.
+//!
+//! `database_url` needs the feature `postgres`, and `node_file` needs `cluster`. In the crate
+//! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.
 //! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(
+    not(all(feature = "cluster", feature = "postgres")),
+    allow(dead_code, reason = "the full build checks for unused code")
+)]
 
 mod admin;
 mod backups;
 mod builder;
+#[cfg(feature = "cluster")]
 mod clocks;
 mod config;
 mod data_dir;
@@ -38,6 +46,7 @@ pub mod testkit;
 mod typed_paths;
 
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
+#[cfg(feature = "postgres")]
 pub use tokio_postgres;
 pub use treewarden_macros::Stored;
 pub use treewarden_operate::edge::ShutdownSignal;
@@ -55,6 +64,7 @@ pub use self::entity::{
 pub use self::error::AppError;
 pub use self::messaging::{IdempotencyKey, OutboxHandler};
 pub use self::read_models::{
-    Page, PostgresReadModel, PostgresTarget, ReadModel, ReadModelError, ReadModelOptions,
-    ReadModelStatus, View,
+    Page, ReadModel, ReadModelError, ReadModelOptions, ReadModelStatus, View,
 };
+#[cfg(feature = "postgres")]
+pub use self::read_models::{PostgresReadModel, PostgresTarget};

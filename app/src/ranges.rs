@@ -14,20 +14,23 @@ use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use treewarden_base::env::PerProcess;
-use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::{Entities, Entity, EntityContext, Kind, ShardId};
+use treewarden_entities::{Entities, Entity, EntityContext, Kind, SHARDS, ShardId};
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::cbor;
 use treewarden_runtime::{AskError, Failure, Reply};
 
-use super::deployment::StoreOf;
+use super::deployment::{RemoteMessage, StoreOf};
 use super::shared::Shared;
 
-pub(super) const RANGES: u16 = treewarden_sharding::RANGES as u16;
+pub(super) const RANGES: u16 = 256;
+#[cfg(feature = "cluster")]
+const _: () = assert!(RANGES as usize == treewarden_sharding::RANGES);
+/// The number of adjacent shards in a range.
+const SHARDS_EACH: u16 = SHARDS as u16 / RANGES;
 
 /// Returns [`RANGES`], unless a simulation uses fewer.
 pub(super) fn range_count() -> u16 {
-    treewarden_sharding::range_count() as u16
+    ShardId::all().len() as u16 / SHARDS_EACH
 }
 
 /// One of the [`RANGES`] groups of keys that are stored and moved together.
@@ -43,7 +46,7 @@ impl Range {
 
     /// Returns the range of the entities with this key, whatever their type.
     pub(super) fn of(key: &String) -> Self {
-        Self(treewarden_sharding::range_of(key))
+        Self(ShardId::of(key).get() / SHARDS_EACH)
     }
 
     /// Returns the name of one of this range's own journals.
@@ -222,5 +225,17 @@ impl Shared {
         let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
         let reply = reply.map_err(|error| failed(error.to_string()))?;
         cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
+    }
+}
+
+#[cfg(all(test, feature = "cluster"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ranges_are_those_of_a_sharding() {
+        for range in Range::all() {
+            assert_eq!(treewarden_sharding::range_of(&range.key()), range.0);
+        }
     }
 }

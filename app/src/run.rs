@@ -2,11 +2,13 @@
 
 use std::env;
 use std::process::ExitCode;
+#[cfg(feature = "cluster")]
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
 use futures_util::future::BoxFuture;
+#[cfg(feature = "cluster")]
 use treewarden_cluster::Node;
 use treewarden_operate::logs::{InstalledLogs, Logs};
 use treewarden_operate::{Listen, Operate};
@@ -21,6 +23,7 @@ use super::error::AppError;
 const NOTICE: Duration = Duration::from_secs(5);
 /// How long a leaving node waits for its last replies to other nodes. It is the default timeout of
 /// a call, because the node relays the replies to the calls that it has handed to the next owners.
+#[cfg(feature = "cluster")]
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl App {
@@ -91,6 +94,7 @@ impl App {
 /// that they are not compiled again in each program.
 #[derive(Default)]
 struct Process {
+    #[cfg(feature = "cluster")]
     node: Option<Arc<Node>>,
     logs: Option<InstalledLogs>,
 }
@@ -109,7 +113,10 @@ impl Process {
             #[cfg(unix)]
             raise_descriptor_limit();
             let app = App::open(&system, config).await.map_err(start_failure)?;
-            self.node = app.node().cloned();
+            #[cfg(feature = "cluster")]
+            {
+                self.node = app.node().cloned();
+            }
             Ok(app)
         })
     }
@@ -117,6 +124,7 @@ impl Process {
     /// Leaves the cluster, and then flushes the log.
     fn finish(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
+            #[cfg(feature = "cluster")]
             if let Some(node) = self.node {
                 retire(&node).await;
             }
@@ -126,6 +134,7 @@ impl Process {
 }
 
 /// Leaves the cluster after the app has stopped.
+#[cfg(feature = "cluster")]
 pub(crate) async fn retire(node: &Node) {
     let requests = node.retire(LEAVE_TIMEOUT).await.asks_left;
     if requests > 0 {
@@ -158,7 +167,9 @@ fn notice(settings: &Settings) -> Duration {
 /// Marks the errors that another start cannot fix.
 fn start_failure(error: AppError) -> Failure {
     match error {
-        AppError::Node(_) | AppError::Database(_) | AppError::Io { .. } => error.into(),
+        #[cfg(feature = "cluster")]
+        AppError::Node(_) => error.into(),
+        AppError::Database(_) | AppError::Io { .. } => error.into(),
         _ => Failure::permanent(error),
     }
 }

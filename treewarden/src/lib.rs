@@ -244,7 +244,7 @@
 
 #![forbid(unsafe_code)]
 
-#[cfg(feature = "app")]
+#[cfg(feature = "app-local")]
 #[doc(inline)]
 pub use treewarden_app as app;
 #[doc(inline)]
@@ -268,7 +268,7 @@ pub use treewarden_leases as leases;
 pub use treewarden_macros::Stored;
 #[cfg(feature = "macros")]
 pub use treewarden_macros::actor;
-#[cfg(feature = "app")]
+#[cfg(feature = "app-local")]
 pub use treewarden_macros::entity;
 #[cfg(feature = "operate")]
 #[doc(inline)]

@@ -1,8 +1,8 @@
 //! Lists the keys of an entity type, and reads the events of one entity.
 
 use futures_util::future::try_join_all;
+use treewarden_entities::admin::{Merge, check_limit, stored_events, stored_keys};
 use treewarden_runtime::Failure;
-use treewarden_sharding::internal::{Merge, check_limit, stored_events, stored_keys};
 
 use super::{AdminError, EventPage, KeyPage, unavailable};
 use crate::ranges::{Range, RangeServices};

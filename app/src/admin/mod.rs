@@ -6,6 +6,7 @@ mod cancel;
 mod deliveries;
 mod entity;
 mod inspect;
+#[cfg(feature = "cluster")]
 mod peers;
 mod purge;
 mod quarantine;
@@ -14,14 +15,14 @@ mod unclaimed;
 use std::fmt;
 use std::sync::Arc;
 
+pub use treewarden_entities::admin::{AdminError, EventPage, KeyPage, StoredEvent};
+use treewarden_entities::admin::{Operations, entity_actions, purge_action};
 use treewarden_runtime::Failure;
-use treewarden_sharding::internal::{Operations, entity_actions, purge_action};
-pub use treewarden_sharding::{AdminError, EventPage, KeyPage, StoredEvent};
-use treewarden_volumes::Volumes;
 
 pub use self::deliveries::Deliveries;
 pub use self::quarantine::Suspect;
 use super::App;
+use super::deployment::Volumes;
 use super::entity::delete;
 use super::shared::Shared;
 
@@ -42,7 +43,7 @@ impl App {
     pub fn admin(&self) -> Admin {
         Admin {
             shared: self.shared.clone(),
-            volumes: self.volumes().cloned(),
+            volumes: self.deployment.volumes().cloned(),
         }
     }
 }
@@ -64,8 +65,11 @@ pub(super) fn install(app: &mut App) {
         }
         Some(actions)
     });
-    let peers = peers::install(app);
-    entity::install(app, &admin, &peers);
+    #[cfg(feature = "cluster")]
+    let owner_of = peers::install(app);
+    #[cfg(not(feature = "cluster"))]
+    let owner_of = None;
+    entity::install(app, &admin, owner_of);
     cancel::serve(&mut app.range_services, app.shared.clone());
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);

@@ -20,6 +20,7 @@ use treewarden_runtime::{Action, Actor, ActorRef, Context, Failure, Reply, Syste
 use treewarden_sharding::Sharding;
 use treewarden_supervisor::Child;
 
+use super::entity::OwnerOf;
 use crate::App;
 
 /// A node without a server counts each request as misdirected, and 120 of them a minute degrade its
@@ -55,9 +56,9 @@ impl Actor for Server {
     }
 }
 
-pub(super) struct Peers {
+struct Peers {
     node: Arc<Node>,
-    pub(super) sharding: Sharding,
+    sharding: Sharding,
     /// The name of the server, and the path of the action.
     name: String,
     /// The nodes that had no server, and when.
@@ -74,11 +75,9 @@ impl Drop for Serving {
     }
 }
 
-/// Returns a reference that is empty in a single process.
-pub(super) fn install(app: &mut App) -> Weak<Peers> {
-    let Some(cluster) = app.deployment.cluster() else {
-        return Weak::new();
-    };
+/// Returns `None` in a single process.
+pub(super) fn install(app: &mut App) -> Option<OwnerOf> {
+    let cluster = app.deployment.cluster()?;
     let peers = Arc::new(Peers {
         node: cluster.node.clone(),
         sharding: cluster.sharding.clone(),
@@ -103,7 +102,10 @@ pub(super) fn install(app: &mut App) -> Weak<Peers> {
             Ok::<_, Failure>(())
         }
     }));
-    weak
+    Some(Arc::new(move |range| {
+        let owner = weak.upgrade()?.sharding.locate(&range.key()).owner?;
+        Some(owner.to_string())
+    }))
 }
 
 async fn collect(peers: Weak<Peers>) -> Result<String, Failure> {

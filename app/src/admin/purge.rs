@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use futures_util::future::try_join_all;
 use tokio::sync::{Mutex, Semaphore};
+use treewarden_entities::admin::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::Failure;
-use treewarden_sharding::internal::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
-use treewarden_volumes::Volumes;
 
 use super::{Admin, AdminError, unavailable};
+use crate::deployment::Volumes;
 use crate::ranges::{Range, RangeServices};
 
 const PURGE: &str = "admin/purge";

@@ -12,7 +12,9 @@ use treewarden_supervisor::Supervisor;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::database::{Database, store_name};
-use super::database_monitor::{DatabaseMonitor, Membership};
+use super::database_monitor::DatabaseMonitor;
+use super::database_owner::Membership;
+use crate::App;
 use crate::backups::restore_source;
 use crate::config::AppConfig;
 use crate::data_dir::{self, DataDir, Mode};
@@ -29,7 +31,7 @@ pub(crate) struct Cluster {
     pub(crate) volumes: Option<Volumes>,
     pub(crate) sharding: Sharding,
     pub(crate) stores: Stores,
-    database_monitor: Option<Arc<DatabaseMonitor>>,
+    database_monitor: Option<(Arc<DatabaseMonitor>, Membership)>,
 }
 
 /// Returns the node's configuration, or `None` if the app runs in one process.
@@ -83,10 +85,12 @@ impl Cluster {
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
-        let cluster = Some((membership, consensus.clone()));
-        let database_monitor = database
-            .as_ref()
-            .map(|it| DatabaseMonitor::register(system, name, it, cluster));
+        let database_monitor = database.as_ref().map(|it| {
+            (
+                DatabaseMonitor::register(system, name, it, true),
+                membership,
+            )
+        });
         let (volumes, stores) = match database {
             Some(database) => (None, Stores::new(move |range| database.of_range(range))),
             None => {
@@ -121,11 +125,45 @@ impl Cluster {
 
     /// The children stop in reverse, so ranges move away while the volumes still serve.
     pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+        let monitor = self
+            .database_monitor
+            .map(|(monitor, membership)| monitor.node_child(membership, self.consensus.clone()));
         Supervisor::one_for_one(id)
             .intensity(5, Duration::from_secs(30))
             .child(self.consensus.child())
             .children(self.volumes.as_ref().map(Volumes::child))
-            .children(self.database_monitor.map(DatabaseMonitor::child))
+            .children(monitor)
             .child(self.sharding.child())
+    }
+}
+
+impl App {
+    /// Returns the node, or `None` in a single process.
+    #[must_use]
+    pub fn node(&self) -> Option<&Arc<Node>> {
+        Some(&self.deployment.cluster()?.node)
+    }
+
+    /// Returns the Raft store, or `None` in a single process.
+    #[must_use]
+    pub fn consensus(&self) -> Option<&Consensus> {
+        Some(&self.deployment.cluster()?.consensus)
+    }
+
+    /// Returns the sharding, or `None` in a single process.
+    #[must_use]
+    pub fn sharding(&self) -> Option<&Sharding> {
+        Some(&self.deployment.cluster()?.sharding)
+    }
+
+    #[cfg(feature = "testkit")]
+    pub(crate) fn stores(&self) -> Option<&Stores> {
+        Some(&self.deployment.cluster()?.stores)
+    }
+
+    /// Returns the volumes, or `None` in a single process or on PostgreSQL.
+    #[must_use]
+    pub fn volumes(&self) -> Option<&Volumes> {
+        self.deployment.volumes()
     }
 }

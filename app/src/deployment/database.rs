@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use treewarden_persistence::storage::Storage;
 
-use super::schema::{PostgresSchema, Schema};
+use super::schema::Schema;
 use crate::config::AppConfig;
 use crate::data_dir::{DataDir, Mode};
 use crate::error::AppError;
@@ -33,12 +33,7 @@ impl Database {
         if let Some(service) = crate::testkit::simulated_schema(url, &schema) {
             return Ok(Some(Self { schema, service }));
         }
-        let service = PostgresSchema::new(url, &schema, &config.name, cluster);
-        // This only parses the settings, so another start would fail in the same way.
-        let service = service.map_err(|error| {
-            AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
-        })?;
-        let service = Arc::new(service);
+        let service = postgres(url, &schema, &config.name, cluster)?;
         Ok(Some(Self { schema, service }))
     }
 
@@ -88,4 +83,24 @@ impl Database {
                 .map_or(Ok(()), |refusal| Err(AppError::OtherData(refusal))),
         }
     }
+}
+
+#[cfg(feature = "postgres")]
+fn postgres(
+    url: &str,
+    schema: &str,
+    app: &str,
+    cluster: Option<&str>,
+) -> Result<Arc<dyn Schema>, AppError> {
+    let service = super::postgres::PostgresSchema::new(url, schema, app, cluster);
+    // This only parses the settings, so another start would fail in the same way.
+    let service = service.map_err(|error| {
+        AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
+    })?;
+    Ok(Arc::new(service))
+}
+
+#[cfg(not(feature = "postgres"))]
+fn postgres(_: &str, _: &str, _: &str, _: Option<&str>) -> Result<Arc<dyn Schema>, AppError> {
+    Err(AppError::missing_feature("database_url", "app-postgres"))
 }

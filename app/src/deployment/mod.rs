@@ -1,27 +1,40 @@
 //! [`Deployment`]: the only part of an app that differs between one process and a cluster.
 
+#[cfg(feature = "cluster")]
 mod cluster;
 mod database;
 mod database_monitor;
+#[cfg(feature = "cluster")]
+mod database_owner;
+#[cfg(feature = "postgres")]
+mod postgres;
 pub(crate) mod schema;
 mod single;
+#[cfg(not(feature = "cluster"))]
+mod without_cluster;
 
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use treewarden_base::lease::Token;
-use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, Kind, ShardId};
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::Backups;
 use treewarden_runtime::{Failure, System};
-use treewarden_sharding::Leaving;
 use treewarden_supervisor::Supervisor;
+#[cfg(feature = "cluster")]
+pub(super) use {
+    treewarden_cluster::remote::RemoteMessage, treewarden_sharding::Leaving,
+    treewarden_volumes::Volumes,
+};
 
+#[cfg(feature = "cluster")]
 pub(super) use self::cluster::Cluster;
+#[cfg(feature = "cluster")]
 pub(super) use self::database::store_name;
 use self::single::Single;
-use super::backups::placement;
+#[cfg(not(feature = "cluster"))]
+pub(super) use self::without_cluster::{Leaving, RemoteMessage, Volumes};
 use super::config::AppConfig;
 use super::error::AppError;
 use super::ranges::Ranges;
@@ -34,17 +47,36 @@ type Work = Box<dyn Fn(Ranges, Store) -> BoxFuture<'static, Result<(), Failure>>
 
 pub(super) enum Deployment {
     Single(Single),
+    #[cfg(feature = "cluster")]
     Cluster(Cluster),
 }
 
 impl Deployment {
     pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
-        Ok(match cluster::node_config(config)? {
-            Some(node) => Self::Cluster(Cluster::open(system, config, node).await?),
-            None => Self::Single(Single::open(system, config).await?),
-        })
+        #[cfg(feature = "cluster")]
+        if let Some(node) = cluster::node_config(config)? {
+            return Ok(Self::Cluster(Cluster::open(system, config, node).await?));
+        }
+        #[cfg(not(feature = "cluster"))]
+        if config.settings.node_file.is_some() {
+            return Err(AppError::missing_feature("node_file", "app-cluster"));
+        }
+        Ok(Self::Single(Single::open(system, config).await?))
     }
 
+    pub(super) fn is_cluster(&self) -> bool {
+        !matches!(self, Self::Single(_))
+    }
+
+    pub(super) fn volumes(&self) -> Option<&Volumes> {
+        match self {
+            Self::Single(_) => None,
+            #[cfg(feature = "cluster")]
+            Self::Cluster(cluster) => cluster.volumes.as_ref(),
+        }
+    }
+
+    #[cfg(feature = "cluster")]
     pub(super) fn cluster(&self) -> Option<&Cluster> {
         match self {
             Self::Single(_) => None,
@@ -55,6 +87,7 @@ impl Deployment {
     pub(super) fn store_of(&self) -> StoreOf {
         match self {
             Self::Single(single) => single.store_of(),
+            #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => Arc::new(cluster.stores.by_shard()),
         }
     }
@@ -71,6 +104,7 @@ impl Deployment {
                 single.entity_types.push(child);
                 Ok(entities)
             }
+            #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => {
                 let added = cluster.sharding.kind_with_stores(kind, &cluster.stores);
                 added.map_err(AppError::invalid)
@@ -94,6 +128,7 @@ impl Deployment {
                 let work: Work = Box::new(move |ranges, store| Box::pin(work(ranges, store)));
                 single.works.push((what.into(), work));
             }
+            #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => cluster.stores.for_each_range(what, move |range, store| {
                 work(Ranges::One(super::ranges::Range(range)), store)
             }),
@@ -109,16 +144,14 @@ impl Deployment {
     ) where
         F: Future<Output = Result<(), Failure>> + Send + 'static,
     {
-        let Self::Cluster(Cluster { stores, .. }) = self else {
-            return self.for_each_store(what, move |ranges, store| work(ranges, store, None));
-        };
-        stores.for_each_range_gracefully(what, move |range, store, leaving| {
-            work(
-                Ranges::One(super::ranges::Range(range)),
-                store,
-                Some(leaving),
-            )
-        });
+        #[cfg(feature = "cluster")]
+        if let Self::Cluster(Cluster { stores, .. }) = self {
+            return stores.for_each_range_gracefully(what, move |range, store, leaving| {
+                let ranges = Ranges::One(super::ranges::Range(range));
+                work(ranges, store, Some(leaving))
+            });
+        }
+        self.for_each_store(what, move |ranges, store| work(ranges, store, None));
     }
 
     pub(super) fn backups(&self, system: &System, config: &AppConfig) -> Backups {
@@ -126,14 +159,40 @@ impl Deployment {
             Self::Single(single) => {
                 Backups::new(system, &config.name, config.backups(), single.source())
             }
-            Self::Cluster(cluster) => cluster.sharding.backups_with(config.backups(), placement),
+            #[cfg(feature = "cluster")]
+            Self::Cluster(cluster) => cluster
+                .sharding
+                .backups_with(config.backups(), super::backups::placement),
         }
     }
 
     pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
         match self {
             Self::Single(single) => single.into_supervisor(id),
+            #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => cluster.into_supervisor(id),
+        }
+    }
+}
+
+#[cfg(all(test, not(any(feature = "cluster", feature = "postgres"))))]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_setting_without_its_feature_is_refused_and_creates_no_data() {
+        for (variable, feature) in [
+            ("TREEWARDEN__NODE_FILE", "app-cluster"),
+            ("TREEWARDEN__DATABASE_URL", "app-postgres"),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let config = AppConfig::from_variables("shop", [(variable, "any")]).unwrap();
+            let opened = crate::App::open(&System::new("test"), config.data_dir(dir.path())).await;
+            assert!(
+                matches!(&opened, Err(AppError::Invalid(text)) if text.contains(feature)),
+                "{opened:?}"
+            );
+            assert_eq!(dir.path().read_dir().unwrap().count(), 0);
         }
     }
 }

@@ -1,11 +1,8 @@
 //! [`Schema`]: what an app needs of its database, which is PostgreSQL except in a simulation.
 
-use treewarden_persistence::storage::{
-    Postgres, PostgresService, ServiceStatus, Storage, StorageError, StorageErrorKind,
-    StorageFuture,
-};
+use treewarden_persistence::storage::{Storage, StorageFuture};
 
-/// One process's use of a schema. [`PostgresService`] documents the methods of the same names.
+/// One process's use of a schema. `PostgresService` documents the methods of the same names.
 pub(crate) trait Schema: Send + Sync {
     /// Returns the storage of a store. The store of a single process has an empty name.
     fn storage(&self, store: String) -> Box<dyn Storage>;
@@ -20,68 +17,18 @@ pub(crate) trait Schema: Send + Sync {
 
     fn accept_promotion(&self) -> StorageFuture<'_, ()>;
 
-    fn status(&self) -> ServiceStatus;
+    fn status(&self) -> SchemaStatus;
 }
 
-pub(super) struct PostgresSchema {
-    url: String,
-    name: String,
-    service: PostgresService,
-}
-
-impl PostgresSchema {
-    /// Parses the settings, and makes no request. `cluster` is `None` for a single process.
-    pub(super) fn new(
-        url: &str,
-        name: &str,
-        app: &str,
-        cluster: Option<&str>,
-    ) -> Result<Self, StorageError> {
-        let first = cluster.map(|_| super::store_name(0)).unwrap_or_default();
-        let first = Postgres::at(url).schema(name).store(first);
-        Ok(Self {
-            url: url.into(),
-            name: name.into(),
-            service: PostgresService::new(&first, app, cluster)?,
-        })
-    }
-
-    fn default_store(&self) -> Postgres {
-        Postgres::at(&*self.url).schema(&self.name)
-    }
-}
-
-impl Schema for PostgresSchema {
-    fn storage(&self, store: String) -> Box<dyn Storage> {
-        Box::new(self.service.attach(self.default_store()).store(store))
-    }
-
-    fn store_names(&self) -> StorageFuture<'_, Vec<String>> {
-        Box::pin(async {
-            match self.default_store().store_names().await {
-                Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
-                names => names,
-            }
-        })
-    }
-
-    fn identify(&self, id: String, keys: Vec<String>) {
-        self.service.identify(id, keys);
-    }
-
-    fn conflict(&self) -> StorageFuture<'_, Option<String>> {
-        Box::pin(self.service.conflict())
-    }
-
-    fn check(&self) -> StorageFuture<'_, ()> {
-        Box::pin(self.service.check())
-    }
-
-    fn accept_promotion(&self) -> StorageFuture<'_, ()> {
-        Box::pin(self.service.accept_promotion())
-    }
-
-    fn status(&self) -> ServiceStatus {
-        self.service.status()
-    }
+/// What a process has learned about its schema.
+#[derive(Clone, Default)]
+pub(crate) struct SchemaStatus {
+    /// The timeline that this process uses.
+    pub(crate) timeline: Option<u64>,
+    /// Why this process must not use the schema.
+    pub(crate) refusal: Option<String>,
+    /// How often the database was replaced, whether or not commits were lost.
+    pub(crate) replacements: u64,
+    /// How often the database has lost commits of this process.
+    pub(crate) rollbacks: u64,
 }

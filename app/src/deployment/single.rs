@@ -75,7 +75,7 @@ impl Single {
         }
         let database_monitor = database
             .as_ref()
-            .map(|it| DatabaseMonitor::register(system, &config.name, it, None));
+            .map(|it| DatabaseMonitor::register(system, &config.name, it, false));
         let store = Arc::new(SingleStore {
             dir,
             database,

@@ -11,7 +11,7 @@ use treewarden_consensus::Consensus;
 use treewarden_consensus::disks::{self, DiskFault, Disks, Triage};
 use treewarden_volumes::Volumes;
 
-use super::Disk;
+use super::{Disk, Fault};
 use crate::deployment::{Cluster, store_name};
 
 const POLL: Duration = Duration::from_millis(250);
@@ -36,12 +36,17 @@ impl Peers {
         }
     }
 
-    pub(super) async fn keep_informed(&self, disk: &Disk) -> Infallible {
+    async fn keep_informed(&self, disk: &Disk) -> Infallible {
         let (mut probation, mut triage) = (Probation::default(), Triage::default());
         let mut has_failed = false;
         loop {
             let now = env::now();
-            let fault = probation.apply(now, disk.findings.locked().fault(now));
+            let found = disk.findings.locked().fault(now).map(|fault| match fault {
+                Fault::Full => DiskFault::Full,
+                Fault::Hanging => DiskFault::Hanging,
+                Fault::Failing => DiskFault::Failing,
+            });
+            let fault = probation.apply(now, found);
             let published = disks::publish(&self.node, fault).await;
             if let (Err(error), false) = (&published, has_failed) {
                 tracing::warn!(
@@ -63,8 +68,16 @@ impl Peers {
     }
 }
 
+/// Keeps the peers informed, if the process has any.
+pub(super) async fn share(peers: Option<Peers>, disk: Arc<Disk>) -> Infallible {
+    match peers {
+        Some(peers) => peers.keep_informed(&disk).await,
+        None => std::future::pending().await,
+    }
+}
+
 /// Returns whether the replicas on these nodes have no majority without a full disk.
-pub(super) fn needs_full_disk(nodes: &[String], disks: &Disks) -> bool {
+fn needs_full_disk(nodes: &[String], disks: &Disks) -> bool {
     let reachable = nodes.iter().filter_map(|node| disks.get(node));
     let full = reachable
         .clone()
@@ -75,14 +88,14 @@ pub(super) fn needs_full_disk(nodes: &[String], disks: &Disks) -> bool {
 
 /// Delays the return of a node, twice as long after each relapse (sans-I/O).
 #[derive(Default)]
-pub(super) struct Probation {
+struct Probation {
     last_fault: Option<Instant>,
     length: Duration,
 }
 
 impl Probation {
     /// Returns the state to publish.
-    pub(super) fn apply(&mut self, now: Instant, fault: Option<DiskFault>) -> Option<DiskFault> {
+    fn apply(&mut self, now: Instant, fault: Option<DiskFault>) -> Option<DiskFault> {
         let healthy_for = self.last_fault.map_or(Duration::MAX, |at| now - at);
         if fault.is_none() {
             return (healthy_for < self.length).then_some(DiskFault::Recovering);
@@ -94,5 +107,36 @@ impl Probation {
         }
         self.last_fault = Some(now);
         fault
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn writes_are_rejected_only_if_their_majority_needs_a_full_disk() {
+        let (nodes, full) = (["a", "b", "c"].map(String::from), Some(DiskFault::Full));
+        for (faults, is_rejected) in [
+            (&[full, None, None][..], false),
+            (&[full, full, None], true),
+            (&[full, None], true),
+            (&[None], false),
+        ] {
+            let disks = nodes.iter().cloned().zip(faults.iter().copied()).collect();
+            assert_eq!(needs_full_disk(&nodes, &disks), is_rejected, "{faults:?}");
+        }
+    }
+
+    #[test]
+    fn node_whose_disk_keeps_failing_stops_returning() {
+        let (mut probation, start) = (Probation::default(), Instant::now());
+        let returns = (0..200).filter(|&second| {
+            let fault = (second % 10 == 0).then_some(DiskFault::Failing);
+            probation
+                .apply(start + Duration::from_secs(second), fault)
+                .is_none()
+        });
+        assert!(returns.eq((3..10).chain(16..20)));
     }
 }

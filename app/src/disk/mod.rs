@@ -5,6 +5,7 @@
 //! for deletions and compaction. In a cluster, the node also tells its peers, which take over its
 //! work.
 
+#[cfg(feature = "cluster")]
 mod cluster;
 mod probe;
 mod report;
@@ -14,6 +15,7 @@ mod space;
 mod tests;
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -21,11 +23,9 @@ use std::time::{Duration, Instant};
 
 use treewarden_base::env::fs;
 use treewarden_base::sync::MutexExt;
-use treewarden_consensus::disks::DiskFault;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
 
-use self::cluster::Peers;
 use self::reserve::Reserve;
 use self::space::{Limits, Space};
 use super::builder::App;
@@ -67,6 +67,14 @@ impl WriteGate {
     }
 }
 
+/// What is wrong with the disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    Full,
+    Hanging,
+    Failing,
+}
+
 /// What the probes have found.
 #[derive(Clone, Default)]
 struct Findings {
@@ -82,16 +90,16 @@ struct Findings {
 }
 
 impl Findings {
-    fn fault(&self, now: Instant) -> Option<DiskFault> {
+    fn fault(&self, now: Instant) -> Option<Fault> {
         if self
             .probing_since
             .is_some_and(|since| now - since >= HANGS_AFTER)
         {
-            Some(DiskFault::Hanging)
+            Some(Fault::Hanging)
         } else if self.error.is_some() {
-            Some(DiskFault::Failing)
+            Some(Fault::Failing)
         } else {
-            self.needed.map(|_| DiskFault::Full)
+            self.needed.map(|_| Fault::Full)
         }
     }
 }
@@ -142,8 +150,8 @@ fn measure(dir: &Path) -> std::io::Result<Space> {
 
 /// Adds the child that watches the disk. A single process on PostgreSQL does not use its disk.
 pub(super) fn install(app: &mut App) {
-    let peers = app.deployment.cluster().map(Peers::of);
-    if peers.is_none() && app.config.settings.database_url.is_some() {
+    let is_in_cluster = app.deployment.is_cluster();
+    if !is_in_cluster && app.config.settings.database_url.is_some() {
         return;
     }
     let disk = Arc::new(Disk {
@@ -154,24 +162,30 @@ pub(super) fn install(app: &mut App) {
             .settings
             .disk_reserve_mib
             .saturating_mul(space::MIB),
-        is_in_cluster: peers.is_some(),
+        is_in_cluster,
         gate: app.shared.write_gate.clone(),
         findings: Mutex::default(),
     });
     report::register(&app.shared.system, &disk);
-    let child = Child::task("$disk", move |cx| run(cx, disk.clone(), peers.clone()));
+    #[cfg(feature = "cluster")]
+    let peers = app.deployment.cluster().map(cluster::Peers::of);
+    let child = Child::task("$disk", move |cx| {
+        #[cfg(feature = "cluster")]
+        let sharing = cluster::share(peers.clone(), disk.clone());
+        #[cfg(not(feature = "cluster"))]
+        let sharing = std::future::pending();
+        run(cx, disk.clone(), sharing)
+    });
     app.children.insert(0, child);
 }
 
-async fn run(cx: TaskContext, disk: Arc<Disk>, peers: Option<Peers>) -> Result<(), Failure> {
+async fn run(
+    cx: TaskContext,
+    disk: Arc<Disk>,
+    sharing: impl Future<Output = Infallible>,
+) -> Result<(), Failure> {
     let mut thread = probe::Thread::start(disk.clone())?;
     cx.ready();
-    let sharing = async {
-        match &peers {
-            Some(peers) => peers.keep_informed(&disk).await,
-            None => std::future::pending().await,
-        }
-    };
     tokio::select! {
         () = cx.cancelled() => {}
         () = thread.exited() => return Err(Failure::msg("the disk probe has panicked")),

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_consensus::disks::DiskFault;
 use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent};
 
 use super::space::MIB;
-use super::{Disk, HANGS_AFTER};
+use super::{Disk, Fault, HANGS_AFTER};
 
 const LOG_POLL: Duration = Duration::from_secs(1);
 
@@ -36,7 +35,7 @@ fn problem(disk: &Disk) -> Option<HealthProblem> {
     let found = disk.findings.locked().clone();
     let free = found.space.map_or(0, |space| space.free / MIB);
     let (reason, detail, serves) = match found.fault(env::now()) {
-        Some(DiskFault::Full) => {
+        Some(Fault::Full) => {
             let needed = found.needed?.div_ceil(MIB);
             let detail = format!(
                 "{free} MiB are free, and {needed} MiB are needed; add space or quota, or delete \
@@ -44,12 +43,12 @@ fn problem(disk: &Disk) -> Option<HealthProblem> {
             );
             ("the disk is full", detail, true)
         }
-        Some(DiskFault::Hanging) => {
+        Some(Fault::Hanging) => {
             let detail =
                 format!("a write has not finished within {HANGS_AFTER:?}; check the device");
             ("the disk hangs", detail, false)
         }
-        Some(_) => ("the disk returns errors", found.error?, false),
+        Some(Fault::Failing) => ("the disk returns errors", found.error?, false),
         None if found.space?.is_low() => (
             "the disk is almost full",
             format!("{free} MiB are free"),

@@ -1,4 +1,3 @@
-use super::cluster::{Probation, needs_full_disk};
 use super::space::{MIB, Parts, Plan};
 use super::*;
 
@@ -47,30 +46,4 @@ fn disk_stays_full_until_the_whole_reserve_fits_again() {
         plan(256, 5000, parts(16, 0), true),
         Plan::Keep(parts(16, 240))
     );
-}
-
-#[test]
-fn writes_are_rejected_only_if_their_majority_needs_a_full_disk() {
-    let (nodes, full) = (["a", "b", "c"].map(String::from), Some(DiskFault::Full));
-    for (faults, is_rejected) in [
-        (&[full, None, None][..], false),
-        (&[full, full, None], true),
-        (&[full, None], true),
-        (&[None], false),
-    ] {
-        let disks = nodes.iter().cloned().zip(faults.iter().copied()).collect();
-        assert_eq!(needs_full_disk(&nodes, &disks), is_rejected, "{faults:?}");
-    }
-}
-
-#[test]
-fn node_whose_disk_keeps_failing_stops_returning() {
-    let (mut probation, start) = (Probation::default(), Instant::now());
-    let returns = (0..200).filter(|&second| {
-        let fault = (second % 10 == 0).then_some(DiskFault::Failing);
-        probation
-            .apply(start + Duration::from_secs(second), fault)
-            .is_none()
-    });
-    assert!(returns.eq((3..10).chain(16..20)));
 }

@@ -7,7 +7,6 @@ use std::hash::{DefaultHasher, Hasher};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use treewarden_cluster::remote::RemoteMessage;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_runtime::{AskError, Reply};
 
@@ -92,7 +91,7 @@ pub(crate) fn command_name(command: &[u8]) -> &str {
         .unwrap_or("command")
 }
 
-impl RemoteMessage for Request {
+impl crate::deployment::RemoteMessage for Request {
     const NAME: &'static str = "treewarden/app/request";
     const VERSION: u32 = 1;
 }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use treewarden_entities::admin::payload_json;
 use treewarden_persistence::ReadError;
 use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, take_number};
 use treewarden_runtime::Failure;
-use treewarden_sharding::internal::payload_json;
 
 use super::ledger::{Kind, Ledger};
 use super::range::RangeState;

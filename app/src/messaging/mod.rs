@@ -107,7 +107,7 @@ pub(super) fn install(app: &mut App) {
         settings,
         outboxes,
         Arc::downgrade(&shared),
-        app.node().is_some(),
+        app.deployment.is_cluster(),
     );
     let drain = messaging
         .drain

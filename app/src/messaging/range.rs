@@ -16,7 +16,6 @@ use treewarden_persistence::outbox::{Outbox, SenderOptions};
 use treewarden_persistence::{Journal, Store};
 use treewarden_resilience::backoff::{BackoffConfig, Jitter};
 use treewarden_runtime::Failure;
-use treewarden_sharding::Leaving;
 
 use super::holds::Holds;
 use super::keys::Keys;
@@ -25,6 +24,7 @@ use super::outbox::rules_for_a_range;
 use super::receipts::Receipts;
 use super::table::{Followed, Table};
 use super::{Messaging, courier, records, upkeep};
+use crate::deployment::Leaving;
 use crate::ranges::{Range, Ranges};
 use crate::shared::Shared;
 

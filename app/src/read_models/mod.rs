@@ -8,6 +8,7 @@ mod guard;
 mod handle;
 mod options;
 mod parts;
+#[cfg(feature = "postgres")]
 mod postgres;
 mod status;
 mod view;
@@ -25,6 +26,7 @@ pub use self::handle::ReadModel;
 pub use self::options::ReadModelOptions;
 pub(super) use self::parts::Layout;
 use self::parts::{Parts, Target};
+#[cfg(feature = "postgres")]
 pub use self::postgres::{PostgresReadModel, PostgresTarget};
 pub use self::status::ReadModelStatus;
 pub use self::view::{Page, View};
@@ -136,9 +138,9 @@ impl App {
     }
 
     pub(super) fn layout(&self) -> Layout {
-        match self.deployment.cluster() {
-            Some(_) => Layout::StorePerRange,
-            None => Layout::OneStore,
+        match self.deployment.is_cluster() {
+            true => Layout::StorePerRange,
+            false => Layout::OneStore,
         }
     }
 }

@@ -3,29 +3,24 @@
 //! A handler is listed before its first poll, so one that blocks its thread is reported too. Its
 //! effects commit only if it leaves the list without having been cancelled.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use bytes::Bytes;
+use dashmap::DashMap;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tracing::Span;
-use treewarden_base::random::mix;
-use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::spans;
 use treewarden_runtime::{Failure, MessageContext, Panic};
 
 use super::{EntityType, Supervision, stopping};
 use crate::entity::{Refusal, command_name};
 use crate::messaging::Origin;
-
-/// The list has this many parts, so that hosts rarely wait for each other.
-const PARTS: usize = 32;
 
 /// What has sent a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -91,7 +86,7 @@ struct Entry {
 /// The running handlers of one entity type.
 pub(crate) struct Handlers {
     /// The entries by the address of their key, which is unique to an incarnation.
-    parts: [Mutex<BTreeMap<usize, Entry>>; PARTS],
+    running: DashMap<usize, Entry>,
     timeout: Option<Duration>,
     pub(super) failed: AtomicU64,
     pub(super) cancelled: [AtomicU64; CANCELLATIONS.len()],
@@ -100,28 +95,23 @@ pub(crate) struct Handlers {
 impl Handlers {
     pub(super) fn new(timeout: Option<Duration>) -> Self {
         Self {
-            parts: Default::default(),
+            running: DashMap::new(),
             timeout,
             failed: AtomicU64::new(0),
             cancelled: Default::default(),
         }
     }
 
-    fn part(&self, id: usize) -> &Mutex<BTreeMap<usize, Entry>> {
-        &self.parts[mix(id as u64) as usize % PARTS]
-    }
-
     pub(super) fn is_empty(&self) -> bool {
-        self.parts.iter().all(|part| part.locked().is_empty())
+        self.running.is_empty()
     }
 
     /// Returns the commands for which `select` returns a value, the oldest first.
     fn select<T>(&self, mut select: impl FnMut(&mut Entry) -> Option<T>) -> Vec<(Command, T)> {
         let mut found = Vec::new();
-        for part in &self.parts {
-            for entry in part.locked().values_mut() {
-                found
-                    .extend(select(entry).map(|value| (entry.since, entry.command.clone(), value)));
+        for mut entry in self.running.iter_mut() {
+            if let Some(value) = select(&mut entry) {
+                found.push((entry.since, entry.command.clone(), value));
             }
         }
         found.sort_by(|a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
@@ -204,7 +194,7 @@ impl<'a> Running<'a> {
             cancellation: None,
             waker: None,
         };
-        handlers.part(id).locked().insert(id, entry);
+        handlers.running.insert(id, entry);
         supervision.note_activity();
         let deadline = handlers
             .timeout
@@ -243,7 +233,7 @@ impl<'a> Running<'a> {
 
     fn poll_cancellation(&mut self, cx: &mut Context<'_>) -> Poll<Cancellation> {
         if let Some(id) = self.id
-            && let Some(entry) = self.entity_type.handlers.part(id).locked().get_mut(&id)
+            && let Some(mut entry) = self.entity_type.handlers.running.get_mut(&id)
         {
             match entry.cancellation {
                 Some(reason) => return Poll::Ready(reason),
@@ -261,7 +251,7 @@ impl<'a> Running<'a> {
 
     fn leave(&mut self) -> Option<Entry> {
         let id = self.id.take()?;
-        self.entity_type.handlers.part(id).locked().remove(&id)
+        Some(self.entity_type.handlers.running.remove(&id)?.1)
     }
 
     /// Counts and logs a command that has failed or was cancelled.

@@ -115,7 +115,7 @@ impl EntityType {
 pub(crate) fn install(app: &mut App) {
     monitor::install(app);
     stopping::install(app);
-    if app.node().is_some() && uses_real_time(app.system()) {
+    if app.deployment.is_cluster() && uses_real_time(app.system()) {
         app.children.push(admission::child(app.shared.clone()));
     }
 }

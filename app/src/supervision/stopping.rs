@@ -89,7 +89,7 @@ impl Stopping {
 }
 
 pub(super) fn install(app: &mut App) {
-    let (shared, is_node) = (app.shared.clone(), app.node().is_some());
+    let (shared, is_node) = (app.shared.clone(), app.deployment.is_cluster());
     let child = Child::task("$drain", move |cx: TaskContext| {
         let shared = shared.clone();
         async move {
@@ -107,6 +107,7 @@ pub(super) fn install(app: &mut App) {
     let child = child.shutdown(Shutdown::Timeout(DRAIN_TIMEOUT + Duration::from_secs(1)));
     match &mut app.deployment {
         Deployment::Single(single) => single.entity_types.push(child),
+        #[cfg(feature = "cluster")]
         Deployment::Cluster(_) => app.children.insert(0, child),
     }
 }

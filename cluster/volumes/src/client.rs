@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteRef;
 
 use crate::files::state::Command;
@@ -141,13 +140,13 @@ impl Shared {
             return served.unwrap_or_else(|_| Err(unknown("the request timed out".into())));
         }
         let remote = self.remote(node).map_err(|why| unknown(why.into()))?;
-        if self.suspects.locked().contains(node) {
+        if self.suspects.contains(node) {
             // Without this probe, a call to a dead node would wait for the connection attempt to
             // time out.
             let greeted = remote.ask(|reply| Message::Greet { reply });
             let greeted = greeted.timeout(GREET_MAX).await;
             greeted.map_err(|error| unknown(error.to_string()))?;
-            self.suspects.locked().remove(node);
+            self.suspects.remove(node);
         }
         let sending = async {
             match call {
@@ -162,14 +161,14 @@ impl Shared {
             biased;
             served = sending => served,
             refusal = self.until_replaced(node, volume, is_read) => {
-                self.suspects.locked().insert(node.to_owned());
+                self.suspects.insert(node.to_owned());
                 Err(SendError::Refused(refusal))
             }
         };
         served.map_err(|error| match error {
             SendError::Refused(refusal) => refusal,
             SendError::Silent(why) => {
-                self.suspects.locked().insert(node.to_owned());
+                self.suspects.insert(node.to_owned());
                 unknown(why)
             }
         })
@@ -178,7 +177,7 @@ impl Shared {
     /// Returns whether a node is known to accept [`Call::Writes`]. Each boot of a node is asked
     /// once, because the next boot may run an earlier release.
     async fn accepts_batches(&self, node: &str, remote: &RemoteRef<Message>) -> bool {
-        if let Some((boot, accepts)) = self.accepts_batches.locked().get(node)
+        if let Some((boot, accepts)) = self.accepts_batches.get(node).as_deref()
             && boot == remote.node()
         {
             return *accepts;
@@ -188,7 +187,7 @@ impl Shared {
             return false;
         };
         let known = (remote.node().clone(), greeting.accepts_batches);
-        self.accepts_batches.locked().insert(node.to_owned(), known);
+        self.accepts_batches.insert(node.to_owned(), known);
         greeting.accepts_batches
     }
 }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use dashmap::{DashMap, DashSet};
 use futures_util::future::join_all;
 use openraft_rt_tokio::TokioInstant;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use treewarden_base::env::{HashMap, HashSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -38,11 +38,11 @@ pub(crate) struct Shared {
     /// Set while the child runs.
     local: Mutex<Option<Arc<LocalReplicas>>>,
     /// The node that last served a call as the leader of each volume.
-    leaders: Mutex<HashMap<u16, String>>,
+    leaders: DashMap<u16, String>,
     /// The nodes whose last call got no response.
-    pub(crate) suspects: Mutex<HashSet<String>>,
+    pub(crate) suspects: DashSet<String>,
     /// Whether each node accepts batches of writes, with the boot that has said so.
-    pub(crate) accepts_batches: Mutex<HashMap<String, (NodeId, bool)>>,
+    pub(crate) accepts_batches: DashMap<String, (NodeId, bool)>,
     /// The error with which the child last ended, until it runs again.
     pub(crate) failure: Mutex<Option<String>>,
     pub(crate) totals: Totals,
@@ -77,12 +77,12 @@ impl Shared {
             target: format!("treewarden/volumes/{}", config.name),
             config,
             committer: Committer::default(),
-            accepts_batches: Mutex::default(),
+            accepts_batches: DashMap::new(),
             handle: Handle::current(),
             table: watch::Sender::default(),
             local: Mutex::default(),
-            leaders: Mutex::default(),
-            suspects: Mutex::default(),
+            leaders: DashMap::new(),
+            suspects: DashSet::new(),
             failure: Mutex::default(),
             totals: Totals::default(),
         }
@@ -139,14 +139,13 @@ impl Shared {
     }
 
     pub(crate) fn leader(&self, volume: u16) -> Option<String> {
-        self.leaders.locked().get(&volume).cloned()
+        self.leaders.get(&volume).as_deref().cloned()
     }
 
     pub(crate) fn set_leader(&self, volume: u16, leader: Option<String>) {
-        let mut leaders = self.leaders.locked();
         match leader {
-            Some(leader) => drop(leaders.insert(volume, leader)),
-            None => drop(leaders.remove(&volume)),
+            Some(leader) => drop(self.leaders.insert(volume, leader)),
+            None => drop(self.leaders.remove(&volume)),
         }
     }
 

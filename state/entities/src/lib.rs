@@ -26,11 +26,15 @@
 //!
 //! # Cargo features
 //!
-//! `persistence` adds entities with durable state, and reminders.
+//! `persistence` adds entities with durable state, and reminders. `admin` is internal to
+//! sharding and `App`.
 
 #![forbid(unsafe_code)]
 
 mod actors;
+#[cfg(feature = "admin")]
+#[doc(hidden)]
+pub mod admin;
 mod ask;
 mod busiest;
 mod config;

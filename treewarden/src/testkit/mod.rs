@@ -12,6 +12,6 @@ pub use treewarden_testkit::*;
 
 #[cfg(feature = "persistence")]
 pub use self::samples::StoredSamples;
-#[cfg(feature = "app")]
+#[cfg(feature = "app-local")]
 #[doc(inline)]
 pub use treewarden_app::testkit::*;

@@ -16,7 +16,6 @@ use tokio::time::timeout;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use self::owner::{INCOMING, OWNED, Owned, Query};
-use super::peers::Peers;
 use super::{Admin, AdminError};
 use crate::App;
 use crate::messaging::listing::Listing;
@@ -30,19 +29,22 @@ const CONCURRENT_MAX: usize = 4;
 /// The limit of a journal's name.
 const ENTITY_BYTES_MAX: usize = 1024;
 
+/// Returns the name of the node that owns a range.
+pub(super) type OwnerOf = Arc<dyn Fn(Range) -> Option<String> + Send + Sync>;
+
 struct Reporter {
     admin: Weak<Admin>,
-    peers: Weak<Peers>,
+    owner_of: Option<OwnerOf>,
     has_content: bool,
     permits: Semaphore,
 }
 
-pub(super) fn install(app: &mut App, admin: &Arc<Admin>, peers: &Weak<Peers>) {
+pub(super) fn install(app: &mut App, admin: &Arc<Admin>, owner_of: Option<OwnerOf>) {
     owner::serve(app);
     let [status, inspect] = [false, true].map(|has_content| {
         Arc::new(Reporter {
             admin: Arc::downgrade(admin),
-            peers: peers.clone(),
+            owner_of: owner_of.clone(),
             has_content,
             permits: Semaphore::new(CONCURRENT_MAX),
         })
@@ -139,11 +141,7 @@ impl Reporter {
     }
 
     fn owner(&self, range: Range) -> String {
-        match self
-            .peers
-            .upgrade()
-            .map(|it| it.sharding.locate(&range.key()).owner)
-        {
+        match self.owner_of.as_ref().map(|owner_of| owner_of(range)) {
             None => "this process".into(),
             Some(None) => "no node".into(),
             Some(Some(node)) => format!("node {node}"),

@@ -1,19 +1,15 @@
 //! Keeps a suspect from costing a cluster its majority.
 //!
-//! A suspect runs in a [`Turn`], which needs all voters and replicas, and a lease in the Raft store.
+//! A suspect runs in a turn, which needs all voters and replicas, and a lease in the Raft store.
 //! An aborting node also sends its suspects to its peers, in case it can no longer write.
 
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
+use futures_util::future::{BoxFuture, join_all};
 use serde::{Deserialize, Serialize};
-use tokio::sync::OwnedMutexGuard;
-use tokio::time::timeout;
 use treewarden_base::lease::{LeaseError, Token};
-use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_consensus::{Consensus, VoterState};
@@ -21,19 +17,13 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 use treewarden_supervisor::Child;
 use treewarden_volumes::Volumes;
 
-use super::{Quarantine, Subject, Suspect};
+use super::turn::{Peers, REQUEST_TIMEOUT, TAKEN, TURN_MAX};
+use super::{Quarantine, Suspect};
 use crate::App;
 use crate::messaging::records::Record;
 use crate::ranges::Range;
 
-/// The longest time for which one suspect keeps the others waiting.
-pub(super) const TURN_MAX: Duration = Duration::from_secs(30);
-/// How long a suspect queues for its turn in one attempt.
-const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-const TAKEN: &str = "another suspect has its turn";
-
-pub(super) struct Cluster {
+struct Cluster {
     node: Arc<Node>,
     consensus: Consensus,
     volumes: Option<Volumes>,
@@ -41,46 +31,25 @@ pub(super) struct Cluster {
     name: String,
 }
 
-/// The right to be the only suspect that starts.
-pub(super) struct Turn {
-    lease: Option<(Arc<Cluster>, Token)>,
-    _target: Arc<String>,
-    _local: OwnedMutexGuard<()>,
-}
+impl Peers for Cluster {
+    fn acquire(&self) -> BoxFuture<'_, Result<Token, String>> {
+        Box::pin(self.acquire_lease())
+    }
 
-impl Turn {
-    /// Returns the turn, or the reason to wait.
-    pub(super) async fn take(quarantine: &Quarantine, subject: &Subject) -> Result<Self, String> {
-        let local = timeout(QUEUE_TIMEOUT, quarantine.turn.clone().lock_owned()).await;
-        let (local, mut lease) = (local.map_err(|_| TAKEN)?, None);
-        if let Some(cluster) = quarantine.cluster() {
-            let token = timeout(REQUEST_TIMEOUT, cluster.acquire()).await;
-            lease = Some((cluster, token.map_err(|_| "some nodes do not respond")??));
-        }
-        let target = Arc::new(subject.target.clone());
-        *quarantine.turn_of.locked() = Arc::downgrade(&target);
-        Ok(Self {
-            lease,
-            _target: target,
-            _local: local,
+    fn release(&self, token: Token) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let (leases, me) = (self.consensus.leases(), self.node.id().name);
+            let _ = leases.release(&self.name, me.as_str(), token).await;
         })
     }
 
-    pub(super) async fn end(turn: Option<Self>) {
-        if let Some((cluster, token)) = turn.as_ref().and_then(|turn| turn.lease.as_ref()) {
-            let (leases, me) = (cluster.consensus.leases(), cluster.node.id().name);
-            // Otherwise the lease expires.
-            let _ = timeout(
-                REQUEST_TIMEOUT,
-                leases.release(&cluster.name, me.as_str(), *token),
-            )
-            .await;
-        }
+    fn announce<'a>(&'a self, range: Range, suspect: &'a Suspect) -> BoxFuture<'a, ()> {
+        Box::pin(self.send_notice(range, suspect))
     }
 }
 
 impl Cluster {
-    async fn acquire(&self) -> Result<Token, String> {
+    async fn acquire_lease(&self) -> Result<Token, String> {
         if let Some(node) = self.missing_node().await? {
             return Err(format!(
                 "the cluster cannot risk another node until {node} is back or removed"
@@ -110,8 +79,7 @@ impl Cluster {
         Ok(replicas.find_map(|(node, lag)| lag.is_none().then_some(node)))
     }
 
-    /// Sends a suspect to all peers. One that does not get it relies on the store.
-    pub(super) async fn announce(&self, range: Range, suspect: &Suspect) {
+    async fn send_notice(&self, range: Range, suspect: &Suspect) {
         let (mut peers, suspect) = (self.node.members(), &Bytes::from(suspect.encode()));
         peers.retain(|peer| peer.state.is_reachable());
         let asks = peers.into_iter().map(|peer| async move {
@@ -181,7 +149,9 @@ pub(super) fn install(app: &mut App, quarantine: &Arc<Quarantine>) {
         volumes: deployment.volumes.clone(),
         name: format!("app/{}/quarantine", app.shared.name),
     });
-    quarantine.cluster.get_or_init(|| Arc::downgrade(&cluster));
+    quarantine
+        .cluster
+        .get_or_init(|| Arc::<Cluster>::downgrade(&cluster));
     let quarantine = quarantine.clone();
     app.supervise(Child::task("$quarantine", move |cx| {
         let (cluster, server) = (cluster.clone(), Server(quarantine.clone()));

@@ -7,16 +7,18 @@
 //!
 //! A node also warns its peers of work that makes it [grow](growth) quickly.
 //!
-//! Suspects with a crash take [turns](cluster), so that the next crash counts against only one of
+//! Suspects with a crash take [turns](turn), so that the next crash counts against only one of
 //! them, and happens only while the cluster can lose a node.
 
 mod abort;
+#[cfg(feature = "cluster")]
 mod cluster;
 mod growth;
 #[cfg(target_os = "linux")]
 mod signal;
 mod suspect;
 mod trial;
+mod turn;
 
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
@@ -26,9 +28,9 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 pub(crate) use self::abort::{is_watching, watched};
-use self::cluster::Cluster;
 pub(crate) use self::suspect::{Subject, Suspect};
 pub(crate) use self::trial::{Held, Suspicion};
+use self::turn::Peers;
 use super::drain::Drain;
 use crate::App;
 use crate::ranges::Range;
@@ -47,7 +49,7 @@ pub(super) struct Quarantine {
     turn: Arc<tokio::sync::Mutex<()>>,
     /// The target of the suspect that has the turn.
     turn_of: Mutex<Weak<String>>,
-    cluster: OnceLock<Weak<Cluster>>,
+    cluster: OnceLock<Weak<dyn Peers>>,
     notices: Mutex<Vec<(Instant, Range, Suspect)>>,
 }
 
@@ -67,10 +69,11 @@ impl Quarantine {
 
     pub(super) fn install(self: &Arc<Self>, app: &mut App) {
         trial::serve(app);
+        #[cfg(feature = "cluster")]
         cluster::install(app, self);
     }
 
-    fn cluster(&self) -> Option<Arc<Cluster>> {
+    fn cluster(&self) -> Option<Arc<dyn Peers>> {
         self.cluster.get()?.upgrade()
     }
 

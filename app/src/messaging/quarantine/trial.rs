@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
-use super::cluster::{TURN_MAX, Turn};
+use super::turn::{TURN_MAX, Turn};
 use super::{Subject, Suspect};
 use crate::App;
 use crate::messaging::drain::{Busy, Phase};

@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use futures_util::future::try_join_all;
 use serde::Serialize;
+use treewarden_entities::admin::Merge;
 use treewarden_runtime::Failure;
-use treewarden_sharding::internal::Merge;
 
 use self::projection::{Update, ViewTarget};
 use self::row::{RowData, RowId};

@@ -13,13 +13,13 @@ use tokio::time::sleep;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::{
-    Epoch, FileName, ServiceStatus, Storage, StorageError, StorageErrorKind, StorageFuture,
+    Epoch, FileName, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
 
 use super::database_storage::DatabaseStorage;
 use super::process::machine_name;
 use super::world::World;
-use crate::deployment::schema::Schema;
+use crate::deployment::schema::{Schema, SchemaStatus};
 
 #[derive(Clone, Default)]
 pub(super) struct Stored {
@@ -66,7 +66,7 @@ pub(crate) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>>
 pub(super) struct Connection {
     pub(super) world: Arc<World>,
     schema: String,
-    known: Arc<Mutex<(Timeline, ServiceStatus)>>,
+    known: Arc<Mutex<(Timeline, SchemaStatus)>>,
 }
 
 /// A timeline as one process knows it.
@@ -159,7 +159,7 @@ impl Schema for Connection {
         self.request(|stores, timeline| forget_tokens(stores, timeline.number))
     }
 
-    fn status(&self) -> ServiceStatus {
+    fn status(&self) -> SchemaStatus {
         self.known.locked().1.clone()
     }
 }

@@ -3,51 +3,35 @@
 //! Each request goes to the [`owner`] of a range, which uses that range's store. No entity is
 //! activated. An app has its own operations, and shares the parts in [`internal`].
 
-mod actions;
 mod client;
-mod json;
 mod owner;
-mod pages;
-mod paging;
 
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use treewarden_base::sync::MutexExt;
+pub use treewarden_entities::admin::{
+    self as internal, AdminError, EventPage, KeyPage, StoredEvent,
+};
+use treewarden_entities::admin::{
+    CONCURRENT_PURGES, Merge, Operations, READER_TIMEOUT, STEP_TIMEOUT,
+};
 use treewarden_entities::{Entities, Key};
 use treewarden_persistence::storage::Replicas;
 use treewarden_runtime::{Failure, System};
 
-use self::actions::Operations;
 pub(crate) use self::owner::expose;
 use self::owner::{Operation, Response};
-pub use self::pages::{EventPage, KeyPage, StoredEvent};
-use self::paging::Merge;
 use crate::Sharding;
 use crate::kind::AnyKind;
 use crate::reminders::AnyReminders;
 use crate::shared::Shared;
 use crate::table::Range;
 
-/// The internal API for `App`, which can change in any version.
-pub mod internal {
-    pub use super::actions::{Operations, entity_actions, purge_action};
-    pub use super::pages::{check_limit, payload_json, stored_events, stored_keys};
-    pub use super::paging::Merge;
-    pub use super::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
-}
-
 /// The number of ranges that are asked for their keys at a time. Each may have to open its store.
 const CONCURRENT_LISTS: usize = 32;
-/// The number of stores that are purged at a time.
-pub const CONCURRENT_PURGES: usize = 16;
-/// How long a purge waits for a read model or a backup that needs an old log file.
-pub const READER_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for the purge of one store, and for that of the volumes of one node.
-pub const STEP_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Lists, inspects and deletes the persistent entities of a [`Sharding`], through any node. Create
 /// it with [`Sharding::admin`]. Clones are cheap.
@@ -71,21 +55,6 @@ pub const STEP_TIMEOUT: Duration = Duration::from_secs(3600);
 /// ```
 #[derive(Clone)]
 pub struct Admin(Arc<Shared>);
-
-/// The reason why a list, an inspection, a deletion or a purge has failed.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum AdminError {
-    /// The size of the page is not from 1 to 1,000.
-    #[error("a page can have 1 to 1000 entries, not {0}")]
-    InvalidLimit(usize),
-    /// The entity type, the key or the storage does not allow the operation. Nothing was changed.
-    #[error("{0}")]
-    Unsupported(String),
-    /// A range or a replica did not respond, or has reported an error. A retry is safe.
-    #[error("{0}; a retry is safe")]
-    Unavailable(String),
-}
 
 type TimersName = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 
@@ -133,7 +102,7 @@ impl Admin {
         after: Option<&str>,
         limit: usize,
     ) -> Result<KeyPage, AdminError> {
-        pages::check_limit(limit)?;
+        internal::check_limit(limit)?;
         self.0.persistent_kind(kind)?;
         let mut merge = Merge::new(Range::all(), after, limit);
         while let Some(requests) = merge.requests() {
@@ -167,7 +136,7 @@ impl Admin {
         from: u64,
         limit: usize,
     ) -> Result<EventPage, AdminError> {
-        pages::check_limit(limit)?;
+        internal::check_limit(limit)?;
         let (range, key) = self.locate(kind, key)?;
         let response = client::call(&self.0, kind, range, Operation::Events(key, from, limit));
         Ok(response.await?.events)
@@ -304,7 +273,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         let (shared, mut offered) = (weak.upgrade()?, Vec::new());
         for kind in shared.kinds() {
             if shared.persistent_kind(kind.name()).is_ok() {
-                offered.extend(actions::entity_actions(&weak, kind.name()));
+                offered.extend(internal::entity_actions(&weak, kind.name()));
             }
         }
         if shared
@@ -314,7 +283,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             .iter()
             .any(|it| !it.is_of_app())
         {
-            offered.push(actions::purge_action(&weak, &shared.state.control_name()));
+            offered.push(internal::purge_action(&weak, &shared.state.control_name()));
         }
         Some(offered)
     });

@@ -14,7 +14,7 @@ use treewarden_persistence::{Expected, Store};
 use treewarden_runtime::{Actor, Context, Failure, Reply};
 
 use super::READER_TIMEOUT;
-use super::pages::{EventPage, stored_events, stored_keys};
+use super::internal::{EventPage, stored_events, stored_keys};
 use crate::control::Exposed;
 use crate::kind::AnyKind;
 use crate::shared::Shared;

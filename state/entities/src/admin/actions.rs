@@ -13,7 +13,7 @@ use super::{AdminError, EventPage, KeyPage, StoredEvent};
 
 /// The operations behind the actions, of a sharding or of an app.
 pub trait Operations: Send + Sync + 'static {
-    /// See [`Admin::keys`](super::Admin::keys).
+    /// Returns a page of the keys of an entity type.
     fn keys(
         self: Arc<Self>,
         kind: String,
@@ -21,7 +21,7 @@ pub trait Operations: Send + Sync + 'static {
         limit: usize,
     ) -> impl Future<Output = Result<KeyPage, AdminError>> + Send;
 
-    /// See [`Admin::events`](super::Admin::events).
+    /// Returns a page of the events of an entity.
     fn events(
         self: Arc<Self>,
         kind: String,
@@ -30,14 +30,14 @@ pub trait Operations: Send + Sync + 'static {
         limit: usize,
     ) -> impl Future<Output = Result<EventPage, AdminError>> + Send;
 
-    /// See [`Admin::delete`](super::Admin::delete).
+    /// Deletes an entity.
     fn delete(
         self: Arc<Self>,
         kind: String,
         key: String,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// See [`Admin::purge`](super::Admin::purge).
+    /// Removes deleted data from the disks.
     fn purge(self: Arc<Self>) -> impl Future<Output = Result<(), AdminError>> + Send;
 }
 

@@ -1,0 +1,77 @@
+//! [`PostgresSchema`]: the [`Schema`] in a PostgreSQL server.
+
+use treewarden_persistence::storage::{
+    Postgres, PostgresService, Storage, StorageError, StorageErrorKind, StorageFuture,
+};
+
+use super::database::store_name;
+use super::schema::{Schema, SchemaStatus};
+
+pub(super) struct PostgresSchema {
+    url: String,
+    name: String,
+    service: PostgresService,
+}
+
+impl PostgresSchema {
+    /// Parses the settings, and makes no request. `cluster` is `None` for a single process.
+    pub(super) fn new(
+        url: &str,
+        name: &str,
+        app: &str,
+        cluster: Option<&str>,
+    ) -> Result<Self, StorageError> {
+        let first = cluster.map(|_| store_name(0)).unwrap_or_default();
+        let first = Postgres::at(url).schema(name).store(first);
+        Ok(Self {
+            url: url.into(),
+            name: name.into(),
+            service: PostgresService::new(&first, app, cluster)?,
+        })
+    }
+
+    fn default_store(&self) -> Postgres {
+        Postgres::at(&*self.url).schema(&self.name)
+    }
+}
+
+impl Schema for PostgresSchema {
+    fn storage(&self, store: String) -> Box<dyn Storage> {
+        Box::new(self.service.attach(self.default_store()).store(store))
+    }
+
+    fn store_names(&self) -> StorageFuture<'_, Vec<String>> {
+        Box::pin(async {
+            match self.default_store().store_names().await {
+                Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
+                names => names,
+            }
+        })
+    }
+
+    fn identify(&self, id: String, keys: Vec<String>) {
+        self.service.identify(id, keys);
+    }
+
+    fn conflict(&self) -> StorageFuture<'_, Option<String>> {
+        Box::pin(self.service.conflict())
+    }
+
+    fn check(&self) -> StorageFuture<'_, ()> {
+        Box::pin(self.service.check())
+    }
+
+    fn accept_promotion(&self) -> StorageFuture<'_, ()> {
+        Box::pin(self.service.accept_promotion())
+    }
+
+    fn status(&self) -> SchemaStatus {
+        let status = self.service.status();
+        SchemaStatus {
+            timeline: status.timeline,
+            refusal: status.refusal,
+            replacements: status.replacements,
+            rollbacks: status.rollbacks,
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Replaces the cluster's types in a build without the feature `cluster`. The types have no values,
+//! so the common code can hold an `Option` of them without conditional compilation.
+
+use std::time::Duration;
+
+use treewarden_runtime::Failure;
+
+pub(crate) trait RemoteMessage {
+    const NAME: &'static str;
+    const VERSION: u32;
+}
+
+#[derive(Clone)]
+pub(crate) enum Leaving {}
+
+impl Leaving {
+    pub(crate) fn has_started(&self) -> bool {
+        match *self {}
+    }
+
+    pub(crate) async fn started(&self) {
+        match *self {}
+    }
+}
+
+#[derive(Clone)]
+pub(crate) enum Volumes {}
+
+impl Volumes {
+    pub(crate) async fn purge(&self, _timeout: Duration) -> Result<(), Failure> {
+        match *self {}
+    }
+}

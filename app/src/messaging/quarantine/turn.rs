@@ -1,0 +1,64 @@
+//! [`Turn`]: lets one suspect start at a time, in a process and in a cluster.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use tokio::sync::OwnedMutexGuard;
+use tokio::time::timeout;
+use treewarden_base::lease::Token;
+use treewarden_base::sync::MutexExt;
+
+use super::{Quarantine, Subject, Suspect};
+use crate::ranges::Range;
+
+/// The longest time for which one suspect keeps the others waiting.
+pub(super) const TURN_MAX: Duration = Duration::from_secs(30);
+/// How long a suspect queues for its turn in one attempt.
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const TAKEN: &str = "another suspect has its turn";
+
+/// The other nodes of a cluster.
+pub(super) trait Peers: Send + Sync {
+    /// Returns the cluster's turn, or the reason to wait.
+    fn acquire(&self) -> BoxFuture<'_, Result<Token, String>>;
+
+    fn release(&self, token: Token) -> BoxFuture<'_, ()>;
+
+    /// Sends a suspect to all peers. One that does not get it relies on the store.
+    fn announce<'a>(&'a self, range: Range, suspect: &'a Suspect) -> BoxFuture<'a, ()>;
+}
+
+/// The right to be the only suspect that starts.
+pub(super) struct Turn {
+    lease: Option<(Arc<dyn Peers>, Token)>,
+    _target: Arc<String>,
+    _local: OwnedMutexGuard<()>,
+}
+
+impl Turn {
+    /// Returns the turn, or the reason to wait.
+    pub(super) async fn take(quarantine: &Quarantine, subject: &Subject) -> Result<Self, String> {
+        let local = timeout(QUEUE_TIMEOUT, quarantine.turn.clone().lock_owned()).await;
+        let (local, mut lease) = (local.map_err(|_| TAKEN)?, None);
+        if let Some(cluster) = quarantine.cluster() {
+            let token = timeout(REQUEST_TIMEOUT, cluster.acquire()).await;
+            lease = Some((cluster, token.map_err(|_| "some nodes do not respond")??));
+        }
+        let target = Arc::new(subject.target.clone());
+        *quarantine.turn_of.locked() = Arc::downgrade(&target);
+        Ok(Self {
+            lease,
+            _target: target,
+            _local: local,
+        })
+    }
+
+    pub(super) async fn end(turn: Option<Self>) {
+        if let Some((cluster, token)) = turn.as_ref().and_then(|turn| turn.lease.as_ref()) {
+            // Otherwise the lease expires.
+            let _ = timeout(REQUEST_TIMEOUT, cluster.release(*token)).await;
+        }
+    }
+}
