@@ -68,13 +68,13 @@ pub mod timers;
 
 pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
 #[doc(hidden)]
-pub use store::CompactionBudget;
-#[doc(hidden)]
 pub use store::gathering::Gathering;
 pub use store::{
     Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, PurgeError,
     Replay, Snapshot, SnapshotError, Stats, Store, StoreOptions, Transaction,
 };
+#[doc(hidden)]
+pub use store::{CompactionBudget, Scan};
 
 /// The earlier name of [`FollowerRetention`].
 #[deprecated(since = "0.1.0", note = "renamed to `FollowerRetention`")]

@@ -14,9 +14,18 @@ use super::format::entry::{Entry, Kind};
 use super::format::{ERASING_VERSION, header, varint};
 use super::pinned::Pins;
 use super::sparse::Sparse;
+use crate::Scan;
 
 /// The index records the start of one frame in this many bytes.
 const FRAME_SPACING: u64 = 64 << 10;
+
+/// Returns whether a journal always stays in memory: all internal ones, except the rows of an app.
+pub(crate) fn is_resident(name: &str) -> bool {
+    match name.strip_prefix("$range/") {
+        Some(rest) => rest.matches('/').nth(2).is_none(),
+        None => name.starts_with('$'),
+    }
+}
 
 /// All journals of a store, by number.
 #[derive(Clone, Debug, Default)]
@@ -227,6 +236,17 @@ impl Index {
         names
             .take_while(move |(name, _)| name.starts_with(prefix))
             .filter_map(|(_, &number)| Some((number, self.journal(number)?)))
+    }
+
+    /// Returns a page of the names of the journals that have been written to.
+    pub(crate) fn scan(&self, scan: &Scan) -> Vec<Arc<str>> {
+        let names = self.numbers.range::<str, _>(scan.bounds());
+        let names = names.filter(|(_, at)| self.journal(**at).is_some_and(|it| it.last > 0));
+        let names = names.map(|(name, _)| name.clone());
+        match scan.is_backward {
+            true => names.rev().take(scan.limit).collect(),
+            false => names.take(scan.limit).collect(),
+        }
     }
 
     /// The finished segments that are still there, with the lengths of their frames in bytes, the oldest first.

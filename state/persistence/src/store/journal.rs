@@ -62,6 +62,14 @@ impl Journal {
         &self.store
     }
 
+    /// Looks the journal up, and returns its [last sequence number](Self::last_sequence). After
+    /// that, the synchronous methods of this handle and its clones need no I/O. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    pub async fn load(&self) -> Result<u64, ReadError> {
+        Ok(self.last_sequence())
+    }
+
     /// Returns the sequence number of the last durable event, or 0 if the journal has never had
     /// one. [`delete_to`](Self::delete_to) does not change it.
     #[must_use]

@@ -7,6 +7,7 @@
 //! | `transaction` | writes to several journals that become durable together |
 //! | `appending` | an append on its way |
 //! | `replay` | reading events |
+//! | `scan` | pages of names |
 //! | `reads` | where reads run |
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
@@ -32,6 +33,7 @@ mod purge;
 mod queue;
 mod reads;
 mod replay;
+mod scan;
 mod tidier;
 mod transaction;
 mod validity;
@@ -56,6 +58,7 @@ use self::queue::{Queue, Request};
 use self::reads::Reads;
 pub(crate) use self::reads::{blocking, blocking_long};
 pub use self::replay::{Event, Events, Replay};
+pub use self::scan::Scan;
 pub(crate) use self::transaction::NAME_MAX;
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};

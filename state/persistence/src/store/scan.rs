@@ -1,0 +1,152 @@
+//! [`Scan`]: one page of the names of journals, in byte order.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use super::{Snapshot, Store};
+use crate::log::ReadError;
+use crate::log::index::is_resident;
+
+/// A range of journal names, a direction and a page size. Not part of the public API.
+///
+/// Each bound narrows the range. To get the next page, pass the last name to
+/// [`after`](Self::after), or to [`before`](Self::before) in a backward scan.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Scan {
+    /// The range is `start..end`.
+    pub(crate) start: String,
+    pub(crate) end: Option<String>,
+    pub(crate) is_backward: bool,
+    pub(crate) limit: usize,
+}
+
+impl Scan {
+    /// Selects the first `limit` names that start with `prefix`.
+    pub fn prefix(prefix: &str, limit: usize) -> Self {
+        let mut end = prefix.trim_end_matches(char::MAX).to_owned();
+        let next = end.pop().and_then(|last| (last..=char::MAX).nth(1));
+        Self {
+            start: prefix.to_owned(),
+            end: next.map(|next| format!("{end}{next}")),
+            is_backward: false,
+            limit,
+        }
+    }
+
+    /// Omits the names below `name`.
+    pub fn at_least(mut self, name: &str) -> Self {
+        if *name > *self.start {
+            name.clone_into(&mut self.start);
+        }
+        self
+    }
+
+    /// Omits `name` and the names below it.
+    pub fn after(self, name: &str) -> Self {
+        self.at_least(&format!("{name}\0"))
+    }
+
+    /// Omits `name` and the names above it.
+    pub fn before(mut self, name: &str) -> Self {
+        if self.end.as_deref().is_none_or(|end| name < end) {
+            self.end = Some(name.to_owned());
+        }
+        self
+    }
+
+    /// Omits the names above `name`.
+    pub fn at_most(self, name: &str) -> Self {
+        self.before(&format!("{name}\0"))
+    }
+
+    /// Starts at the highest name, and descends.
+    pub fn backward(mut self) -> Self {
+        self.is_backward = true;
+        self
+    }
+
+    pub(crate) fn bounds(&self) -> (Bound<&str>, Bound<&str>) {
+        let end = self.end.as_deref().map(|end| end.max(&self.start));
+        let end = end.map_or(Bound::Unbounded, Bound::Excluded);
+        (Bound::Included(&self.start), end)
+    }
+}
+
+/// Ordered access to many small journals. Not part of the public API.
+#[doc(hidden)]
+impl Store {
+    /// Returns one page of names. Only the last page is shorter than the limit.
+    ///
+    /// The page reflects every write that was acknowledged before the call.
+    pub async fn scan(&self, scan: Scan) -> Result<Vec<Arc<str>>, ReadError> {
+        Ok(self.inner.shared.index().scan(&scan))
+    }
+
+    /// Like [`scan`](Self::scan), but also reads the state of each journal. It is `None` if the
+    /// journal has no state or snapshot, or was deleted during the call.
+    pub async fn scan_states(
+        &self,
+        scan: Scan,
+    ) -> Result<Vec<(Arc<str>, Option<Snapshot>)>, ReadError> {
+        let (names, store) = (self.scan(scan).await?, self.clone());
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let read = async move {
+            let mut states = Vec::with_capacity(names.len());
+            for name in names {
+                let state = store.journal(name.clone()).load_snapshot(u64::MAX).await;
+                states.push((name, state.map_err(|failed| failed.error)?));
+            }
+            Ok(states)
+        };
+        self.run_read(read).await
+    }
+
+    /// Returns the resident journals that start with `prefix`, in byte order, without any I/O.
+    ///
+    /// A journal is resident if its name starts with `$`, unless it starts with `$range/` and has
+    /// four or more slashes. A resident journal never needs [`Journal::load`](super::Journal::load).
+    #[must_use]
+    pub fn resident_journals(&self, prefix: &str) -> Vec<Arc<str>> {
+        let index = self.inner.shared.index();
+        let journals = index.named(prefix, None).map(|(_, journal)| journal);
+        let resident = journals.filter(|journal| journal.last > 0 && is_resident(&journal.name));
+        resident.map(|journal| journal.name.clone()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::SimulatedDisk;
+    use crate::{Expected, NewEvent};
+
+    #[tokio::test]
+    async fn scan_returns_a_page_of_a_range_in_either_direction() {
+        let storage = SimulatedDisk::seeded(1).storage();
+        let store = Store::open(storage).await.unwrap();
+        for name in ["b/2", "a", "b/1", "b0", "b/3", "b/\u{10ffff}"] {
+            let (journal, state) = (store.journal(name), NewEvent::new("s", 1, name.as_bytes()));
+            assert_eq!(journal.load().await.unwrap(), 0);
+            journal.put(Expected::Any, state).await.unwrap();
+        }
+        let two = || Scan::prefix("b/", 2);
+        for (scan, expected) in [
+            (two(), "b/1 b/2"),
+            (two().after("b/2"), "b/3 b/\u{10ffff}"),
+            (two().at_least("a").at_most("b/1"), "b/1"),
+            (two().backward(), "b/\u{10ffff} b/3"),
+            (two().backward().before("b/2"), "b/1"),
+            (two().after("c"), ""),
+            (Scan::prefix("b/\u{10ffff}", 9), "b/\u{10ffff}"),
+            (Scan::prefix("", 1).backward(), "b0"),
+        ] {
+            assert_eq!(store.scan(scan.clone()).await.unwrap().join(" "), expected);
+            for (name, state) in store.scan_states(scan).await.unwrap() {
+                assert_eq!(state.unwrap().payload, name.as_bytes());
+            }
+        }
+    }
+}
