@@ -376,7 +376,10 @@ where
                 left - 1
             };
         }
-        self.serve_run_queue();
+        // A handler that has started cannot be refused, so those that compute finish first.
+        if left > 0 || !(E::FORWARDS && self.pace.is_computing()) {
+            self.serve_run_queue();
+        }
         self.end_turn();
         if left == 0 || (!self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded()) {
             self.lifecycle.handlers.raise_alarm();
@@ -399,7 +402,18 @@ where
             extra.running = None;
         }
         self.lifecycle.settle(resident, handler.work, done);
-        self.lifecycle.serve(resident, token, None);
+        // If the next command ran here, the other woken entities would wait for it outside the run
+        // queue, where their calls are neither measured nor refused.
+        if E::FORWARDS && self.pace.is_computing() && self.lifecycle.is_runnable(resident) {
+            let was_scheduled = resident.extra().is_scheduled;
+            self.lifecycle.schedule(resident);
+            if handler.work == Work::Starting && !was_scheduled {
+                // The entity has already waited for its turn.
+                self.lifecycle.run_queue.rotate_right(1);
+            }
+        } else {
+            self.lifecycle.serve(resident, token, None);
+        }
         if is_closing && !resident.has_queue() {
             self.lifecycle.forget_failures(resident);
         }

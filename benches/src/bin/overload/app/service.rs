@@ -1,9 +1,10 @@
 //! The service under load, with the default settings, and its processes.
 
 use std::fs::{self, File};
+use std::hint::black_box;
 use std::io::Write;
 use std::process::{Child, Command, ExitCode};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
 use axum::extract::Path;
@@ -18,6 +19,24 @@ use super::client::{Client, Status};
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// A handler does a fixed amount of work. If it ran until a deadline, it would need less processor
+/// time when more threads compete, and the service would have no fixed capacity.
+static ROUNDS_PER_MILLISECOND: LazyLock<u64> = LazyLock::new(|| {
+    const ROUNDS: u64 = 10_000;
+    let rates = (0..200).map(|_| {
+        let begun = Instant::now();
+        spin(ROUNDS);
+        ROUNDS as f64 / begun.elapsed().as_secs_f64() / 1000.0
+    });
+    rates.fold(0.0, f64::max) as u64
+});
+
+#[inline(never)]
+fn spin(rounds: u64) {
+    let step = |value: u64, _| (value ^ (value >> 29)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    black_box((0..rounds).fold(black_box(1), step));
+}
+
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "worker", version = 1)]
 struct Worker(u64);
@@ -30,10 +49,7 @@ impl Worker {
     }
 
     pub(crate) fn compute(&mut self, millis: u64) {
-        let begun = Instant::now();
-        while begun.elapsed() < Duration::from_millis(millis) {
-            std::hint::spin_loop();
-        }
+        spin(millis * *ROUNDS_PER_MILLISECOND);
         self.0 += 1;
     }
 }
