@@ -36,10 +36,14 @@ mod disk;
 mod entity;
 mod error;
 mod messaging;
+pub mod prelude;
 mod ranges;
 mod read_models;
+#[doc(hidden)]
+pub mod requirements;
 mod run;
 mod shared;
+mod std_error;
 mod supervision;
 #[cfg(feature = "testkit")]
 pub mod testkit;
@@ -68,3 +72,4 @@ pub use self::read_models::{
 };
 #[cfg(feature = "postgres")]
 pub use self::read_models::{PostgresReadModel, PostgresTarget};
+pub use self::std_error::{StdError, StdErrorExt};

@@ -42,6 +42,11 @@ pub(super) type Requests = treewarden_entities::Entities<String, Request>;
 ///
 /// `#[treewarden::entity]` implements this trait from the methods of a type. An entity starts as
 /// its default value, and handles one command at a time.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a durable entity",
+    note = "put `#[treewarden::entity(name = \"..\", key = ..)]` on its `impl` block",
+    note = "if it is a plain actor, import `treewarden::runtime::Context` instead of `app::Context`"
+)]
 pub trait DurableEntity: Default + Send + Sync + 'static {
     /// The name of the entity type, such as `orders`. The journal of the key `7` is `orders/7`, so
     /// the name cannot be changed later. It follows the [rules for an app's

@@ -7,7 +7,10 @@ use syn::{
     spanned::Spanned, visit::Visit,
 };
 
-use super::arguments::{DefaultValue, Options};
+use super::{
+    arguments::{DefaultValue, Options},
+    guidance::OpaqueErrors,
+};
 use crate::{
     errors::Errors,
     method::{behind_reference, is_context, names_last, variant},
@@ -126,6 +129,7 @@ pub(super) fn take(
             let ty = without_self(ty, entity);
             let owned = owned(&ty).unwrap_or_else(|| behind_reference(&ty).unwrap_or(&ty).clone());
             Encodable(&mut errors).visit_type(&owned);
+            OpaqueErrors(&mut errors).visit_type(&owned);
             owned
         }),
     };

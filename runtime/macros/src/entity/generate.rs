@@ -34,7 +34,7 @@ impl Entity {
         quote!(#block #(#cfgs #items)*)
     }
 
-    fn facade(&self) -> TokenStream {
+    pub(super) fn facade(&self) -> TokenStream {
         facade(self.arguments.krate.as_ref())
     }
 

@@ -3,6 +3,7 @@
 mod arguments;
 mod command;
 mod generate;
+mod guidance;
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -44,14 +45,16 @@ pub(crate) fn expand(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let (Some(arguments), Some(ident)) = (arguments, ident) else {
         return quote!(#error #block);
     };
-    let entity = Entity {
+    let mut entity = Entity {
         ident,
         block,
         arguments,
         commands,
     };
+    let imports = entity.qualify_contexts();
+    let requirements = entity.requirements();
     let generated = entity.generate();
-    quote!(#error #generated)
+    quote!(#error #imports #requirements #generated)
 }
 
 fn block(item: TokenStream) -> Result<ItemImpl> {

@@ -69,7 +69,12 @@ fn entity_in_the_docs_is_what_is_generated() {
     let attribute = block.attrs.remove(0);
     let arguments = attribute.meta.require_list().unwrap().tokens.clone();
     let generated = crate::entity::expand(arguments, block.into_token_stream());
-    let mut generated = lines(generated).join("\n");
+    // The constants only improve the compiler's errors.
+    let mut generated: syn::File = syn::parse2(generated).unwrap();
+    generated
+        .items
+        .retain(|item| !matches!(item, syn::Item::Const(_)));
+    let mut generated = lines(generated.into_token_stream()).join("\n");
     while let Some(start) = generated.find("# [ allow") {
         let length = generated[start..].find("] ").unwrap() + 2;
         generated.replace_range(start..start + length, "");

@@ -1,0 +1,11 @@
+//! The items that most services need.
+//!
+//! `treewarden::prelude` is for plain actors, and has another `Context`. A module that needs both
+//! preludes imports one of the two contexts by name.
+
+pub use treewarden_runtime::Failure;
+
+pub use crate::{
+    App, AppConfig, CallError, Context, Delivery, Entities, EntityOptions, IdempotencyKey,
+    NotDelivered, Page, ShutdownSignal, StdErrorExt, Stored, View,
+};
