@@ -15,7 +15,7 @@ use super::recovery::Recovered;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::storage::closing;
-use crate::{Journal, NewEvent, Snapshot};
+use crate::{Journal, NewEvent};
 
 /// The policy for saving snapshots of an actor's state. Without a snapshot, each recovery replays
 /// all events.
@@ -38,7 +38,7 @@ pub struct Snapshots<S> {
 }
 
 struct Codec<S> {
-    decode: fn(&Snapshot) -> Result<S, CodecError>,
+    decode: fn(&str, u32, &[u8]) -> Result<S, CodecError>,
     missing_field: fn(&S, u32, &[u8]) -> Option<String>,
     /// Copies the state, and returns what encodes the copy.
     encode: fn(&S) -> Encode,
@@ -99,6 +99,20 @@ impl<S> Snapshots<S> {
     pub fn deletes_events(&self) -> bool {
         self.deletes_events
     }
+
+    /// Decodes a snapshot unless this policy ignores it, and returns whether it has all fields of
+    /// the state. Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn decode(&self, name: &str, version: u32, payload: &[u8]) -> Option<(S, bool)> {
+        let codec = self
+            .codec
+            .as_ref()
+            .filter(|_| version >= self.version_min)?;
+        let state = (codec.decode)(name, version, payload).ok()?;
+        let is_complete = (codec.missing_field)(&state, version, payload).is_none();
+        Some((state, is_complete))
+    }
 }
 
 impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
@@ -119,7 +133,7 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
             })
         };
         let codec = Codec {
-            decode: |snapshot| S::decode(&snapshot.name, snapshot.version, &snapshot.payload),
+            decode: S::decode,
             missing_field: S::field_missing_in,
             encode,
         };
@@ -144,7 +158,7 @@ impl<S: Default> Snapshots<S> {
                     if snapshot.version < self.version_min {
                         continue;
                     }
-                    match (codec.decode)(&snapshot) {
+                    match (codec.decode)(&snapshot.name, snapshot.version, &snapshot.payload) {
                         Ok(state) => {
                             let missing =
                                 (codec.missing_field)(&state, snapshot.version, &snapshot.payload);

@@ -62,7 +62,18 @@ impl Cursor {
         self.is_of(&store.inner.shared.histories)
     }
 
-    pub(super) fn log(history: u64, position: u64) -> Self {
+    /// Returns the position after all entries that a reader of `store` can see. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn end_of(store: &Store) -> u64 {
+        store.inner.shared.index().position
+    }
+
+    /// Returns the cursor at a position of the log. Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn log(history: u64, position: u64) -> Self {
         Self {
             stage: Stage::Log { history, position },
         }

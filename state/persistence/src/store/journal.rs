@@ -310,6 +310,13 @@ impl Journal {
 /// The interface for a reader that follows its own writes. Not part of the public API.
 #[doc(hidden)]
 impl Journal {
+    /// Returns the number of the journal, if it exists. Within one [history](Store::history), a
+    /// name that is used again after a deletion gets another number.
+    #[must_use]
+    pub fn number(&self) -> Option<u64> {
+        self.find()
+    }
+
     /// Returns a new handle that keeps a bounded number of the events in memory that it and its
     /// clones commit. The journal must never be [deleted](Self::delete) as a whole.
     #[must_use]
