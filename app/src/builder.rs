@@ -139,6 +139,7 @@ impl App {
         #[cfg(feature = "cluster")]
         super::clocks::install(&mut self);
         super::disk::install(&mut self);
+        super::subscriptions::install(&mut self);
         let services = std::mem::take(&mut self.range_services);
         let kind = services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);

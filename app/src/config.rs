@@ -35,6 +35,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
+/// | `subscriptions_max` | 100,000 | the most open subscriptions in one process |
 /// | `drain_timeout` | `"10s"` | how long a stopping process waits for its outbox calls |
 /// | `suspects_wait` | `false` | whether all interrupted deliveries wait for a missing node |
 /// | `disk_reserve_mib` | 256 | the most space that is held back for a full disk |
@@ -80,6 +81,7 @@ pub(super) struct Settings {
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
     pub(super) backlog_max: usize,
+    pub(super) subscriptions_max: usize,
     #[serde(with = "config::time")]
     pub(super) drain_timeout: Duration,
     pub(super) suspects_wait: bool,
@@ -121,6 +123,7 @@ impl Default for Settings {
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
             backlog_max: 1_000_000,
+            subscriptions_max: 100_000,
             drain_timeout: Duration::from_secs(10),
             suspects_wait: false,
             disk_reserve_mib: 256,
@@ -296,6 +299,13 @@ impl AppConfig {
         self
     }
 
+    /// Limits the open [subscriptions](super::Subscribe) of one process. Further ones fail with
+    /// [`TooMany`](super::SubscriptionError::TooMany). The default is 100,000.
+    pub fn subscriptions_max(mut self, subscriptions: usize) -> Self {
+        self.settings.subscriptions_max = subscriptions;
+        self
+    }
+
     /// Sets how long a stopping process waits for the [outbox](super::App::outbox) calls that are
     /// running. It serves its keys in the meantime. The remaining calls are cancelled, and repeated
     /// later. The default is 10 seconds.
@@ -450,6 +460,7 @@ impl AppConfig {
                 "idempotency_keys_max is 0; it must be positive"
             }
             _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
+            _ if settings.subscriptions_max == 0 => "subscriptions_max is 0; it must be positive",
             _ if settings.backup_dir.is_none() && backup_times.next().is_some() => {
                 "backup_dir is missing; backup_every and backup_keep need it"
             }

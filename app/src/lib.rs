@@ -35,6 +35,7 @@ mod deployment;
 mod disk;
 mod entity;
 mod error;
+mod gauge;
 mod messaging;
 pub mod prelude;
 mod ranges;
@@ -44,6 +45,7 @@ pub mod requirements;
 mod run;
 mod shared;
 mod std_error;
+mod subscriptions;
 mod supervision;
 #[cfg(feature = "testkit")]
 pub mod testkit;
@@ -63,7 +65,7 @@ pub use self::config::AppConfig;
 #[doc(hidden)]
 pub use self::entity::Returned;
 pub use self::entity::{
-    Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
+    Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey, Presence,
 };
 pub use self::error::AppError;
 pub use self::messaging::{IdempotencyKey, OutboxHandler};
@@ -73,3 +75,6 @@ pub use self::read_models::{
 #[cfg(feature = "postgres")]
 pub use self::read_models::{PostgresReadModel, PostgresTarget};
 pub use self::std_error::{StdError, StdErrorExt};
+pub use self::subscriptions::{
+    Position, ServerSentEvents, Subscribe, Subscription, SubscriptionError, Update,
+};

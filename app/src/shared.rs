@@ -13,6 +13,7 @@ use super::entity::Requests;
 use super::messaging::{Messaging, Outboxes};
 use super::ranges::{Range, RangeCalls};
 use super::read_models::Layout;
+use super::subscriptions::Subscriptions;
 use super::supervision::Supervision;
 
 /// It holds no node, store or child, so their closures can hold it without forming a cycle.
@@ -22,6 +23,7 @@ pub(super) struct Shared {
     pub(super) home: Home,
     pub(super) call_timeout: Duration,
     pub(super) write_gate: Arc<WriteGate>,
+    pub(super) subscriptions: Subscriptions,
     registry: OnceLock<Registry>,
 }
 
@@ -48,6 +50,7 @@ impl Shared {
             home: Home::default(),
             call_timeout,
             write_gate: Arc::default(),
+            subscriptions: Subscriptions::default(),
             registry: OnceLock::new(),
         })
     }

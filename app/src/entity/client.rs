@@ -103,6 +103,10 @@ impl<E: DurableEntity> EntityRef<E> {
         &self.key
     }
 
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.shared
+    }
+
     /// Prepares a call. `R` is the type that the handler [replies](super::Context::reply) with, or
     /// `()` if it does not reply.
     pub fn call<R>(&self, command: E::Command) -> Call<E, R> {
@@ -223,6 +227,12 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
             let reply = shared.home.run(calling, stopped).await?;
             cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
         })
+    }
+}
+
+impl<E> AsRef<Self> for EntityRef<E> {
+    fn as_ref(&self) -> &Self {
+        self
     }
 }
 

@@ -11,8 +11,8 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{CodecError, Stored, cbor};
 use treewarden_persistence::outbox::{Outgoing, plumbing};
 
-use super::DurableEntity;
 use super::client::{Call, EntityRef, IntoKey};
+use super::{DurableEntity, Transients};
 use crate::messaging::{Effect, PAYLOAD_BYTES_MAX, Timer};
 use crate::shared::Shared;
 
@@ -43,6 +43,7 @@ pub struct Context<E: DurableEntity> {
     pub(super) events: Vec<E::Event>,
     /// A state that can differ from the stored one only in its `#[serde(skip)]` fields.
     pub(super) transient: Option<Box<E::Event>>,
+    pub(super) transients: Option<Box<Transients>>,
     reply: Option<Result<Vec<u8>, CodecError>>,
     pub(super) effects: Vec<Effect>,
     pub(super) deletes: bool,
@@ -57,6 +58,7 @@ impl<E: DurableEntity> Context<E> {
             identity,
             events: Vec::new(),
             transient: None,
+            transients: None,
             reply: None,
             effects: Vec::new(),
             deletes: false,
@@ -79,6 +81,17 @@ impl<E: DurableEntity> Context<E> {
     #[must_use]
     pub fn now(&self) -> SystemTime {
         treewarden_base::clock::now()
+    }
+
+    /// Returns this entity's transient value of the type `T`, such as a cache or a
+    /// [`Presence`](crate::Presence). It starts as the default, and changing it causes no write.
+    ///
+    /// It lasts until the entity is passivated, moves or is deleted, or until a handler fails or is
+    /// cancelled. A change takes effect at once, even if the command is then rolled back or rejected.
+    /// The value does not count against the app's memory budget, so bound its size.
+    pub fn transient<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
+        let create = || Transients::new(&self.identity.shared, E::NAME);
+        self.transients.get_or_insert_with(create).get()
     }
 
     /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned, in

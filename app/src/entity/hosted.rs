@@ -12,13 +12,14 @@ use treewarden_persistence::outbox::plumbing::store_of;
 use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::Failure;
 
-use super::DurableEntity;
 use super::blueprint::Blueprint;
 use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
 use super::setback::Setback;
+use super::{DurableEntity, Transients};
 use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session, Trace};
 use crate::shared::Shared;
+use crate::subscriptions::Commit;
 use crate::supervision::{Command, Running, Source};
 
 struct Hosted<E: DurableEntity> {
@@ -26,11 +27,18 @@ struct Hosted<E: DurableEntity> {
     /// It starts with the first message, timer, delivery or idempotency key.
     session: Option<Session>,
     setback: Option<Box<Setback>>,
+    transients: Option<Box<Transients>>,
 }
 
 impl<E: DurableEntity> AsRef<str> for Identity<E> {
     fn as_ref(&self) -> &str {
         &self.key_text
+    }
+}
+
+impl<E: DurableEntity> AsRef<Shared> for Identity<E> {
+    fn as_ref(&self) -> &Shared {
+        &self.shared
     }
 }
 
@@ -82,6 +90,7 @@ impl<E: DurableEntity> Hosted<E> {
             identity,
             session: None,
             setback: None,
+            transients: None,
         })
     }
 
@@ -129,6 +138,8 @@ impl<E: DurableEntity> Hosted<E> {
             _ => Names::new(),
         };
         let mut cx = Context::new(self.identity.clone());
+        // A handler that does not return may leave them half changed, so they are dropped with it.
+        cx.transients = self.transients.take();
         let described = Command {
             key: self.identity.clone(),
             encoded: command.clone(),
@@ -158,6 +169,7 @@ impl<E: DurableEntity> Hosted<E> {
             }
             return Ok(Err(refusal));
         }
+        self.transients = cx.transients.take();
         let reply = match cx.finish() {
             Ok(reply) => reply.map_or(NO_REPLY, Bytes::from),
             Err(cause) => return Ok(Err(Refusal::rejected(cause))),
@@ -187,11 +199,17 @@ impl<E: DurableEntity> Hosted<E> {
         if let Some(state) = cx.transient {
             effects.apply_transient(state);
         }
+        if cx.deletes || !cx.events.is_empty() {
+            let (identity, store) = (self.identity.clone(), || store_of(effects));
+            let announce = Commit::announce(E::NAME, identity, cx.deletes, &store);
+            effects.then(announce);
+        }
         for event in cx.events {
             effects.persist(event);
         }
         if cx.deletes {
             effects.delete();
+            self.transients = None;
             if self.setback.take().is_some() {
                 let Identity {
                     shared, key_text, ..

@@ -16,6 +16,7 @@ mod request;
 mod retrying;
 mod returned;
 mod setback;
+mod transient;
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -34,6 +35,8 @@ pub(super) use self::hosted::blueprint;
 pub use self::options::EntityOptions;
 pub(super) use self::request::{NO_REPLY, Refusal, Request, command_name};
 pub use self::returned::Returned;
+pub use self::transient::Presence;
+use self::transient::Transients;
 
 /// The untyped handle of an entity type.
 pub(super) type Requests = treewarden_entities::Entities<String, Request>;

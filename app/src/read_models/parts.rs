@@ -26,7 +26,7 @@ impl Layout {
         Range::all().filter(move |range| self.home(*range) == *range)
     }
 
-    pub(super) fn home(self, range: Range) -> Range {
+    pub(crate) fn home(self, range: Range) -> Range {
         match self {
             Self::OneStore => home(Ranges::All),
             Self::StorePerRange => range,

@@ -33,6 +33,7 @@ use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;
 use crate::App;
 use crate::entity::{Request, Requests};
+use crate::gauge::Gauge;
 
 /// A host that blocks its thread for this long is logged by the watchdog's own thread.
 const BLOCKED_AFTER: Duration = Duration::from_secs(30);
@@ -59,6 +60,8 @@ pub(crate) struct EntityType {
     pub(crate) requests: Requests,
     pub(crate) handlers: Handlers,
     pub(crate) calls: Calls,
+    /// The active entities that have transient state.
+    pub(crate) transients: Gauge,
     /// The time and the error of each recently failed recovery, by key.
     unreadable: Mutex<BTreeMap<String, (Instant, String)>>,
 }
@@ -75,6 +78,7 @@ impl Supervision {
             requests,
             handlers: Handlers::new(timeout),
             calls: Calls::new(),
+            transients: Gauge::default(),
             unreadable: Mutex::default(),
         };
         self.types.insert(name, entity_type);

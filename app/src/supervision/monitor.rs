@@ -119,6 +119,10 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
             "app_entities_unreadable",
             "Entities whose stored data has recently failed to recover.",
         ),
+        MetricFamily::gauge(
+            "app_transient_states",
+            "Active entities that have transient state.",
+        ),
     ];
     let app = || ("app", shared.name.clone().into());
     let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
@@ -136,6 +140,7 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
             read(&it.handlers.failed),
             it.handlers.running_for(hung_after(shared)).len() as f64,
             it.unreadable.locked().len() as f64,
+            it.transients.get() as f64,
         ];
         for (family, value) in families.iter_mut().zip(values) {
             family.push([app(), kind()], value);

@@ -43,6 +43,7 @@ pages! {
     schema_evolution: "guides/schema-evolution.md",
     sharding: "concepts/sharding.md",
     standby: "concepts/standby.md",
+    subscriptions: "guides/subscriptions.md",
     supervision: "concepts/supervision.md",
     testing: "guides/testing.md",
     upgrades: "operations/upgrades.md",

@@ -14,6 +14,7 @@ mod macros;
 mod messaging;
 mod read_models;
 mod simulation;
+mod subscriptions;
 mod upgrades;
 mod values;
 

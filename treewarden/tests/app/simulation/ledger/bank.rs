@@ -31,7 +31,7 @@ pub(super) enum Entry {
     Touched,
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Account {
     pub(super) sent: Vec<Transfer>,
     pub(super) received: Vec<Transfer>,
@@ -65,8 +65,11 @@ impl Account {
         cx.persist(Entry::Touched);
     }
 
-    pub fn transfers(&self) -> usize {
-        self.sent.len()
+    /// Its transient state must not outlive an activation whose events were lost.
+    pub fn transfers(&self, cx: &mut Context<Self>) -> usize {
+        let most = cx.transient::<usize>();
+        *most = self.sent.len().max(*most);
+        *most
     }
 
     pub fn statement(&self) -> Account {

@@ -210,7 +210,9 @@ impl Clients {
             let bank = self.nodes.node().await;
             let before = bank.heartbeats.load(Relaxed);
             sleep(2 * HEARTBEAT).await;
-            bank.heartbeats.load(Relaxed) > before && problems(&bank.system).is_empty()
+            // An outage must also be reported in an app without subscribers.
+            let is_ignored = |it: &HealthProblem| it.component.ends_with("/subscriptions");
+            bank.heartbeats.load(Relaxed) > before && problems(&bank.system).iter().all(is_ignored)
         };
         while !self.is_done.get() {
             if timeout(3 * HEARTBEAT, is_healthy()).await != Ok(true) {

@@ -1,7 +1,7 @@
 //! A ledger under random faults. `TREEWARDEN_SEEDS=100` runs more seeds.
 //!
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
-//!   restored backup have exact totals.
+//!   restored backup have exact totals. Subscribers get each event once and in order.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
 //! - Health: a node reports each long outage, and all reports clear afterwards.
@@ -9,10 +9,12 @@
 mod bank;
 mod clients;
 mod episodes;
+mod subscribers;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 use treewarden::persistence::backup::service::Archive;
 use treewarden::runtime::Failure;
@@ -21,6 +23,7 @@ use treewarden_test_support::{soak, temp_dir};
 
 use self::bank::{ACCOUNTS, Account, Bank, Deliveries, Transfer, bank};
 use self::clients::{Clients, History, problems};
+use self::subscribers::Subscriber;
 
 /// The bound for a failover, for pending effects, and for a health report to clear.
 const RECOVERY: Duration = Duration::from_secs(90);
@@ -75,6 +78,12 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     });
     let mut cluster = cluster.start(bank(deliveries.clone())).await.unwrap();
     let clients = Clients::new(cluster.client());
+    let mut subscribers = [0, 0, 1].map(|key| Subscriber::new(cluster.client(), key, storage));
+    let subscribing = join_all(subscribers.iter_mut().map(async |subscriber| {
+        while !clients.is_done.get() {
+            subscriber.receive().await;
+        }
+    }));
     let faults = async {
         cluster.random_faults(faults()).await;
         episodes::lose_commits(&mut cluster, &clients).await;
@@ -84,9 +93,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         episodes::survive_a_lasting_fault(&mut cluster).await;
         clients.is_done.set(true);
     };
-    tokio::join!(clients.run(), faults);
+    tokio::join!(clients.run(), subscribing, faults);
 
     let accounts = settled(cluster.node(0)).await;
+    join_all(subscribers.map(|it| it.check(&accounts))).await;
     let history = clients.history.take();
     check_replies(&accounts, &history);
     let mut lost = history.unreplicated;

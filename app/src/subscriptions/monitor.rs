@@ -1,0 +1,123 @@
+//! The metrics and the health of subscriptions.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
+
+use super::SubscriptionError;
+use super::error::REASONS;
+use super::link::Link;
+use crate::App;
+use crate::gauge::Gauge;
+use crate::shared::Shared;
+
+pub(super) struct Counts {
+    pub(super) types: BTreeMap<&'static str, OfType>,
+    errors: BTreeMap<&'static str, AtomicU64>,
+    /// The error of the last request that has failed.
+    outage: Mutex<String>,
+}
+
+#[derive(Default)]
+pub(super) struct OfType {
+    pub(super) open: Gauge,
+    /// The subscriptions whose own reads keep failing.
+    pub(super) retrying: Gauge,
+}
+
+impl Counts {
+    pub(super) fn ended(&self, error: SubscriptionError) -> SubscriptionError {
+        let count = self.errors[error.reason()].fetch_add(1, Relaxed) + 1;
+        // One event can end thousands of subscriptions, whose clients then retry.
+        if let SubscriptionError::Unreadable(_) | SubscriptionError::TooMany(_) = error
+            && count.is_power_of_two()
+        {
+            tracing::warn!(target: "treewarden::app", %error, count, "a subscription has failed");
+        }
+        error
+    }
+
+    pub(super) fn note_outage(&self, error: &Failure) {
+        *self.outage.locked() = format!("{error:#}");
+    }
+}
+
+pub(super) fn install(app: &App) -> Arc<Counts> {
+    let types = app.registry.entity_types.keys();
+    let counts = Arc::new(Counts {
+        types: types.map(|name| (*name, OfType::default())).collect(),
+        errors: REASONS.map(|reason| (reason, AtomicU64::new(0))).into(),
+        outage: Mutex::default(),
+    });
+    let (weak, own) = (Arc::downgrade(&app.shared), counts.clone());
+    (app.system().metrics()).add(move || Some(metrics(&*weak.upgrade()?, &own)));
+    let weak = Arc::downgrade(&app.shared);
+    (app.system().health()).add(move || Some(Vec::from_iter(problem(&*weak.upgrade()?))));
+    counts
+}
+
+fn problem(shared: &Shared) -> Option<HealthProblem> {
+    let hub = shared.subscriptions.hub.locked().clone()?;
+    let is_interrupted = hub.links.values().any(Link::is_interrupted)
+        || hub.counts.types.values().any(|it| it.retrying.get() > 0);
+    is_interrupted.then(|| {
+        let component = format!("app/{}/subscriptions", shared.name);
+        let cause = hub.counts.outage.locked();
+        HealthProblem::degraded(component, "subscriptions are interrupted")
+            .with_detail(format!("{cause}; they continue when the owner responds"))
+    })
+}
+
+fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
+    let mut families = vec![
+        MetricFamily::gauge("app_subscriptions", "Open subscriptions in this process."),
+        MetricFamily::gauge(
+            "app_subscription_streams",
+            "Entities whose changes this process receives for its subscriptions.",
+        ),
+        MetricFamily::gauge(
+            "app_subscriptions_interrupted",
+            "Subscriptions that cannot reach the owner of their entity.",
+        ),
+    ];
+    let types = counts.types.iter();
+    let values = types.map(|(name, it)| (*name, [it.open.get(), 0, it.retrying.get()]));
+    let mut values: BTreeMap<_, _> = values.collect();
+    let hub = shared.subscriptions.hub.locked().clone();
+    for link in hub.iter().flat_map(|hub| hub.links.values()) {
+        let is_interrupted = link.is_interrupted();
+        link.for_each_feed(|journal, subscribers| {
+            let of_type = journal.split_once('/').and_then(|it| values.get_mut(it.0));
+            if let Some([open, streams, interrupted]) = of_type {
+                *streams += 1;
+                if is_interrupted {
+                    *interrupted = (*interrupted + subscribers).min(*open);
+                }
+            }
+        });
+    }
+    let app = || ("app", shared.name.clone().into());
+    for (name, values) in values {
+        for (family, value) in families.iter_mut().zip(values) {
+            family.push([app(), ("kind", name.into())], value as f64);
+        }
+    }
+    let mut errors = MetricFamily::counter(
+        "app_subscription_errors_total",
+        "Subscriptions that were refused or have ended with an error, by reason.",
+    );
+    for (&reason, count) in &counts.errors {
+        let count = count.load(Relaxed) as f64;
+        errors.push([app(), ("reason", reason.into())], count);
+    }
+    let sent = MetricFamily::counter(
+        "app_subscription_events_sent_total",
+        "Events and states that this process has sent to subscribing nodes, including itself.",
+    );
+    let count = shared.subscriptions.watchers.sent.load(Relaxed) as f64;
+    families.extend([errors, sent.sample([app()], count)]);
+    families
+}

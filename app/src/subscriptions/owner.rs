@@ -1,0 +1,354 @@
+//! The owner's side of the long polls.
+//!
+//! A *session* has the entities of one store that one node watches, each with the position up to
+//! which it was sent. A commit only marks a watch as changed, and the next poll reads the journal.
+//! After any error the node starts a new session, so no response is ever repeated.
+//!
+//! Lock order: an entry of `by_journal`, and then the state of a session.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use dashmap::DashMap;
+use futures_util::future::try_join_all;
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_persistence::follow::Cursor;
+use treewarden_runtime::Failure;
+
+use super::Position;
+use super::page::{End, Page, Source, Start, read, read_last};
+use crate::App;
+use crate::shared::Shared;
+
+pub(super) const WATCH: &str = "subscriptions/watch";
+pub(super) const POLL: &str = "subscriptions/poll";
+/// A poll returns after this time even without a change, so that a lost owner is noticed.
+pub(super) const HEARTBEAT: Duration = Duration::from_secs(3);
+/// A session ends when it has had no poll for at least this long.
+const UNUSED_MAX: Duration = Duration::from_secs(30);
+/// How often a poll checks whether a busy store was closed.
+const CHECK_EVERY: Duration = Duration::from_millis(100);
+const CONCURRENT_READS: usize = 16;
+/// A response ends with the page that exceeds this size, or with the reads that exceed this time.
+const RESPONSE_MAX: (usize, Duration) = (2 << 20, Duration::from_millis(250));
+
+/// Changes the watches of a session.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Changes {
+    pub(super) session: u64,
+    pub(super) is_first: bool,
+    pub(super) added: Vec<(u64, Source, Position)>,
+    pub(super) removed: Vec<u64>,
+}
+
+#[derive(Default)]
+pub(super) struct Watchers {
+    sessions: Mutex<BTreeMap<u64, Arc<Session>>>,
+    /// The number of sessions. Commits take no lock while it is 0.
+    count: AtomicUsize,
+    by_journal: DashMap<String, Vec<(Arc<Session>, u64)>>,
+    pub(super) sent: AtomicU64,
+}
+
+struct Session {
+    /// It identifies the opening of the store, without keeping it open.
+    durable: watch::Receiver<u64>,
+    changed: Notify,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    watches: BTreeMap<u64, Watch>,
+    changed: VecDeque<u64>,
+    is_used: bool,
+    /// Whether an entity has stopped with a write that may still become durable.
+    is_in_doubt: bool,
+}
+
+#[derive(Clone)]
+struct Watch {
+    source: Source,
+    position: Position,
+    /// Earlier entries of the log may belong to a previous entity with the same key.
+    floor: u64,
+    /// It is set while the watch is in [`State::changed`].
+    change: Option<Change>,
+}
+
+#[derive(Clone, Copy)]
+struct Change {
+    /// A position of the log before the change.
+    since: u64,
+    deletes: bool,
+}
+
+impl State {
+    fn mark(&mut self, id: u64, change: Change) {
+        let Some(watch) = self.watches.get_mut(&id) else {
+            return;
+        };
+        let marked = watch.change.get_or_insert_with(|| {
+            self.changed.push_back(id);
+            change
+        });
+        marked.since = marked.since.min(change.since);
+        marked.deletes |= change.deletes;
+    }
+
+    fn take_changed(&mut self, count: usize) -> Vec<(u64, Change, Watch)> {
+        let ids = self.changed.drain(..count.min(self.changed.len()));
+        let take = |id| {
+            let watch = self.watches.get_mut(&id)?;
+            Some((id, watch.change.take()?, watch.clone()))
+        };
+        ids.filter_map(take).collect()
+    }
+}
+
+/// The write of one command. It notifies the entity's watchers when it is dropped.
+pub(crate) struct Commit<I: AsRef<str> + AsRef<Shared>> {
+    entity_type: &'static str,
+    /// The entity's key and its app.
+    identity: Arc<I>,
+    change: Change,
+    is_durable: bool,
+}
+
+impl<I: AsRef<str> + AsRef<Shared>> Commit<I> {
+    /// Returns the function to call once the write is durable. `store` is rarely called.
+    pub(crate) fn announce(
+        entity_type: &'static str,
+        identity: Arc<I>,
+        deletes: bool,
+        store: &dyn Fn() -> Store,
+    ) -> impl FnOnce() + use<I> {
+        let shared: &Shared = (*identity).as_ref();
+        let is_watched = shared.subscriptions.watchers.has_sessions();
+        let since = if is_watched { store().position() } else { 0 };
+        let mut commit = Self {
+            entity_type,
+            identity,
+            change: Change { since, deletes },
+            is_durable: false,
+        };
+        move || {
+            commit.is_durable = true;
+            drop(commit);
+        }
+    }
+}
+
+impl<I: AsRef<str> + AsRef<Shared>> Drop for Commit<I> {
+    fn drop(&mut self) {
+        let shared: &Shared = (*self.identity).as_ref();
+        let name = [self.entity_type, "/", (*self.identity).as_ref()];
+        (shared.subscriptions.watchers).notify(name, self.change, self.is_durable);
+    }
+}
+
+impl Watchers {
+    fn has_sessions(&self) -> bool {
+        self.count.load(Ordering::SeqCst) > 0
+    }
+
+    fn notify(&self, name: [&str; 3], change: Change, is_durable: bool) {
+        if self.has_sessions()
+            && let Some(watches) = self.by_journal.get(&name.concat())
+        {
+            for (session, id) in watches.iter() {
+                let mut state = session.state.locked();
+                state.mark(*id, change);
+                state.is_in_doubt |= !is_durable;
+                drop(state);
+                session.changed.notify_one();
+            }
+        }
+    }
+
+    pub(super) fn count_sent(&self, page: &Page) {
+        let records = page.records.len() as u64;
+        self.sent.fetch_add(records, Ordering::Relaxed);
+    }
+
+    fn session(&self, id: u64, store: &Store) -> Result<Arc<Session>, Failure> {
+        let session = self.sessions.locked().get(&id).cloned();
+        let session = session.filter(|it| it.durable.same_channel(&store.durable()));
+        let session = session.ok_or_else(|| Failure::msg("the owner has changed"))?;
+        session.state.locked().is_used = true;
+        Ok(session)
+    }
+
+    fn add(&self, session: &Arc<Session>, id: u64, watch: Watch) {
+        let (since, deletes) = (watch.floor, false);
+        let listed = self.by_journal.entry(watch.source.journal.clone());
+        let mut listed = listed.or_default();
+        listed.push((session.clone(), id));
+        let mut state = session.state.locked();
+        state.watches.insert(id, watch);
+        state.mark(id, Change { since, deletes });
+    }
+
+    fn remove(&self, session: &Arc<Session>, id: u64) {
+        let Some(watch) = session.state.locked().watches.remove(&id) else {
+            return;
+        };
+        self.by_journal
+            .remove_if_mut(&watch.source.journal, |_, watches| {
+                watches.retain(|it| !(Arc::ptr_eq(&it.0, session) && it.1 == id));
+                watches.is_empty()
+            });
+    }
+
+    fn close(&self, id: u64) {
+        let Some(session) = self.sessions.locked().remove(&id) else {
+            return;
+        };
+        self.count.fetch_sub(1, Ordering::SeqCst);
+        let watches: Vec<_> = session.state.locked().watches.keys().copied().collect();
+        watches.into_iter().for_each(|id| self.remove(&session, id));
+    }
+
+    /// Waits for changes, and returns a page for each changed watch.
+    async fn poll(&self, store: &Store, id: u64) -> Result<Vec<(u64, Page)>, Failure> {
+        let session = self.session(id, store)?;
+        if let Ok(waited) = timeout(HEARTBEAT, session.until_changed()).await {
+            waited?;
+        }
+        let (begun, mut pages, mut bytes) = (Instant::now(), Vec::new(), 0);
+        let mut left = session.state.locked().changed.len();
+        while left > 0 && bytes < RESPONSE_MAX.0 && begun.elapsed() < RESPONSE_MAX.1 {
+            let count = left.min(CONCURRENT_READS);
+            left -= count;
+            let (changed, is_in_doubt) = {
+                let mut state = session.state.locked();
+                let changed = state.take_changed(count);
+                (changed, std::mem::take(&mut state.is_in_doubt))
+            };
+            if is_in_doubt {
+                store.transaction().commit().await?;
+            }
+            let reads = Vec::from_iter(changed.iter().map(|it| it.2.read(store, it.1)));
+            let read = try_join_all(reads).await?;
+            let mut state = session.state.locked();
+            for ((id, change, before), page) in changed.into_iter().zip(read) {
+                if bytes >= RESPONSE_MAX.0 || page.has_more {
+                    state.mark(id, change);
+                }
+                let is_news = !page.records.is_empty()
+                    || page.end.is_some()
+                    || page.position.history() != before.position.history();
+                if let Some(watch) = state.watches.get_mut(&id)
+                    && is_news
+                    && bytes < RESPONSE_MAX.0
+                {
+                    watch.position = page.position;
+                    bytes += page.size();
+                    self.count_sent(&page);
+                    pages.push((id, page));
+                }
+            }
+        }
+        for (id, _) in pages.iter().filter(|it| it.1.end.is_some()) {
+            self.remove(&session, *id);
+        }
+        Ok(pages)
+    }
+}
+
+impl Session {
+    async fn until_changed(&self) -> Result<(), Failure> {
+        let mut durable = self.durable.clone();
+        durable.mark_unchanged();
+        while self.state.locked().changed.is_empty() {
+            let closed = async {
+                while durable.changed().await.is_ok() {
+                    sleep(CHECK_EVERY).await;
+                }
+            };
+            tokio::select! {
+                biased;
+                () = self.changed.notified() => {}
+                () = closed => return Err(Failure::msg("the store was closed")),
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Watch {
+    async fn read(&self, store: &Store, change: Change) -> Result<Page, Failure> {
+        let page = read(store, &self.source, Start::After(self.position)).await?;
+        let is_unseen = change.deletes && self.position.sequence == 0;
+        if page.end != Some(End::Deleted) && !is_unseen {
+            return Ok(page);
+        }
+        let since = change.since.max(self.floor);
+        let last = Box::pin(read_last(store, &self.source, self.position, since));
+        Ok(last.await.unwrap_or(page))
+    }
+}
+
+fn open(shared: &Arc<Shared>, store: &Store, id: u64) {
+    let session = Arc::new(Session {
+        durable: store.durable(),
+        changed: Notify::new(),
+        state: Mutex::default(),
+    });
+    let watchers = &shared.subscriptions.watchers;
+    watchers.count.fetch_add(1, Ordering::SeqCst);
+    watchers.sessions.locked().insert(id, session.clone());
+    let shared = Arc::downgrade(shared);
+    tokio::spawn(async move {
+        sleep(UNUSED_MAX).await;
+        while std::mem::take(&mut session.state.locked().is_used) {
+            sleep(UNUSED_MAX).await;
+        }
+        if let Some(shared) = shared.upgrade() {
+            shared.subscriptions.watchers.close(id);
+        }
+    });
+}
+
+async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(), Failure> {
+    if changes.is_first {
+        open(&shared, &store, changes.session);
+    }
+    let watchers = &shared.subscriptions.watchers;
+    let session = watchers.session(changes.session, &store)?;
+    for (id, source, position) in changes.added {
+        let origin = position.origin.filter(|it| it.history == store.history());
+        let watch = Watch {
+            source,
+            position,
+            floor: origin.map_or_else(|| Cursor::end_of(&store), |it| it.end),
+            change: None,
+        };
+        watchers.add(&session, id, watch);
+    }
+    for id in changes.removed {
+        watchers.remove(&session, id);
+    }
+    session.changed.notify_one();
+    Ok(())
+}
+
+pub(super) fn serve(app: &mut App) {
+    let (shared, services) = (app.shared.clone(), &mut app.range_services);
+    services.add(WATCH, move |_, store, it| change(shared.clone(), store, it));
+    let shared = app.shared.clone();
+    services.add(POLL, move |_, store, session: u64| {
+        let shared = shared.clone();
+        async move {
+            let watchers = &shared.subscriptions.watchers;
+            let polled = watchers.poll(&store, session).await;
+            polled.inspect_err(|_| watchers.close(session))
+        }
+    });
+}
