@@ -64,6 +64,15 @@ fn entities(text: &mut String, service: &Value) {
         if number(&it["down"]) > 0 {
             let _ = write!(note, "\n  down after failures: {}", number(&it["down"]));
         }
+        let live = [
+            ("subscriptions", "subscribed"),
+            ("interrupted", "interrupted"),
+            ("transient", "with transient state"),
+        ];
+        let live = counts(it, &live);
+        if !live.is_empty() {
+            let _ = write!(note, "\n  {}", live.join(", "));
+        }
         if !hot.is_empty() {
             let _ = write!(note, "\n  hottest: {}", hot.join(", "));
         }

@@ -28,6 +28,11 @@ pub(super) struct EntityType {
     handled: u64,
     failed: u64,
     down: u64,
+    subscriptions: u64,
+    /// The subscriptions that cannot reach the owner of their entity.
+    interrupted: u64,
+    /// The active entities that have transient state.
+    transient: u64,
     /// Messages per second since the previous result.
     rate: Option<f64>,
     /// The latency of recent asks in seconds, if there were any.
@@ -69,6 +74,9 @@ impl Row for EntityType {
         self.handled += other.handled;
         self.failed += other.failed;
         self.down += other.down;
+        self.subscriptions += other.subscriptions;
+        self.interrupted += other.interrupted;
+        self.transient += other.transient;
         self.rate = self.rate.zip(other.rate).map(|(own, theirs)| own + theirs);
         self.median = highest(self.median, other.median);
         self.p99 = highest(self.p99, other.p99);
@@ -111,6 +119,9 @@ pub(super) fn types(
             // An app's entity survives the failure of its handler, so its host counts none.
             failed: count("entities_failed_total") + count("app_handlers_failed_total"),
             down: count("entities_down"),
+            subscriptions: count("app_subscriptions"),
+            interrupted: count("app_subscriptions_interrupted"),
+            transient: count("app_transient_states"),
             rate,
             median: seconds("entities_ask_median_seconds"),
             p99: seconds("entities_ask_p99_seconds"),

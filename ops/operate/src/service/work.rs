@@ -1,6 +1,6 @@
 //! The background work of this node: durable messages, outboxes, timers and read models.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
@@ -35,6 +35,8 @@ pub(super) struct ReadModel {
     /// The age of the oldest event that it is processing, in seconds. It is unknown while a failing
     /// read model waits for its next attempt.
     lag: Option<u64>,
+    /// The number of queries of each index of a view.
+    indexes: BTreeMap<String, u64>,
 }
 
 impl Row for Queue {
@@ -61,6 +63,9 @@ impl Row for ReadModel {
             (self.state, self.is_failing) = (other.state, other.is_failing);
         }
         self.backlog += other.backlog;
+        for (index, queries) in other.indexes {
+            *self.indexes.entry(index).or_default() += queries;
+        }
         self.lag = self.lag.zip(other.lag).map(|(own, theirs)| own.max(theirs));
     }
 }
@@ -103,11 +108,20 @@ pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
         backlog: gauge(projection, "existing") + gauge(projection, "appends"),
         lag: Some(gauge(projection, "age_s"))
             .filter(|age| *age > 0 || projection.passage != Passage::Blocked),
+        indexes: indexes(reading, &projection.name),
     };
     let mut read_models: Vec<_> = projections.map(read_model).collect();
     read_models.sort_by(|a, b| (!a.is_failing, &a.name).cmp(&(!b.is_failing, &b.name)));
     read_models.truncate(ROWS_MAX);
     read_models
+}
+
+fn indexes(reading: &Reading, view: &str) -> BTreeMap<String, u64> {
+    const QUERIES: &str = "app_index_queries_total";
+    let own = samples(reading, QUERIES).filter(|it| label(it, "view") == view);
+    let queries = |index| count(reading, QUERIES, &[("view", view), ("index", index)]);
+    let names = own.map(|it| label(it, "index"));
+    names.map(|index| (index.into(), queries(index))).collect()
 }
 
 fn gauge(snapshot: &ProtectionSnapshot, name: &str) -> u64 {

@@ -65,7 +65,10 @@ function showEntities(types) {
   const hotKey = (type, { key, percent }) => make("button", { type: "button", class: "key", "data-type": type.name, "data-key": key, title: key },
     make("bdi", {}, key), make("small", {}, `${percent} %`));
   showRows($("#entities"), types.map((type) => [
-    cell(null, type.name, " ", type.down ? badge(`${count(type.down)} down`) : null),
+    cell(null, type.name, " ", type.down ? badge(`${count(type.down)} down`) : null,
+      type.subscriptions ? make("small", {}, ` ${plural(type.subscriptions, "subscription")} `) : null,
+      type.interrupted ? badge(`${count(type.interrupted)} interrupted`) : null,
+      type.transient ? make("small", {}, ` ${count(type.transient)} with transient state`) : null),
     cell("number", count(type.active)),
     cell("number", type.rate == null ? "–" : count(type.rate)),
     cell("number wide", duration(type.median)),
@@ -116,7 +119,8 @@ function queueRow(queue) {
 
 function showWork(queues, readModels) {
   showRows($("#work"), [...queues.map(queueRow), ...readModels.map((model) => [
-    cell(null, model.name, " ", make("small", {}, "read model")),
+    cell(null, model.name, " ", make("small", {}, "read model",
+      ...Object.entries(model.indexes ?? {}).map(([name, queries]) => ` · index ${name}: ${count(queries)} ${queries === 1 ? "query" : "queries"}`))),
     cell(null, badge(model.state, !model.is_failing && model.lag <= LATE)),
     cell("number", count(model.backlog)),
     cell("number", duration(model.lag)),
