@@ -68,6 +68,9 @@ pub use self::entity::{
     Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey, Presence,
 };
 pub use self::error::AppError;
+pub use self::messaging::activities::{
+    ActivityContext, ActivityError, ActivityFn, ActivityOptions, Outcome, ProgressError,
+};
 pub use self::messaging::{IdempotencyKey, OutboxHandler};
 pub use self::read_models::{
     Page, ReadModel, ReadModelError, ReadModelOptions, ReadModelStatus, View,

@@ -6,6 +6,7 @@
 pub use treewarden_runtime::Failure;
 
 pub use crate::{
-    App, AppConfig, CallError, Context, Delivery, Entities, EntityOptions, IdempotencyKey,
-    NotDelivered, Page, ShutdownSignal, StdErrorExt, Stored, View,
+    ActivityContext, ActivityError, ActivityOptions, App, AppConfig, CallError, Context, Delivery,
+    Entities, EntityOptions, IdempotencyKey, NotDelivered, Outcome, Page, ShutdownSignal,
+    StdErrorExt, Stored, View,
 };

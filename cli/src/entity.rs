@@ -204,6 +204,9 @@ impl Page<'_> {
             if let Some(period) = it["period_ms"].as_u64() {
                 let _ = write!(line, ", every {}", span(period));
             }
+            if it["schedule"].is_string() {
+                let _ = write!(line, ", cron {}", text("schedule"));
+            }
             if let attempts @ 1.. = number(&it["attempts"]) {
                 let _ = write!(line, ", attempts: {attempts}");
             }

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::{Admin, AdminError, unavailable};
+use crate::messaging::activities::ACTIVITY;
 use crate::messaging::{ENTITIES, OUTBOX, owner};
 use crate::ranges::{RANGES, Range};
 use crate::{App, DurableEntity, IntoKey};
@@ -23,7 +24,7 @@ const PAUSED: &str = "deliveries/paused";
 const PAUSED_MAX: usize = 1000;
 
 /// The deliveries that an operator can [pause](Admin::pause). It is displayed as `entities/TYPE`,
-/// `entities/TYPE/KEY` or `outbox/NAME`.
+/// `entities/TYPE/KEY`, `outbox/NAME` or `activity/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Deliveries(String);
 
@@ -43,6 +44,12 @@ impl Deliveries {
     #[must_use]
     pub fn to_outbox(name: &str) -> Self {
         Self(format!("{OUTBOX}{name}"))
+    }
+
+    /// Selects the attempts of an [activity's function](App::activity).
+    #[must_use]
+    pub fn to_activity(name: &str) -> Self {
+        Self(format!("{ACTIVITY}{name}"))
     }
 
     /// Returns the type and the key, if this selects one entity.
@@ -72,8 +79,8 @@ impl Admin {
     ///
     /// # Errors
     ///
-    /// Fails if the app has no such entity type or outbox, or if a range cannot be reached or
-    /// written. Some ranges may then be paused, and a retry is safe.
+    /// Fails if the app has no such entity type, activity or outbox, or if a range cannot be
+    /// reached or written. Some ranges may then be paused, and a retry is safe.
     pub async fn pause(&self, deliveries: &Deliveries) -> Result<(), AdminError> {
         let shared = &self.shared;
         shared
@@ -92,7 +99,7 @@ impl Admin {
         };
         if !exists {
             return Err(AdminError::Unsupported(format!(
-                "failed to pause {:?}: the app has no such entity type or outbox; enter {FORMS}",
+                "failed to pause {:?}: the app has no such entity type, activity or outbox; enter {FORMS}",
                 deliveries.0
             )));
         }
@@ -181,7 +188,7 @@ impl Admin {
     }
 }
 
-const FORMS: &str = "entities/TYPE, entities/TYPE/KEY or outbox/NAME";
+const FORMS: &str = "entities/TYPE, entities/TYPE/KEY, activity/NAME or outbox/NAME";
 
 /// Creates an action with the path `app/NAME/PART`.
 pub(super) fn action<F>(

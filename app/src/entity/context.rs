@@ -39,7 +39,7 @@ impl<E: DurableEntity> Identity<E> {
 /// Its effects are collected, and committed in one transaction after the handler has returned. If
 /// one of them is invalid, none takes place, and the caller gets an error.
 pub struct Context<E: DurableEntity> {
-    identity: Arc<Identity<E>>,
+    pub(super) identity: Arc<Identity<E>>,
     pub(super) events: Vec<E::Event>,
     /// A state that can differ from the stored one only in its `#[serde(skip)]` fields.
     pub(super) transient: Option<Box<E::Event>>,
@@ -104,7 +104,8 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Deletes this entity after the other effects of this command: its events, state, snapshots
-    /// and timers. The next command finds the default value.
+    /// and timers. Its activities are cancelled without an outcome. The next command finds the
+    /// default value.
     ///
     /// Read models receive this command's events, and then the deletion. Messages and deliveries
     /// that the entity has sent still take effect. Replies to calls with an idempotency key are kept
@@ -137,8 +138,8 @@ impl<E: DurableEntity> Context<E> {
         }
     }
 
-    /// Discards this command's state change, events, messages, timer changes, deliveries and
-    /// deletion, whether they are requested before or after this call.
+    /// Discards this command's state change, events, messages, timer changes, activities,
+    /// deliveries and deletion, whether they are requested before or after this call.
     ///
     /// The caller still gets the reply, which an idempotency key keeps. A message or a timer still
     /// counts as handled. An entity with `rollback_on_err` calls this when a method returns `Err`.
@@ -295,27 +296,38 @@ impl<E: DurableEntity> Context<E> {
         period: Option<Duration>,
         call: Call<E, ()>,
     ) {
-        let Some((key, command)) = self.stored(call) else {
-            return;
-        };
+        if let Some(command) = self.own_command("timer", &name, call) {
+            let timer = Timer {
+                period,
+                ..Timer::after(delay, command)
+            };
+            self.effects.push(Effect::Timer(name, Some(timer)));
+        }
+    }
+
+    /// Returns the command of a timer or an activity, or rejects the current command.
+    pub(super) fn own_command(
+        &mut self,
+        what: &str,
+        name: &str,
+        call: Call<E, ()>,
+    ) -> Option<Bytes> {
+        let (key, command) = self.stored(call)?;
         if name.len() > TIMER_NAME_BYTES_MAX {
-            return self.reject(format_args!(
-                "the name of a timer has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",
+            self.reject(format_args!(
+                "the name of the {what} has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",
                 name.len()
             ));
+            return None;
         }
         if key != self.identity.key_text {
-            return self.reject(format_args!(
-                "the timer {name:?} calls another entity; call cx.myself(), and send a message \
-                 when the timer fires"
+            self.reject(format_args!(
+                "the {what} {name:?} calls another entity; call cx.myself(), and send a message \
+                 from that command"
             ));
+            return None;
         }
-        let timer = Timer {
-            delay,
-            period,
-            command,
-        };
-        self.effects.push(Effect::Timer(name, Some(timer)));
+        Some(command)
     }
 
     fn queue<T: Stored + 'static>(&mut self, outgoing: Outgoing<T>) {

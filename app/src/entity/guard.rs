@@ -10,9 +10,9 @@ use treewarden_entities::internal::{Intercepted, Interceptor};
 use treewarden_runtime::Failure;
 
 use super::Blueprint;
-use super::request::{DELETE, Refusal, Request};
-use crate::messaging::RangeState;
+use super::request::{DELETE, Refusal, Request, decode_origin};
 use crate::messaging::quarantine::{Held, Subject, Suspicion, is_watching, watched};
+use crate::messaging::{Origin, RangeState};
 use crate::ranges::Range;
 use crate::shared::Shared;
 
@@ -98,7 +98,7 @@ impl Guard {
                 false => actor.handle(request).await,
             };
         }
-        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) {
+        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !is_report(&request) {
             return refuse(request, Refusal::paused());
         }
         let (entity, command) = (self.entity.clone(), request.command.clone());
@@ -123,6 +123,14 @@ impl Guard {
         trial.unwrap_or_default().survived();
         Ok(())
     }
+}
+
+/// A pause lets a report through, so that its result is stored. The outcome then waits as a timer.
+fn is_report(request: &Request) -> bool {
+    matches!(
+        decode_origin(&request.headers),
+        Ok(Some(Origin::Report { .. }))
+    )
 }
 
 fn refusal(held: &Held, is_delivery: bool) -> Refusal {

@@ -17,7 +17,7 @@ use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
 use super::setback::Setback;
 use super::{DurableEntity, Transients};
-use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session, Trace};
+use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session, Trace, Writes};
 use crate::shared::Shared;
 use crate::subscriptions::Commit;
 use crate::supervision::{Command, Running, Source};
@@ -114,6 +114,14 @@ impl<E: DurableEntity> Hosted<E> {
             match self.admit(origin, &command, effects).await {
                 Ok(Admission::New) => {}
                 Ok(Admission::Repeated(reply)) => return Ok(Ok(reply)),
+                Ok(Admission::Recorded(writes)) => {
+                    let gate = self
+                        .identity
+                        .shared
+                        .write_gate
+                        .check(&self.identity.key_text);
+                    return Ok(gate.map(|()| write(writes, effects)).map(|()| NO_REPLY));
+                }
                 Err(refusal) => return refuse(refusal, effects),
             }
         }
@@ -246,13 +254,16 @@ impl<E: DurableEntity> Hosted<E> {
         let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
         let session = self.session.get_or_insert_with(start);
         let recording = session.record_boxed(messaging, &entity, origin, handled, wanted);
-        let writes = recording.await?;
-        for (journal, name, payload) in &writes.records {
-            effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
-        }
-        effects.then(writes.on_durable());
+        write(recording.await?, effects);
         Ok(())
     }
+}
+
+fn write<A: EventSourced>(writes: Writes, effects: &mut Effects<'_, A>) {
+    for (journal, name, payload) in &writes.records {
+        effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
+    }
+    effects.then(writes.on_durable());
 }
 
 /// Fails the entity if its store has failed, because its next incarnation gets the reopened store.

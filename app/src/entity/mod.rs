@@ -4,6 +4,7 @@
 //! encoded in every deployment. A command that cannot be encoded therefore fails in a single process
 //! as it would in a cluster, and nodes of different versions can exchange the commands they share.
 
+mod activities;
 mod asking;
 mod blueprint;
 mod client;

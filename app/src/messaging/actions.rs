@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_persistence::outbox::plumbing::{DONE, Letter, TRIED, count_dead, numbers};
@@ -19,7 +19,7 @@ use super::range::RangeState;
 use super::records;
 use super::senders::{Note, Sender};
 use super::table::Followed;
-use super::{ENTITIES, Messaging, monitor, owner};
+use super::{ENTITIES, Messaging, activities, monitor, owner};
 use crate::App;
 use crate::ranges::{RANGES, Range};
 use crate::shared::Shared;
@@ -320,6 +320,15 @@ impl Part {
                     .collect()
             }
         });
+        if self.ledger.with(|ledger, _| ledger.kind.is_activity()) {
+            for ids in ids.chunks(PAGE) {
+                try_join_all(
+                    ids.iter()
+                        .map(|&id| activities::discard(shared, &self.ledger, id)),
+                )
+                .await?;
+            }
+        }
         // The oldest go last, because each of them lets the one behind it start.
         for ids in ids.rchunks(4096) {
             let done: Vec<_> = ids.iter().rev().map(|&id| numbers(&[id])).collect();

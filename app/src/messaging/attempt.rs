@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tracing::Instrument;
 use treewarden_persistence::actor::CodecError;
@@ -14,6 +15,7 @@ use treewarden_persistence::outbox::plumbing::{Begin, Outcome, parts_of};
 use treewarden_resilience::retry::{Class, Failed};
 use treewarden_runtime::{AskError, Panic};
 
+use super::activities::{self, Link};
 use super::backlog::DISTANCE_MAX;
 use super::drain::Phase;
 use super::holds::Holds;
@@ -35,7 +37,7 @@ use crate::{App, CallError};
 const TRIAL: &str = "deliveries/trial";
 /// How long the owner may take to admit and record a suspect.
 const TRIAL_MARGIN: Duration = Duration::from_secs(10);
-const ERROR_BYTES_MAX: usize = 1024;
+pub(super) const ERROR_BYTES_MAX: usize = 1024;
 
 /// The codes of refusals that only a message or a timer gets. Earlier releases retry them too.
 const PAUSED: u16 = 100;
@@ -112,6 +114,8 @@ pub(super) enum Cause {
     Quarantined,
     /// The handler would multiply a loop that has filled its share of the backlog.
     Looping,
+    /// This release does not have an activity's function, or cannot decode its input.
+    Unsupported,
 }
 
 impl Cause {
@@ -125,7 +129,7 @@ impl Cause {
     }
 }
 
-fn failure(cause: Cause, error: impl ToString) -> Attempted {
+pub(super) fn failure(cause: Cause, error: impl ToString) -> Attempted {
     Attempted::Failed(cause, error.to_string(), None)
 }
 
@@ -182,6 +186,7 @@ pub(super) struct Attempt {
     pub(super) sender: Option<Arc<Sender>>,
     /// The predecessor of a message that is sent ahead.
     pub(super) after: Option<u64>,
+    pub(super) activity: Option<Link>,
 }
 
 /// The entity as `type/key`, the command and its origin.
@@ -190,7 +195,10 @@ type Request = (String, Bytes, Origin);
 impl Attempt {
     pub(super) async fn run(self, progress: Progress) -> (u64, Attempted) {
         let attempted = match &self.kind {
-            Kind::Outbox(name) => Box::pin(self.call_outside(name)).await,
+            Kind::Outbox(name) => match &self.activity {
+                Some(link) => activities::run(&self, name, link).boxed().await,
+                None => Box::pin(self.call_outside(name)).await,
+            },
             Kind::Messages | Kind::Timers => match self.request(progress) {
                 Ok(request) if self.suspicion == Suspicion::None => {
                     ask(&self.shared, request).await
@@ -203,13 +211,33 @@ impl Attempt {
     }
 
     async fn call_outside(&self, name: &Arc<str>) -> Attempted {
-        let (messaging, holds) = (self.shared.messaging(), &self.holds);
-        let Some(outbox) = messaging.outboxes.named(name) else {
+        let Some(outbox) = self.shared.messaging().outboxes.named(name) else {
             return failure(
                 Cause::Certain,
                 "this program has no such outbox; add it with App::outbox",
             );
         };
+        let slot = outbox.slots.take(self.begin.attempt).map(Ok);
+        self.supervised(name, slot, |slot| {
+            Box::pin(async move {
+                let _slot = slot;
+                (outbox.attempt)(self.queued.clone(), self.begin.attempt)
+                    .await
+                    .into()
+            })
+        })
+        .await
+    }
+
+    /// Makes an outside call once it has its `slot`, subject to handovers, quarantine, pauses and
+    /// the drain.
+    pub(super) async fn supervised<'a, S>(
+        &self,
+        name: &Arc<str>,
+        slot: impl Future<Output = Result<S, Attempted>>,
+        call: impl FnOnce(S) -> BoxFuture<'a, Attempted>,
+    ) -> Attempted {
+        let (messaging, holds) = (self.shared.messaging(), &self.holds);
         let key = records::letter(&self.queued).map_or(0, |letter| letter.key);
         let target = name.clone();
         let subject = move || Subject {
@@ -221,11 +249,11 @@ impl Attempt {
             {
                 return Err(outcome);
             }
-            let slot = outbox.slot(self.begin.attempt).await;
+            let slot = slot.await?;
             let trial = holds.admit(&subject, self.suspicion).await;
             Ok((slot, trial.map_err(|held| Refusal::held(&held))?))
         };
-        let (_slot, trial) = tokio::select! {
+        let (slot, trial) = tokio::select! {
             biased;
             () = messaging.drain.until(|phase| phase >= Phase::Draining) => return Attempted::NotStarted,
             () = self.departure.started() => return Attempted::NotStarted,
@@ -238,12 +266,11 @@ impl Attempt {
             return Attempted::NotStarted;
         }
         let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
-        let call = (outbox.attempt)(self.queued.clone(), self.begin.attempt);
-        let call = AssertUnwindSafe(context.scope(call).instrument(span.clone()));
+        let call = AssertUnwindSafe(context.scope(call(slot)).instrument(span.clone()));
         let attempted = tokio::select! {
             biased;
             outcome = watched(holds, subject, call.catch_unwind()) => match outcome {
-                Ok(outcome) => outcome.into(),
+                Ok(attempted) => attempted,
                 Err(panic) => failure(Cause::Transient, format!("panic: {}", Panic::from_payload(panic))),
             },
             () = messaging.drain.until(|phase| phase == Phase::Cancelling) => Attempted::Cancelled,

@@ -17,6 +17,7 @@ use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_resilience::Dice;
 use treewarden_runtime::Failure;
 
+use super::activities::{Link, MOVED_LEASE};
 use super::attempt::{Attempt, Attempted, Cause};
 use super::backlog::sender_id;
 use super::drain::{Busy, Phase};
@@ -62,7 +63,8 @@ async fn next_step(round: Round, mut outcomes: Outcomes) -> Step {
 struct Courier<'a> {
     shared: &'a Arc<Shared>,
     range: Range,
-    ledger: &'a Followed<Ledger>,
+    ledger: &'a Arc<Followed<Ledger>>,
+    timers: &'a Arc<Followed<Ledger>>,
     holds: &'a Arc<Holds>,
     departure: &'a Departure,
     /// It is set while an outbox has calls whose outcomes are not durable.
@@ -83,7 +85,7 @@ struct Courier<'a> {
 pub(super) async fn run(
     shared: &Arc<Shared>,
     state: &RangeState,
-    ledger: &Followed<Ledger>,
+    ledger: &Arc<Followed<Ledger>>,
     departure: &Departure,
 ) -> Result<(), Failure> {
     let kind = ledger.with(|ledger, _| {
@@ -94,6 +96,7 @@ pub(super) async fn run(
         shared,
         range: state.range,
         ledger,
+        timers: &state.timers,
         holds: &state.holds,
         departure,
         busy: None,
@@ -115,7 +118,8 @@ impl Courier<'_> {
         self.ledger.settle().await?;
         self.first = self.ledger.journal.first_sequence();
         let (drain, is_outbox) = (&self.shared.messaging().drain, self.kind.is_outbox());
-        if is_outbox {
+        let is_activity = self.kind.is_activity();
+        if is_outbox && !is_activity {
             let dead = plumbing::count_dead(&self.journals).await?;
             self.ledger.with(|ledger, _| ledger.dead_letters = dead);
         }
@@ -162,7 +166,13 @@ impl Courier<'_> {
                         }
                     }
                 },
-                () = self.ledger.woken() => self.ledger.settle().await?,
+                () = self.ledger.woken() => {
+                    self.ledger.settle().await?;
+                    // An entity ends the letters of its activities.
+                    if is_activity {
+                        self.forget_handovers().await;
+                    }
+                }
                 () = &mut nap, if wake_at.is_some() => {}
                 () = self.departure.started(), if is_outbox => {}
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
@@ -174,7 +184,10 @@ impl Courier<'_> {
     async fn hand_over(&mut self) -> Result<(), Failure> {
         let (messaging, name) = (self.shared.messaging(), self.kind.name());
         let outbox = messaging.outboxes.named(name);
-        let limit = outbox.map_or(Duration::ZERO, |it| plumbing::timeout_of(&it.options));
+        let limit = match self.kind.is_activity() {
+            true => MOVED_LEASE,
+            false => outbox.map_or(Duration::ZERO, |it| plumbing::timeout_of(&it.options)),
+        };
         let mut own = self.ledger.with(|ledger, _| ledger.in_flight());
         self.holds
             .change(|holds| own.retain(|&id| holds.hand_over(name, id, limit)));
@@ -200,6 +213,9 @@ impl Courier<'_> {
     /// Removes the handovers of letters that have ended.
     async fn forget_handovers(&mut self) {
         let name = self.kind.name();
+        if self.kind.is_activity() && self.holds.read(|it| it.stored.handovers.is_empty()) {
+            return;
+        }
         self.ledger.with(|ledger, _| {
             let is_needed =
                 |it: &handover::Handover| it.outbox != name || ledger.queue.contains(it.id);
@@ -231,14 +247,14 @@ impl Courier<'_> {
                     begin,
                     progress,
                     ledger.suspicion(begin.id),
-                    ledger.sender(begin.id),
+                    (ledger.sender(begin.id), ledger.run(begin.id).cloned()),
                     ledger.start_round(begin.id, now),
                 )))
             });
             let Some(next) = next else {
                 return Ok(());
             };
-            let Some((begin, progress, suspicion, sender, round)) = next else {
+            let Some((begin, progress, suspicion, (sender, run), round)) = next else {
                 tokio::task::coop::consume_budget().await;
                 continue;
             };
@@ -263,6 +279,11 @@ impl Courier<'_> {
                 queued,
                 sender,
                 after: None,
+                activity: run.map(|run| Link {
+                    run,
+                    queue: Arc::downgrade(self.ledger),
+                    timers: Arc::downgrade(self.timers),
+                }),
             };
             match round {
                 None => drop(self.attempts.spawn(attempt.run(progress))),
@@ -379,6 +400,10 @@ impl Courier<'_> {
                 Attempted::BreakerOpen(wait) => {
                     ledger.put_back(id, now);
                     ledger.queue.pause(now + wait.unwrap_or(PAUSE));
+                    // The next success, which would admit more, can take hours.
+                    if kind.is_activity() {
+                        ledger.queue.skip_slow_start();
+                    }
                 }
                 Attempted::Failed(cause @ Cause::Probe, _, wait) => {
                     ledger.put_back(id, now);

@@ -3,7 +3,8 @@
 //! A range does not wait for its outside calls when it moves. The previous owner stores a
 //! [`Handover`] for each, lets it finish, and reports its outcome to the next owner. That owner
 //! takes the outcome in place of an attempt of its own. Without a report, it repeats the call once
-//! the first one has certainly timed out.
+//! the first one has certainly timed out. An activity can run for hours, so its attempt has a short
+//! handover, which it keeps renewing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -83,6 +84,13 @@ impl State {
             self.set_handover(outbox, id, timeout.min(DELAY_MAX) + REPORT_MARGIN, None);
         }
         is_own
+    }
+
+    /// Restarts the wait for a call. Returns `false` if that wait has ended.
+    pub(super) fn renew_handover(&mut self, outbox: &str, id: u64) -> bool {
+        let mut handovers = self.stored.handovers.iter_mut();
+        let awaited = handovers.find(|it| it.is_of(outbox, id) && it.outcome.is_none());
+        awaited.map(|it| it.at_ms = now_ms()).is_some()
     }
 
     pub(super) fn leave_outcome(&mut self, outbox: &str, id: u64, outcome: Attempted) {

@@ -25,10 +25,13 @@ pub(crate) const ENTITIES: &str = "entities/";
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Stored {
-    /// Each is `entities/TYPE`, `entities/TYPE/KEY` or `outbox/NAME`.
+    /// Each is `entities/TYPE`, `entities/TYPE/KEY`, `outbox/NAME` or `activity/NAME`.
     pub(crate) paused: BTreeSet<String>,
     pub(crate) suspects: Vec<Suspect>,
     pub(super) handovers: Vec<Handover>,
+    /// The cluster's slots that this range has granted: the queue of each holder, by its token.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) slots: BTreeMap<u64, String>,
 }
 
 impl Record for Stored {
@@ -39,6 +42,8 @@ impl Record for Stored {
 pub(crate) struct State {
     pub(crate) stored: Stored,
     changes: u64,
+    /// When each slot was last renewed at this owner.
+    pub(super) slots_renewed: BTreeMap<u64, Instant>,
     /// The suspects that are running in this process, each with the channel of its trial.
     pub(super) on_trial: BTreeMap<Subject, mpsc::WeakSender<()>>,
     /// The suspects that had to wait, with the time and the reason of their last refusal.

@@ -19,6 +19,9 @@ use treewarden_persistence::outbox::plumbing::{
     AfterFailure, Begin, DONE, QUEUED, Queue, Rules, TRIED, VERSION, take_number,
 };
 
+use super::Timer;
+use super::activities::records::{self as activity, Ended};
+use super::activities::{ACTIVITY, Run, Runs};
 use super::attempt::{Attempted, Cause};
 use super::backlog::Backlog;
 use super::lineage::Tag;
@@ -35,6 +38,8 @@ use crate::ranges::Range;
 pub(super) const DELAY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 /// A message that has failed for this long is stuck. A failover is usually faster.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
+/// One attempt of an activity can take longer than that, so it also needs this many failures.
+const STUCK_ACTIVITY_ATTEMPTS: u32 = 3;
 /// After this many attempts, a receiver that is only unavailable is retried at a steady interval
 /// in this range of milliseconds, so that deliveries resume soon after an outage.
 const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
@@ -52,13 +57,17 @@ const SUSPECT_MESSAGES_MAX: usize = SUSPECTS_MAX + 2 * AHEAD_MAX;
 pub(super) enum Kind {
     Messages,
     Timers,
-    /// With `outbox/NAME`.
+    /// With `outbox/NAME` or `activity/NAME`.
     Outbox(Arc<str>),
 }
 
 impl Kind {
     pub(super) fn is_outbox(&self) -> bool {
         matches!(self, Self::Outbox(_))
+    }
+
+    pub(super) fn is_activity(&self) -> bool {
+        matches!(self, Self::Outbox(name) if name.starts_with(ACTIVITY))
     }
 
     /// Returns the name of the journal within its range, which is also the label for operators.
@@ -78,6 +87,7 @@ pub(super) struct Ledger {
     pub(super) kind: Kind,
     pub(super) queue: Queue,
     pub(super) senders: Senders,
+    runs: Runs,
     backlog: Arc<Backlog>,
     /// The letters that have had an attempt and are not done.
     tried: BTreeMap<u64, Tried>,
@@ -87,6 +97,8 @@ pub(super) struct Ledger {
     stuck: usize,
     timers: BTreeMap<TimerName, u64>,
     timer_names: BTreeMap<u64, TimerName>,
+    /// When the timers of activities are due.
+    deadlines: BTreeMap<u64, Instant>,
     /// The entities with a timer in flight, and their other timers that are due.
     firing: BTreeMap<Arc<str>, (u64, Vec<u64>)>,
     /// The letters that have ended during the first read of the journal. `None` after that read.
@@ -124,6 +136,7 @@ impl Ledger {
             kind,
             queue,
             senders: Senders::default(),
+            runs: Runs::default(),
             backlog,
             tried: BTreeMap::new(),
             tried_by_range: BTreeSet::new(),
@@ -131,6 +144,7 @@ impl Ledger {
             stuck: 0,
             timers: BTreeMap::new(),
             timer_names: BTreeMap::new(),
+            deadlines: BTreeMap::new(),
             firing: BTreeMap::new(),
             ended: Some(HashSet::new()),
             stale_copies: Vec::new(),
@@ -159,6 +173,11 @@ impl Ledger {
                     self.senders.apply(payload);
                 }
             }
+            (Ended::NAME, _) => {
+                if let Some(id) = self.runs.id(Ended::decode(name, version, payload)?.tag) {
+                    self.end(id, now.instant);
+                }
+            }
             _ => {
                 let ended = TimerEnded::decode(name, version, payload)?;
                 if let Some(id) = self.timer(&ended.entity, &ended.name) {
@@ -184,6 +203,9 @@ impl Ledger {
         if self.kind.is_outbox() {
             self.senders.add(letter.key as u64);
         }
+        if self.kind.is_activity() {
+            self.runs.add(letter.key as u64, id);
+        }
         if self.kind != Kind::Timers {
             self.queue.queued(sequence, bytes);
             if let Some(account) = self.account(id) {
@@ -206,7 +228,9 @@ impl Ledger {
         let left_ms = letter.queued_ms.saturating_sub(now.unix_ms);
         let delay = Duration::from_millis(left_ms.min(timer.delay_ms.unwrap_or(u64::MAX)));
         self.queue.queued(sequence, bytes);
-        self.queue.schedule(id, now.instant + delay.min(DELAY_MAX));
+        let due = now.instant + delay.min(DELAY_MAX);
+        self.queue.schedule(id, due);
+        self.deadlines.extend(timer.activity.map(|_| (id, due)));
         Ok(())
     }
 
@@ -259,9 +283,11 @@ impl Ledger {
         self.release_entity(id, now);
         if let Some(name) = self.timer_names.remove(&id) {
             self.timers.remove(&name);
+            self.deadlines.remove(&id);
         }
         if self.kind.is_outbox() {
             self.senders.remove(self.queue.tag(id));
+            self.runs.end(self.queue.tag(id));
         }
         let receiver = self.receiver(id).cloned();
         self.queue.done(id);
@@ -283,6 +309,17 @@ impl Ledger {
     /// Returns the ID of a pending timer.
     pub(super) fn timer(&self, entity: &str, name: &str) -> Option<u64> {
         self.timers.get(&(entity.into(), name.into())).copied()
+    }
+
+    /// Returns when the timer of an activity is due.
+    pub(super) fn deadline(&self, id: u64) -> Option<Instant> {
+        self.deadlines.get(&id).copied()
+    }
+
+    /// Returns the state of an activity's letter.
+    pub(super) fn run(&self, id: u64) -> Option<&Arc<Run>> {
+        self.runs
+            .get(self.kind.is_activity().then(|| self.queue.tag(id))?)
     }
 
     /// Returns the names of the pending timers of an entity.
@@ -445,8 +482,14 @@ impl Ledger {
         random: u64,
     ) -> (AfterFailure, bool) {
         // A letter that was held has not run, and must not use up its attempts.
-        let is_held = matches!(cause, Cause::Waiting | Cause::Quarantined);
-        let is_certain = matches!(cause, Cause::Certain | Cause::Quarantined | Cause::Looping);
+        let is_held = matches!(
+            cause,
+            Cause::Waiting | Cause::Quarantined | Cause::Unsupported
+        );
+        let is_certain = matches!(
+            cause,
+            Cause::Certain | Cause::Quarantined | Cause::Looping | Cause::Unsupported
+        );
         let attempts = self.queue.attempts(id);
         let after = match is_held {
             true => AfterFailure::Retry { attempts },
@@ -462,9 +505,12 @@ impl Ledger {
             tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
             tried.is_suspect = match cause {
                 Cause::Transient => tried.is_suspect && !self.kind.is_outbox(),
+                Cause::Unsupported => false,
                 _ => is_held || cause == Cause::Interrupted,
             };
-            if is_certain || tried.stuck.is_some() || now >= tried.since + STUCK_AFTER {
+            let is_lasting = now >= tried.since + STUCK_AFTER
+                && (!self.kind.is_activity() || is_held || attempts + 1 >= STUCK_ACTIVITY_ATTEMPTS);
+            if is_certain || tried.stuck.is_some() || is_lasting {
                 let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.stuck += usize::from(has_become_stuck);
@@ -534,6 +580,13 @@ impl Ledger {
         self.tried.get(&id).is_some_and(|tried| tried.is_waiting)
     }
 
+    /// Notes that an activity runs again. If it was stuck only by waiting, it no longer is.
+    pub(super) fn stop_waiting(&mut self, id: u64) {
+        if let Some(tried) = self.tried.get_mut(&id).filter(|it| it.is_waiting) {
+            self.stuck -= usize::from(tried.stuck.take().is_some());
+        }
+    }
+
     /// Makes a letter ready again, after an attempt that does not count.
     pub(super) fn put_back(&mut self, id: u64, now: Instant) {
         if let Some(tried) = self.tried.get_mut(&id) {
@@ -574,7 +627,9 @@ impl Ledger {
         let stage = match tried {
             Some(tried) if tried.is_parked => Stage::Paused,
             Some(tried) if tried.stuck.is_some() => Stage::Failing,
-            Some(tried) if tried.is_in_flight => Stage::Running,
+            Some(tried) if tried.is_in_flight && self.run(id).is_none_or(|it| it.is_running()) => {
+                Stage::Running
+            }
             _ if self.queue.attempts(id) > 0 => Stage::Retrying,
             _ => Stage::Waiting,
         };
@@ -603,14 +658,25 @@ impl Ledger {
     /// Names the receiver of a letter for an operator.
     pub(super) fn target(&self, id: u64) -> String {
         match (&self.kind, self.timer_names.get(&id), self.queue.order(id)) {
-            (_, Some((entity, name)), _) => format!("timer {name:?} of {entity:?}"),
+            (_, Some((entity, name)), _) => {
+                format!("timer {:?} of {entity:?}", activity::TimerName::shown(name))
+            }
             (Kind::Messages, _, Some(receiver)) => format!("message to {receiver:?}"),
+            _ if self.kind.is_activity() => self.kind.name().into(),
             _ => format!("message in {}", self.kind.name()),
         }
     }
 
-    /// Returns when the oldest message was sent, or when the most overdue timer was due.
+    /// Returns when the oldest message was sent, or when the most overdue timer was due. An
+    /// activity counts only while it is neither running nor being retried.
     pub(super) fn oldest_ms(&self) -> Option<u64> {
+        if self.kind.is_activity() {
+            let oldest = self
+                .queue
+                .ids()
+                .find(|&id| self.stage(id).0 == Stage::Waiting);
+            return self.queue.queued_ms(oldest?);
+        }
         if self.kind != Kind::Timers {
             return self.queue.oldest_ms();
         }
@@ -633,8 +699,8 @@ impl Drop for Ledger {
 }
 
 impl Table for Ledger {
-    /// The name of a timer that is changed, and whether it is pending afterwards.
-    type Mark = Option<(String, bool)>;
+    /// The name of a timer that is changed, and the timer that is pending afterwards.
+    type Mark = Option<(String, Option<Box<Timer>>)>;
 
     fn apply(&mut self, event: &Event<'_>, now: Now) -> Result<(), CodecError> {
         let format = (event.name, event.version);

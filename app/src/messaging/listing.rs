@@ -10,6 +10,7 @@ use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, take_number};
 use treewarden_runtime::Failure;
 
+use super::activities::records::{Started, TimerName};
 use super::ledger::{Kind, Ledger};
 use super::range::RangeState;
 use super::records::{self, Message, Record, TimerSet};
@@ -45,7 +46,7 @@ pub(crate) struct Listed {
     pub(crate) queue: String,
     pub(crate) id: String,
     pub(crate) stage: Stage,
-    /// The name of the command, or of the outbox message's format.
+    /// The name of the command, of the activity, or of the outbox message's format.
     name: String,
     pub(super) from: Option<String>,
     to: Option<String>,
@@ -106,8 +107,17 @@ impl Listed {
             }
             Kind::Timers => {
                 let timer = TimerSet::of_letter(letter)?;
-                (listed.timer, listed.period_ms) = (Some(timer.name), timer.period_ms);
+                (listed.timer, listed.period_ms) =
+                    (Some(TimerName::shown(&timer.name)), timer.period_ms);
                 (Some(timer.command), timer.trace)
+            }
+            Kind::Outbox(_) if kind.is_activity() => {
+                let started = Started::of_letter(letter)?;
+                listed.name = TimerName::parse(&started.timer)
+                    .map_or("", |it| it.name)
+                    .into();
+                listed.from = Some(started.entity);
+                (Some(started.input), sender.and_then(|it| it.trace))
             }
             Kind::Outbox(_) => {
                 listed.from = sender_name(sender, letter.order);
@@ -116,7 +126,9 @@ impl Listed {
         };
         let parent = trace.and_then(|it| it.parent());
         listed.trace = parent.map(|it| format!("{:032x}", it.trace_id));
-        listed.name = command.as_deref().map_or(letter.name, command_name).into();
+        if !kind.is_activity() {
+            listed.name = command.as_deref().map_or(letter.name, command_name).into();
+        }
         let payload = command.as_deref().unwrap_or(letter.payload);
         listed.content = has_content.then(|| content(payload, CONTENT_BYTES));
         Ok(listed)
@@ -130,7 +142,10 @@ pub(super) fn sender_name(sender: Option<&Sender>, order: &str) -> Option<String
 }
 
 /// Returns the payload of a letter's `queued` event, or `None` if the letter has ended.
-async fn payload(ledger: &Followed<Ledger>, id: u64) -> Result<Option<Arc<[u8]>>, Failure> {
+pub(super) async fn payload(
+    ledger: &Followed<Ledger>,
+    id: u64,
+) -> Result<Option<Arc<[u8]>>, Failure> {
     let mut gone = None;
     loop {
         let place = match ledger.with(|ledger, _| ledger.queue.find(id)) {
@@ -367,7 +382,10 @@ impl RangeState {
                     stage
                 },
                 attempts: ledger.queue.attempts(id),
-                error: error.map(Into::into),
+                error: ledger
+                    .run(id)
+                    .and_then(|it| it.last_error())
+                    .or(error.map(Into::into)),
                 ..listed
             })
         }))

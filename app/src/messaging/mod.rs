@@ -1,4 +1,4 @@
-//! Durable messages, timers, outboxes and idempotency keys.
+//! Durable messages, timers, outboxes, activities and idempotency keys.
 //!
 //! A command's effects are appended to journals of its entity's range, in the transaction of its
 //! events. A [table](table) in memory follows each journal, and a worker for each range acts on
@@ -8,6 +8,7 @@
 //! | Journal of a range | Table | Worker |
 //! |---|---|---|
 //! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
+//! | `activity/NAME` | the same, as the outbox of [`activities`] | [`courier`] |
 //! | `received` | [`receipts`] | [`upkeep`] |
 //! | `idempotency`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and [`handover`] | |
@@ -15,6 +16,7 @@
 //! The worker of an unused range is a task that waits for a notification.
 
 mod actions;
+pub(super) mod activities;
 mod attempt;
 mod backlog;
 mod courier;
@@ -59,7 +61,7 @@ use self::drain::Drain;
 pub(super) use self::holds::ENTITIES;
 pub use self::key::IdempotencyKey;
 pub use self::outbox::OutboxHandler;
-pub(super) use self::outbox::Outboxes;
+pub(super) use self::outbox::{Outboxes, is_outbox};
 use self::quarantine::Quarantine;
 use self::range::Departure;
 pub(super) use self::range::RangeState;
@@ -67,7 +69,7 @@ pub(super) use self::records::OUTBOX;
 pub(super) use self::retries::Names;
 #[cfg(test)]
 pub(super) use self::session::Sent;
-pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer};
+pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer, Writes};
 pub(super) use self::trace::Trace;
 use super::builder::App;
 use super::config::Settings;
@@ -117,6 +119,7 @@ pub(super) fn install(app: &mut App) {
     actions::install(app, &messaging);
     attempt::serve(app);
     handover::serve(app);
+    activities::serve(app);
     messaging.quarantine.install(app);
     app.supervise(drain);
     app.registry.messaging = Some(messaging);

@@ -10,6 +10,7 @@ use treewarden_persistence::actor::Stored;
 use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, retries_max, rules_of};
 use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
+use super::activities::{ACTIVITY, Functions};
 use super::records;
 use crate::config::check_name;
 use crate::ranges::RANGES;
@@ -50,24 +51,27 @@ type Attempt = Box<dyn Fn(Arc<[u8]>, u32) -> BoxFuture<'static, Outcome> + Send 
 pub(super) struct Registered {
     pub(super) options: SenderOptions,
     pub(super) attempt: Attempt,
+    pub(super) slots: NodeSlots,
+}
+
+/// Limits the concurrent calls of one queue on this node.
+pub(super) struct NodeSlots {
     slots: Semaphore,
     /// Retries cannot take all slots from first attempts.
     retry_slots: Semaphore,
 }
 
-impl Registered {
-    fn new(options: SenderOptions, attempt: Attempt) -> Self {
-        let concurrency = rules_of(&options).concurrency.min(Semaphore::MAX_PERMITS);
+impl NodeSlots {
+    pub(super) fn new(concurrency: usize) -> Self {
+        let concurrency = concurrency.min(Semaphore::MAX_PERMITS);
         Self {
-            options,
-            attempt,
             slots: Semaphore::new(concurrency),
             retry_slots: Semaphore::new(retries_max(concurrency)),
         }
     }
 
     /// Waits for one of the node's slots, for the attempt with this number.
-    pub(super) async fn slot(&self, attempt: u32) -> impl Send {
+    pub(super) async fn take(&self, attempt: u32) -> impl Send {
         let retry = match attempt {
             1 => None,
             _ => Some(self.retry_slots.acquire().await),
@@ -76,11 +80,12 @@ impl Registered {
     }
 }
 
-/// The outboxes by their names, which have the form `outbox/NAME`.
+/// The outboxes by their names, which have the form `outbox/NAME`, and the functions of activities.
 #[derive(Default)]
 pub(crate) struct Outboxes {
     by_name: BTreeMap<Arc<str>, Registered>,
     names: BTreeMap<TypeId, Arc<str>>,
+    pub(super) functions: Functions,
 }
 
 impl Outboxes {
@@ -88,13 +93,25 @@ impl Outboxes {
         self.by_name.get(name)
     }
 
+    /// Returns the rules of one range's share of a queue.
+    pub(super) fn rules(&self, name: &str) -> Option<Rules> {
+        let of_outbox = self.named(name).map(|it| rules_for_a_range(&it.options));
+        of_outbox.or_else(|| self.functions.rules(name))
+    }
+
+    /// Returns the names of all queues.
     pub(crate) fn names(&self) -> impl Iterator<Item = &Arc<str>> {
-        self.by_name.keys()
+        self.by_name.keys().chain(self.functions.queues())
     }
 
     pub(crate) fn name_of<T: 'static>(&self) -> Option<&Arc<str>> {
         self.names.get(&TypeId::of::<T>())
     }
+}
+
+/// Returns whether a queue makes outside calls, as an outbox or for activities.
+pub(crate) fn is_outbox(queue: &str) -> bool {
+    queue.starts_with(records::OUTBOX) || queue.starts_with(ACTIVITY)
 }
 
 /// Returns the rules of one range's share of a queue.
@@ -166,7 +183,11 @@ impl App {
             })
         });
         outboxes.names.insert(TypeId::of::<T>(), full_name.clone());
-        let registered = Registered::new(options, attempt);
+        let registered = Registered {
+            slots: NodeSlots::new(rules_of(&options).concurrency),
+            options,
+            attempt,
+        };
         outboxes.by_name.insert(full_name, registered);
         Ok(())
     }

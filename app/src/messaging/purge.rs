@@ -33,9 +33,9 @@ impl Messaging {
                 receipts.catch_up().await?;
                 upkeep::merge(receipts).await?;
             }
-            // Otherwise the courier could copy a timer whose cancellation it has not read yet.
-            state.timers.catch_up().await?;
             for ledger in state.ledgers() {
+                // Otherwise the courier could copy a letter whose cancellation it has not read yet.
+                ledger.catch_up().await?;
                 let last = ledger.journal.last_sequence();
                 if ledger.journal.first_sequence() <= last {
                     ledger.with(|ledger, _| ledger.purge_to = ledger.purge_to.max(last));

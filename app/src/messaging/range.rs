@@ -20,7 +20,7 @@ use treewarden_runtime::Failure;
 use super::holds::Holds;
 use super::keys::Keys;
 use super::ledger::{Kind, Ledger};
-use super::outbox::rules_for_a_range;
+use super::outbox::{is_outbox, rules_for_a_range};
 use super::receipts::Receipts;
 use super::table::{Followed, Table};
 use super::{Messaging, courier, records, upkeep};
@@ -106,12 +106,11 @@ impl RangeState {
         }
     }
 
-    /// Returns the ledger of the outbox `outbox/NAME`.
+    /// Returns the ledger of `outbox/NAME` or `activity/NAME`.
     pub(super) fn outbox(&self, messaging: &Messaging, name: &Arc<str>) -> Arc<Followed<Ledger>> {
         let mut outboxes = self.outboxes.locked();
         let outbox = outboxes.entry(name.clone()).or_insert_with(|| {
-            let registered = messaging.outboxes.named(name);
-            let rules = registered.map_or_else(entity_rules, |it| rules_for_a_range(&it.options));
+            let rules = messaging.outboxes.rules(name).unwrap_or_else(entity_rules);
             let ledger = Ledger::new(Kind::Outbox(name.clone()), rules, messaging.backlog.clone());
             follow(self.store.journal(self.range.journal(name)), ledger)
         });
@@ -227,17 +226,17 @@ impl Worker {
         }
         let outboxes: Vec<_> = state.outboxes.locked().values().cloned().collect();
         let courier = |ledger| {
-            state.keep(ledger, departure, move || {
+            state.keep(Arc::as_ref(ledger), departure, move || {
                 courier::run(shared, state, ledger, departure).boxed()
             })
         };
         let expire = || upkeep::expire(state, shared.messaging()).map(Err).boxed();
         let compact = || upkeep::compact(&state.receipts).map(Err).boxed();
-        let outboxes: Vec<_> = outboxes.iter().map(|it| courier(&**it)).collect();
+        let outboxes: Vec<_> = outboxes.iter().map(courier).collect();
         let others = async {
             let others = try_join4(
-                courier(&*state.messages),
-                courier(&*state.timers),
+                courier(&state.messages),
+                courier(&state.timers),
                 state.keep(&state.keys, departure, expire),
                 state.keep(&state.receipts, departure, compact),
             );
@@ -267,9 +266,9 @@ pub(super) async fn serve(
     let messaging = shared.messaging();
     let mut outboxes: Vec<Arc<str>> = messaging.outboxes.names().cloned().collect();
     // Messages in an outbox that this version does not have are reported as stuck.
-    for journal in store.journals(Range::JOURNAL_PREFIX) {
+    for journal in store.resident_journals(Range::JOURNAL_PREFIX) {
         if let Some((_, name)) = Range::of_journal(&journal)
-            && name.starts_with(records::OUTBOX)
+            && is_outbox(name)
             && !outboxes.iter().any(|known| **known == *name)
         {
             outboxes.push(name.into());
@@ -317,10 +316,8 @@ mod tests {
         let set = TimerSet {
             entity: "t/1".into(),
             name: "n".into(),
-            period_ms: None,
-            delay_ms: None,
-            trace: None,
             command: Default::default(),
+            ..TimerSet::default()
         };
         let queued = [set.queued("", 0)];
         courier::append(journal, QUEUED, &queued).await.unwrap();

@@ -11,6 +11,7 @@ use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::plumbing::Letter;
 
 use super::Trace;
+use super::activities::records::Awaited;
 use super::receipts::Progress;
 
 pub(super) const MESSAGES: &str = "messages";
@@ -90,7 +91,7 @@ impl Record for Message {
 
 /// A timer, which replaces an earlier one of the same name. Its letter has the time at which it is
 /// due.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub(super) struct TimerSet {
     pub(super) entity: String,
     pub(super) name: String,
@@ -101,6 +102,8 @@ pub(super) struct TimerSet {
     pub(super) command: Bytes,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) trace: Option<Trace>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) activity: Option<Awaited>,
 }
 
 impl Record for TimerSet {

@@ -1,9 +1,11 @@
 //! [`Session`]: an entity's side of messaging. It recognizes repeated requests, and turns a
 //! command's effects into records that commit with its events.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod timers;
+
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,21 +15,20 @@ use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, TRIED, now_ms};
 use treewarden_persistence::{Journal, ReadError, Store};
 use treewarden_runtime::Failure;
 
+pub(crate) use self::timers::Timer;
+pub(super) use self::timers::stored_timer;
 use super::backlog::Sending;
 use super::keys::fingerprint;
-use super::ledger::DELAY_MAX;
 use super::lineage::{Lineage, flow};
 use super::range::RangeState;
 use super::receipts::{Progress, Receiving};
-use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
+use super::records::{Message, Received, Record, Replied};
 use super::retries::{Recode, is_repeated, outline};
 use super::senders::{Note, Sender, name_of};
 use super::table::{Followed, Table, Writing};
 use super::{Messaging, PAYLOAD_BYTES_MAX, Trace};
 use crate::entity::{NO_REPLY, Refusal};
 use crate::ranges::Range;
-
-const TIMERS_MAX: usize = 1000;
 
 /// Why a command must take effect only once. It travels with the request as CBOR. A later version
 /// can add fields, and a node refuses a variant that it does not know.
@@ -52,6 +53,10 @@ pub(crate) enum Origin {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
     },
+    /// A report about the activity that has this timer.
+    Report {
+        timer: String,
+    },
 }
 
 /// The message `id` of the range `from`.
@@ -72,7 +77,7 @@ pub(crate) struct Sent {
 impl Origin {
     pub(crate) fn trace(&self) -> Option<Trace> {
         match self {
-            Self::Call { .. } => None,
+            Self::Call { .. } | Self::Report { .. } => None,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
             Self::Timer { trace, .. } => *trace,
         }
@@ -80,7 +85,7 @@ impl Origin {
 
     fn timeline(&self) -> Option<u64> {
         match self {
-            Self::Call { .. } => None,
+            Self::Call { .. } | Self::Report { .. } => None,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.timeline,
             Self::Timer { timeline, .. } => *timeline,
         }
@@ -97,23 +102,18 @@ pub(crate) enum Effect {
     Timer(String, Option<Timer>),
     /// Cancels all timers of the entity, including those that this command sets.
     CancelTimers,
+    /// Cancels the activities with this name.
+    CancelActivities(String),
     /// The name of an outbox, and the payload of a `queued` event.
     Deliver(Arc<str>, Vec<u8>),
 }
-
-pub(crate) struct Timer {
-    pub(crate) delay: Duration,
-    pub(crate) period: Option<Duration>,
-    pub(crate) command: Bytes,
-}
-
-/// The timers that a command sets or cancels, by name.
-type TimerChanges = BTreeMap<String, Option<(Timer, Option<Trace>)>>;
 
 pub(crate) enum Admission {
     New,
     /// The request has already taken effect with this reply, or must no longer take effect.
     Repeated(Bytes),
+    /// The request has these records as its only effect, and no handler runs.
+    Recorded(Writes),
 }
 
 /// A command whose handler has returned.
@@ -148,6 +148,13 @@ impl Writes {
     pub(crate) fn on_durable(self) -> impl FnOnce() + Send {
         let marks = self.marks;
         move || marks.into_iter().for_each(|mut mark| mark.is_durable())
+    }
+}
+
+/// Counts a write once it is durable.
+impl Writing for Arc<AtomicU64> {
+    fn is_durable(&mut self) {
+        self.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -233,6 +240,9 @@ impl Session {
                 return self
                     .admit_call(messaging, entity, key, command, recode)
                     .await;
+            }
+            Origin::Report { timer } => {
+                return Box::pin(self.admit_report(messaging, entity, timer, command)).await;
             }
             Origin::Message(sent) => self.is_new(messaging, entity, sent, None).await?,
             Origin::Pipelined(sent, after) => {
@@ -339,7 +349,7 @@ impl Session {
         let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
         let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
         match origin {
-            None => {}
+            None | Some(Origin::Report { .. }) => {}
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(
                     "the reply has {} bytes; with an idempotency key, the limit is \
@@ -378,9 +388,13 @@ impl Session {
                     delay: Duration::from_millis(until_next_tick(due_ms, period_ms, now_ms)),
                     period: Some(Duration::from_millis(period_ms)),
                     command: command.clone(),
+                    ..Timer::default()
                 });
+                writes
+                    .marks
+                    .extend(messaging.outboxes.functions.count_outcome(&name));
                 // Only the first tick continues the trace, which would otherwise never end.
-                timers.insert(name, next.map(|timer| (timer, None)));
+                timers.insert(name, next);
             }
         }
         let mut tags = BTreeMap::<_, Vec<u64>>::new();
@@ -403,9 +417,12 @@ impl Session {
                     writes.add((&outbox, writer), None, QUEUED, queued);
                 }
                 Effect::Timer(name, timer) => {
-                    drop(timers.insert(name, timer.map(|it| (it, trace))))
+                    drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
                 }
                 Effect::CancelTimers => cancels_all = true,
+                Effect::CancelActivities(name) => {
+                    Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;
+                }
             }
         }
         for (outbox, tags) in tags {
@@ -418,66 +435,18 @@ impl Session {
                 .extend(note.map(|note| (journal, TRIED, note)));
         }
         if cancels_all {
-            load(&state.timers, &mut self.has_timers).await?;
-            timers = state.timers.view(writer, |ledger, marks| {
-                let names = ledger.timers_of(entity).map(|name| (name.to_owned(), None));
-                let mut all: TimerChanges = names.collect();
-                all.extend(marks.flatten().map(|(name, _)| (name.clone(), None)));
-                all
-            });
+            let cancelled = |name: &str| (name.to_owned(), None);
+            self.timer_names(entity, |names| {
+                timers.extend(names.into_iter().map(cancelled))
+            })
+            .await?;
+            timers.values_mut().for_each(|timer| *timer = None);
         }
         if !timers.is_empty() {
-            load(&state.timers, &mut self.has_timers).await?;
-            self.record_timers(entity, timers, now_ms, &mut writes)?;
+            self.record_timers(messaging, entity, timers, now_ms, &mut writes)
+                .await?;
         }
         Ok(writes)
-    }
-
-    fn record_timers(
-        &self,
-        entity: &str,
-        mut changes: TimerChanges,
-        now_ms: u64,
-        writes: &mut Writes,
-    ) -> Result<(), Refusal> {
-        let timers = &self.state.timers;
-        let count = timers.view(self.writer, |ledger, marks| {
-            let mut pending: BTreeSet<&str> = ledger.timers_of(entity).collect();
-            for (name, is_pending) in marks.flatten() {
-                match is_pending {
-                    true => pending.insert(name),
-                    false => pending.remove(&**name),
-                };
-            }
-            changes.retain(|name, timer| timer.is_some() | pending.remove(&**name));
-            pending.len() + changes.values().flatten().count()
-        });
-        if count > TIMERS_MAX {
-            return Err(Refusal::rejected(format!(
-                "the entity would have {count} timers; the limit is {TIMERS_MAX}"
-            )));
-        }
-        for (name, timer) in changes {
-            let (mark, entity) = (Some((name.clone(), timer.is_some())), entity.into());
-            let (event, record) = match timer {
-                None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
-                Some((timer, trace)) => {
-                    // The clock is rounded down, and a timer must not fire early.
-                    let delay_ms = millis(timer.delay) + 1;
-                    let set = TimerSet {
-                        entity,
-                        name,
-                        period_ms: timer.period.map(millis),
-                        delay_ms: Some(delay_ms),
-                        command: timer.command,
-                        trace,
-                    };
-                    (QUEUED, set.queued("", now_ms + delay_ms))
-                }
-            };
-            writes.add((timers, self.writer), mark, event, record);
-        }
-        Ok(())
     }
 }
 
@@ -514,7 +483,7 @@ fn admit_effects(
         let (receiver, flow) = match effect {
             Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
             Effect::Deliver(outbox, _) => (&**outbox, 0),
-            Effect::Timer(..) | Effect::CancelTimers => continue,
+            Effect::Timer(..) | Effect::CancelTimers | Effect::CancelActivities(_) => continue,
         };
         let sending = Sending {
             sender: entity,
@@ -551,10 +520,6 @@ async fn read_reply<T: Table>(
     Ok(Some(
         replied.map_err(|cause| keys.unreadable(sequence, &cause))?,
     ))
-}
-
-fn millis(duration: Duration) -> u64 {
-    duration.min(DELAY_MAX).as_nanos().div_ceil(1_000_000) as u64
 }
 
 /// Returns the delay that keeps a periodic timer on its schedule, and skips the ticks that were

@@ -365,10 +365,8 @@ fn compaction_never_revives_or_loses_a_timer() {
                     let timer = TimerSet {
                         entity,
                         name: name.clone(),
-                        period_ms: None,
-                        delay_ms: None,
-                        trace: None,
                         command: Bytes::new(),
+                        ..TimerSet::default()
                     };
                     pending.insert(name, stored.append(QUEUED, timer.queued("", 1)));
                 }
@@ -410,10 +408,8 @@ fn due_timers_of_one_entity_take_one_slot() {
         let timer = TimerSet {
             entity: entity.into(),
             name: name.into(),
-            period_ms: None,
-            delay_ms: None,
-            trace: None,
             command: Bytes::new(),
+            ..TimerSet::default()
         };
         stored.append(QUEUED, timer.queued("", 1000));
     }

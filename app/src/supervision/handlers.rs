@@ -35,7 +35,7 @@ impl Source {
         match origin {
             None | Some(Origin::Call { .. }) => Self::Call,
             Some(Origin::Message(_) | Origin::Pipelined(..)) => Self::Message,
-            Some(Origin::Timer { .. }) => Self::Timer,
+            Some(Origin::Timer { .. } | Origin::Report { .. }) => Self::Timer,
         }
     }
 }

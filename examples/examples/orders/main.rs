@@ -10,9 +10,9 @@ mod wallet;
 
 use std::process::ExitCode;
 
-use treewarden::app::{App, Delivery};
+use treewarden::app::{ActivityOptions, App};
 
-use self::order::{Order, Receipt};
+use self::order::{Order, charge};
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -21,14 +21,7 @@ async fn main() -> ExitCode {
         let all_orders = app.view(&orders, "all-orders", |row, _, event| {
             Order::apply(row.get_or_insert_default(), event);
         })?;
-        app.outbox("receipts", async |receipt: Delivery<Receipt>| {
-            // A real service would pass the key to its mail provider, which drops duplicates.
-            println!(
-                "receipt {} for order {}",
-                receipt.key, receipt.message.order
-            );
-            Ok(())
-        })?;
+        app.activity_with("charge", ActivityOptions::new().retry_forever(), charge)?;
         Ok(http::routes(http::Shop {
             orders,
             all_orders,

@@ -1,12 +1,12 @@
 //! An order, which coordinates the saga: reserve the items, then charge the customer.
 //!
-//! Each step commits an event together with the message that starts the next step. If the payment
+//! Each step commits an event together with the effect that starts the next step. If the payment
 //! is declined or never comes, the order compensates by releasing the items.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Context, Stored};
+use treewarden::app::{ActivityContext, CallError, Context, Outcome, Stored};
 
 use crate::stock::Stock;
 use crate::wallet::Wallet;
@@ -51,11 +51,15 @@ pub(crate) enum OrderEvent {
     Became(Status),
 }
 
-/// The message for the mail provider.
-#[derive(Serialize, Deserialize, Stored)]
-#[stored(name = "receipt", version = 1)]
-pub(crate) struct Receipt {
-    pub(crate) order: u64,
+pub(crate) async fn charge(cx: ActivityContext, order: (u64, Purchase)) -> Result<bool, CallError> {
+    let ((id, purchase), key) = (order, cx.idempotency_key());
+    let cents = CENTS_PER_ITEM * u64::from(purchase.quantity);
+    let wallet = cx.of::<Wallet>(purchase.customer);
+    let is_charged = wallet.charge(cents).idempotency_key(key).await?;
+    if is_charged {
+        println!("receipt {key} for order {id}"); // a mail provider would drop a repeated key
+    }
+    Ok(is_charged)
 }
 
 #[treewarden::entity(name = "orders", key = u64, event = OrderEvent, rollback_on_err)]
@@ -101,18 +105,17 @@ impl Order {
         }
         cx.persist(OrderEvent::Became(Status::Charging));
         cx.cancel_timer("expiry");
-        let cents = CENTS_PER_ITEM * u64::from(self.purchase.quantity);
-        let wallet = cx.of::<Wallet>(&self.purchase.customer);
-        cx.send(wallet.charge(*cx.key(), cents));
+        let order = (*cx.key(), self.purchase.clone());
+        cx.activity("charge", charge, order, OrderClient::charged);
         Ok(())
     }
 
-    pub(crate) fn charged(&self, cx: &mut Context<Self>, is_charged: bool) {
-        if !is_charged {
-            return self.cancel(cx, Status::Declined);
+    pub(crate) fn charged(&self, cx: &mut Context<Self>, outcome: Outcome<bool>) {
+        match outcome {
+            Outcome::Done(true) => cx.persist(OrderEvent::Became(Status::Paid)),
+            Outcome::Done(false) => self.cancel(cx, Status::Declined),
+            _ => {} // an operator has discarded the charge, and must settle the order
         }
-        cx.persist(OrderEvent::Became(Status::Paid));
-        cx.deliver(Receipt { order: *cx.key() });
     }
 
     pub(crate) fn expire(&self, cx: &mut Context<Self>) {

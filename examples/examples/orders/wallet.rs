@@ -1,9 +1,7 @@
-//! The prepaid balance of one customer.
+//! The prepaid balance of one customer. It stands in for a payment provider.
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Context, Stored};
-
-use crate::order::Order;
+use treewarden::app::Stored;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "wallet", version = 1)]
@@ -17,11 +15,10 @@ impl Wallet {
         self.cents += u64::from(cents);
     }
 
-    /// A durable message takes effect once, so this needs no list of the orders it has charged.
-    pub(crate) fn charge(&mut self, cx: &mut Context<Self>, order: u64, cents: u64) {
+    pub(crate) fn charge(&mut self, cents: u64) -> bool {
         let rest = self.cents.checked_sub(cents);
         self.cents = rest.unwrap_or(self.cents);
-        cx.send(cx.of::<Order>(order).charged(rest.is_some()));
+        rest.is_some()
     }
 
     pub(crate) fn balance(&self) -> u64 {

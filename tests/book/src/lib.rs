@@ -12,6 +12,7 @@ macro_rules! pages {
 
 // One line per page, in alphabetical order.
 pages! {
+    activities: "concepts/activities.md",
     app: "concepts/app.md",
     chaos: "operations/chaos.md",
     choosing_storage: "guides/choosing-storage.md",

@@ -4,8 +4,9 @@ use serde_json::{Value, json};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::owner::{Owned, Query};
-use crate::messaging::ENTITIES;
+use crate::messaging::activities::ACTIVITY;
 use crate::messaging::listing::{Listed, Listing, Stage};
+use crate::messaging::{ENTITIES, is_outbox};
 use crate::ranges::Range;
 
 /// A command that has run for this long is listed as a problem, because all others wait for it.
@@ -75,7 +76,7 @@ fn listing(app: &str, listing: &Listing) -> Value {
         if matches!(stage, Stage::Failing | Stage::Dead | Stage::Retrying) {
             actions.push(action(&path, "retry-one", id));
         }
-        if *stage == Stage::Paused && queue.starts_with(crate::messaging::OUTBOX) {
+        if *stage == Stage::Paused && is_outbox(queue) {
             actions.push(action(&format!("app/{app}/deliveries"), "resume", queue));
         }
         actions.push(match stage {
@@ -140,7 +141,10 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             }
         }
         let listed = listing.iter().flat_map(|it| &it.listed);
-        let pending = listed.filter(|it| matches!(it.stage, Stage::Running | Stage::Waiting));
+        let pending = listed.filter(|it| {
+            it.stage == Stage::Waiting
+                || (it.stage == Stage::Running && !it.queue.starts_with(ACTIVITY))
+        });
         if let Some(late @ LATE_MS..) = pending.map(|it| now_ms().saturating_sub(it.at)).max() {
             let cause = "Its receiver is slow, or an earlier delivery holds it up.";
             add(

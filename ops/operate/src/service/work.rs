@@ -18,6 +18,8 @@ pub(super) struct Queue {
     /// The path of its actions.
     path: String,
     pending: u64,
+    /// The attempts of activities that are running.
+    running: u64,
     /// The age of the oldest delivery that is due, in seconds, if the component reports it.
     lag: Option<f64>,
     failing: u64,
@@ -46,6 +48,7 @@ impl Row for Queue {
 
     fn add(&mut self, other: Self) {
         self.pending += other.pending;
+        self.running += other.running;
         self.lag = highest(self.lag, other.lag);
         self.failing += other.failing;
         self.dead_letters += other.dead_letters;
@@ -81,6 +84,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
             name: name.to_owned(),
             path: format!("app/{app}/{name}"),
             pending: count(reading, "app_queue_pending", &labels),
+            running: count(reading, "app_activity_running", &labels),
             lag: values(reading, "app_queue_oldest_seconds", &labels).reduce(f64::max),
             failing: count(reading, "app_queue_stuck", &labels),
             dead_letters: count(reading, "app_queue_dead_letters", &labels),
@@ -91,6 +95,7 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
         name: format!("reminders/{name}"),
         path: format!("reminders/{name}"),
         pending: count(reading, "entities_reminders", &[("kind", name)]),
+        running: 0,
         lag: None,
         failing: 0,
         dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),

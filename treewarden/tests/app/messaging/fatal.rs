@@ -10,6 +10,7 @@ use treewarden::cluster::node::{ConsensusSettings, Key};
 use treewarden::supervisor::{Supervisor, Tree};
 use treewarden_test_support::{free_port, temp_dir, this_test, until_async, until_some};
 
+use super::activities::{Outside, Task, activity};
 use super::*;
 
 const ARGUMENTS: &str = "TREEWARDEN_TEST_FATAL";
@@ -109,6 +110,8 @@ async fn serve(config: AppConfig) -> Service {
         Ok(())
     });
     added.unwrap();
+    app.provide(Outside::default());
+    app.activity("work", activities::work).unwrap();
     let (view, admin) = (joined_notes(&mut app, &probes).unwrap(), app.admin());
     let tree = Supervisor::one_for_one("main").child(app.child());
     let tree = tree.start(&system).await.unwrap();
@@ -161,6 +164,7 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
             "message" => vec![send("a", work)],
             "timer" => vec![Step::Timer("t".into(), 1, work)],
             "outbox" => vec![note("done"), Step::Deliver("fatal".into())],
+            "activity" => vec![activity("a", Task::Runs("fatal".into()))],
             "recovery" => vec![note("done"), send("a", [run("fatal")])],
             _ => vec![note("done")],
         };
@@ -178,7 +182,12 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
 }
 
 async fn expect_quarantined(app: &Service, kind: &str) {
-    let left = f64::from(!matches!(kind, "view" | "decoding" | "call"));
+    let left = match kind {
+        "view" | "decoding" | "call" => 0.0,
+        // It also has a timer.
+        "activity" => 2.0,
+        _ => 1.0,
+    };
     until("only the fatal work is left", || {
         metric(&app.system, "app_quarantined", "") == 1.0
             && metric(&app.system, "app_queue_pending", "") == left
@@ -186,6 +195,7 @@ async fn expect_quarantined(app: &Service, kind: &str) {
     .await;
     let target = match kind {
         "outbox" => "outbox/texts",
+        "activity" => "activity/work",
         "view" | "decoding" => "read-model/notes",
         _ => "entities/probes/a",
     };
@@ -211,7 +221,12 @@ async fn expect_repaired(app: &Service, kind: &str) {
         row.is_some() && (matches!(kind, "view" | "decoding") || app.script.runs("fatal") > 0)
     })
     .await;
-    assert_eq!(app.probes.of("a").notes().await.unwrap(), ["done"]);
+    let note = if kind == "activity" {
+        "a: Done(\"attempt 1\")"
+    } else {
+        "done"
+    };
+    assert_eq!(app.probes.of("a").notes().await.unwrap(), [note]);
     until("no suspect", || {
         problem(&app.system, "quarantine").is_none()
     })
@@ -256,7 +271,9 @@ async fn check_crash_loops(kinds: &[&str], aborts: bool, crashes_max: usize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn work_that_kills_its_process_is_quarantined_until_released() {
     check_crash_loops(
-        &["message", "timer", "outbox", "view", "decoding", "recovery"],
+        &[
+            "message", "timer", "outbox", "activity", "view", "decoding", "recovery",
+        ],
         false,
         5,
     )

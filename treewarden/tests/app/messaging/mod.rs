@@ -1,5 +1,6 @@
 //! Durable messages, idempotency keys, timers and outboxes.
 
+mod activities;
 mod bulkheads;
 mod clocks;
 mod deploys;
@@ -16,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Stored, View};
+use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Outcome, Stored, View};
 use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::runtime::{ActionOrder, Failure, System};
@@ -79,6 +80,9 @@ enum Step {
     Cancel(String),
     Deliver(String),
     DeliverInOrder(String),
+    Activity(String, activities::Task),
+    ActivityWithoutOutcome,
+    CancelActivity(String),
 }
 
 fn run(text: &str) -> Step {
@@ -134,8 +138,19 @@ impl Probe {
                 Step::Cancel(name) => cx.cancel_timer(name),
                 Step::Deliver(text) => cx.deliver(Text(text)),
                 Step::DeliverInOrder(text) => cx.deliver_in_order(Text(text)),
+                Step::Activity(name, task) => {
+                    cx.activity(name.clone(), activities::work, task, |probe, outcome| {
+                        probe.ended(outcome, name)
+                    })
+                }
+                Step::ActivityWithoutOutcome => activities::start_without_outcome(cx),
+                Step::CancelActivity(name) => cx.cancel_activity(name),
             }
         }
+    }
+
+    pub fn ended(&self, outcome: Outcome<String>, name: String, cx: &mut Context<Self>) {
+        cx.persist(Text(format!("{name}: {outcome:?}")));
     }
 
     /// Adds a note, and returns their number.
@@ -257,6 +272,19 @@ async fn operate_on(
         .find(|it| *it.path == path && it.verb == verb);
     let order = ActionOrder::by("test").value(value);
     action.expect("the action is offered").act(order).await
+}
+
+/// Returns the report that an entity's page shows.
+async fn report(app: &Cluster, key: &str) -> serde_json::Value {
+    let actions = app.system(0).actions().all();
+    let action = actions
+        .iter()
+        .find(|it| &*it.path == "entities/probes" && it.verb == "status");
+    let report = action
+        .unwrap()
+        .act(ActionOrder::by("test").value(key))
+        .await;
+    serde_json::from_str(&report.unwrap()).unwrap()
 }
 
 /// Stops the process, and counts the events in the journals of all ranges with this name.

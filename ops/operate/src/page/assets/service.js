@@ -110,7 +110,7 @@ function queueRow(queue) {
   const hasActions = queue.failing || queue.dead_letters;
   return [
     cell(null, name ?? (kind === "messages" ? "durable messages" : kind), " ", name ? make("small", {}, kind) : null),
-    cell(null, badge(problems.join(", ") || "working", !problems.length)),
+    cell(null, badge(problems.join(", ") || (queue.running ? `${count(queue.running)} running` : "working"), !problems.length)),
     cell("number", count(queue.pending)),
     cell("number", duration(queue.lag)),
     cell(null, hasActions ? actButton(queue.path) : null),

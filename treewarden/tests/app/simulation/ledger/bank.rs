@@ -5,7 +5,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Admin, App, Context, Entities, EntityOptions, Stored, View};
+use treewarden::app::{
+    ActivityContext, ActivityError, ActivityOptions, Admin, App, Context, Entities, EntityOptions,
+    Outcome, Stored, View,
+};
 use treewarden::runtime::{Failure, System};
 
 pub(super) const ACCOUNTS: usize = 8;
@@ -28,6 +31,7 @@ pub(super) enum Entry {
     Sent(Transfer),
     Received(Transfer),
     Cleared(i64),
+    Screened(i64, Outcome<i64>),
     Touched,
 }
 
@@ -37,6 +41,8 @@ pub(super) struct Account {
     pub(super) received: Vec<Transfer>,
     /// The transfers whose timers have fired.
     pub(super) cleared: Vec<i64>,
+    /// The outcomes of the transfers' activities.
+    pub(super) screened: Vec<(i64, Outcome<i64>)>,
 }
 
 #[treewarden::entity(name = "accounts", key = u32, event = Entry)]
@@ -49,6 +55,9 @@ impl Account {
         let delay = Duration::from_secs(amount as u64 % 10);
         cx.timer(amount.to_string(), delay, cx.myself().clear(amount));
         cx.deliver_in_order(transfer);
+        cx.activity(amount.to_string(), screen, amount, |account, outcome| {
+            account.screened(amount, outcome)
+        });
         self.sent.len() + 1
     }
 
@@ -58,6 +67,13 @@ impl Account {
 
     pub fn clear(&self, amount: i64, cx: &mut Context<Self>) {
         cx.persist(Entry::Cleared(amount));
+        if is_withdrawn(amount) {
+            cx.cancel_activity(amount.to_string());
+        }
+    }
+
+    pub fn screened(&self, amount: i64, outcome: Outcome<i64>, cx: &mut Context<Self>) {
+        cx.persist(Entry::Screened(amount, outcome));
     }
 
     /// Writes an event that changes nothing.
@@ -81,9 +97,26 @@ impl Account {
             Entry::Sent(transfer) => self.sent.push(transfer),
             Entry::Received(transfer) => self.received.push(transfer),
             Entry::Cleared(amount) => self.cleared.push(amount),
+            Entry::Screened(amount, ref outcome) => self.screened.push((amount, outcome.clone())),
             Entry::Touched => {}
         }
     }
+}
+
+/// Returns whether a transfer's timer cancels its activity, unless that has ended.
+pub(super) fn is_withdrawn(amount: i64) -> bool {
+    amount % 3 == 0
+}
+
+/// Returns the amount. For an even one, a first attempt saves it and fails.
+async fn screen(cx: ActivityContext, amount: i64) -> Result<i64, ActivityError> {
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    match (amount % 2, cx.attempt()) {
+        (0, 1) => cx.save_progress(&amount).await?,
+        (0, _) => return Ok(cx.progress()?.unwrap_or_default()),
+        _ => return Ok(amount),
+    }
+    Err("try again".into())
 }
 
 /// A state-stored entity that is often deleted. It is also the row of the view.
@@ -128,9 +161,16 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
                 row.get_or_insert_default().0 += match entry {
                     Entry::Sent(transfer) => -transfer.amount,
                     Entry::Received(transfer) => transfer.amount,
-                    Entry::Cleared(_) | Entry::Touched => 0,
+                    Entry::Cleared(_) | Entry::Screened(..) | Entry::Touched => 0,
                 };
             },
+        )?;
+        app.activity_with(
+            "screen",
+            ActivityOptions::new()
+                .retry_forever()
+                .cluster_concurrency(16),
+            screen,
         )?;
         let deliveries = deliveries.clone();
         app.outbox::<Transfer>("receipts", async move |delivery| {

@@ -16,12 +16,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
+use treewarden::app::Outcome;
 use treewarden::persistence::backup::service::Archive;
 use treewarden::runtime::Failure;
 use treewarden::testkit::{Simulation, TestClusterBuilder};
 use treewarden_test_support::{soak, temp_dir};
 
-use self::bank::{ACCOUNTS, Account, Bank, Deliveries, Transfer, bank};
+use self::bank::{ACCOUNTS, Account, Bank, Deliveries, Transfer, bank, is_withdrawn};
 use self::clients::{Clients, History, problems};
 use self::subscribers::Subscriber;
 
@@ -122,7 +123,7 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     }
 }
 
-/// Returns the accounts once all messages, timers and rows have taken effect exactly once.
+/// Returns the accounts once all messages, timers, activities and rows have taken effect exactly once.
 async fn settled(bank: &Bank) -> Vec<Account> {
     let accounts = eventually(
         "each message and timer takes effect once, in order",
@@ -142,6 +143,7 @@ async fn settled(bank: &Bank) -> Vec<Account> {
                 let (mut cleared, mut sent) = (sender.cleared.clone(), amounts(&sender.sent));
                 cleared.sort();
                 sent.sort();
+                same(screened(sender), sent.clone())?;
                 same(cleared, sent)?;
             }
             Ok(accounts)
@@ -158,6 +160,19 @@ async fn settled(bank: &Bank) -> Vec<Account> {
     })
     .await;
     accounts
+}
+
+/// Checks the outcomes of an account's activities, and returns their amounts in sorted order.
+fn screened(account: &Account) -> Vec<i64> {
+    let mut amounts = Vec::new();
+    for &(amount, ref outcome) in &account.screened {
+        if !(is_withdrawn(amount) && *outcome == Outcome::Cancelled) {
+            assert_eq!(*outcome, Outcome::Done(amount));
+        }
+        amounts.push(amount);
+    }
+    amounts.sort();
+    amounts
 }
 
 fn check_replies(accounts: &[Account], history: &History) {

@@ -1,0 +1,368 @@
+//! One attempt of an activity, from the wait for a slot to the report of its outcome.
+
+use std::future::pending;
+use std::panic::AssertUnwindSafe;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use treewarden_base::backoff::grown;
+use treewarden_resilience::breaker::State;
+use treewarden_runtime::{Failure, Panic};
+
+use super::function::{Calling, Function};
+use super::records::{Report, Saved, Stage, Started};
+use super::slots::Slot;
+use super::{ActivityContext, ActivityError, Outcome, Run};
+use crate::App;
+use crate::entity::{ask_once, deadline};
+use crate::messaging::attempt::{Attempt, Attempted, Cause, ERROR_BYTES_MAX, failure};
+use crate::messaging::drain::Phase;
+use crate::messaging::ledger::Ledger;
+use crate::messaging::listing::{abbreviated, payload};
+use crate::messaging::owner;
+use crate::messaging::records::{self, Record};
+use crate::messaging::session::{Origin, stored_timer};
+use crate::messaging::table::Followed;
+use crate::shared::Shared;
+
+const RENEW: &str = "activities/renew";
+/// How long an attempt whose range has moved continues without a response from the new owner.
+pub(crate) const MOVED_LEASE: Duration = Duration::from_secs(20);
+const RENEW_EVERY: Duration = Duration::from_secs(1);
+const RENEW_TIMEOUT: Duration = Duration::from_secs(5);
+const REPORT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(3));
+
+/// An attempt's access to its range. It can outlast the range, and must not keep it in memory.
+#[derive(Clone)]
+pub(in crate::messaging) struct Link {
+    pub(crate) run: Arc<Run>,
+    pub(crate) queue: Weak<Followed<Ledger>>,
+    pub(crate) timers: Weak<Followed<Ledger>>,
+}
+
+/// Sends the reports of an activity to its entity, on whichever node that is.
+pub(super) struct Reporter {
+    pub(super) shared: Arc<Shared>,
+    started: Started,
+    run: Arc<Run>,
+}
+
+impl Reporter {
+    /// Returns once the entity has stored the report, or no longer has the activity.
+    pub(super) async fn report(&self, report: &Report) {
+        let mut failures = 0;
+        while let Err(error) = report_once(&self.shared, &self.started, report).await {
+            self.run
+                .note_error(format!("failed to report to the entity: {error}"));
+            failures += 1;
+            sleep(grown(REPORT_BACKOFF.0, REPORT_BACKOFF.1, 2.0, failures)).await;
+        }
+    }
+}
+
+async fn report_once(shared: &Shared, started: &Started, report: &Report) -> Result<(), Failure> {
+    let (entity_type, key) = started.entity.split_once('/').unwrap_or_default();
+    let origin = Origin::Report {
+        timer: started.timer.clone(),
+    };
+    let (report, deadline) = (report.encode().into(), deadline(shared.call_timeout));
+    let response = ask_once(shared, entity_type, &key.into(), report, &origin, deadline).await?;
+    response
+        .map(drop)
+        .map_err(|refusal| Failure::msg(refusal.cause))
+}
+
+/// Returns the key and the record of a letter.
+fn decode(queued: &[u8]) -> Result<(u128, Started), Failure> {
+    let letter = records::letter(queued).map_err(Failure::boxed)?;
+    Ok((
+        letter.key,
+        Started::of_letter(&letter).map_err(Failure::boxed)?,
+    ))
+}
+
+fn timed_out() -> Report {
+    Report::Outcome(Stage::TimedOut, Outcome::TimedOut.encoded())
+}
+
+/// Cancels an activity for an operator.
+pub(in crate::messaging) async fn discard(
+    shared: &Shared,
+    queue: &Followed<Ledger>,
+    id: u64,
+) -> Result<(), Failure> {
+    let Some(queued) = payload(queue, id).await? else {
+        return Ok(());
+    };
+    let (_, started) = decode(&queued)?;
+    // An entity of a removed type cannot take an outcome.
+    if started
+        .entity
+        .split('/')
+        .next()
+        .and_then(|it| shared.entity_type(it))
+        .is_none()
+    {
+        return Ok(());
+    }
+    let cancelled = Report::Outcome(Stage::Cancelled, Outcome::Cancelled.encoded());
+    report_once(shared, &started, &cancelled).await
+}
+
+/// Makes an attempt. [`Attempted::Delivered`] means that the activity has ended in any way.
+pub(in crate::messaging) async fn run(
+    attempt: &Attempt,
+    queue: &Arc<str>,
+    link: &Link,
+) -> Attempted {
+    let Some(function) = attempt.shared.messaging().outboxes.functions.named(queue) else {
+        return failure(
+            Cause::Unsupported,
+            "this program has no such activity; add it with App::activity",
+        );
+    };
+    let (key, started) = match decode(&attempt.queued) {
+        Ok(decoded) => decoded,
+        Err(error) => return failure(Cause::Unsupported, error),
+    };
+    let run = &link.run;
+    let reporter = Arc::new(Reporter {
+        shared: attempt.shared.clone(),
+        started,
+        run: run.clone(),
+    });
+    let activity = Activity {
+        attempt,
+        function,
+        link,
+        key,
+        reporter,
+    };
+    let attempted = tokio::select! {
+        biased;
+        () = run.ended.notified() => Attempted::Delivered,
+        attempted = activity.follow_move() => attempted,
+        attempted = activity.run() => attempted.err().unwrap_or(Attempted::Delivered),
+    };
+    if let Attempted::Failed(_, error, _) = &attempted {
+        run.note_error(error.clone());
+    }
+    attempted
+}
+
+struct Activity<'a> {
+    attempt: &'a Attempt,
+    function: &'a Function,
+    link: &'a Link,
+    key: u128,
+    reporter: Arc<Reporter>,
+}
+
+impl Activity<'_> {
+    /// Returns `Ok` once it has reported an outcome.
+    async fn run(&self) -> Result<(), Attempted> {
+        let (left, _) = self.stored().await?;
+        // The timer alone would not stop the function while its entity is paused or failing.
+        let report = match timeout(left, self.call_supervised()).await {
+            Ok(report) => report?,
+            Err(_) => timed_out(),
+        };
+        let drain = &self.attempt.shared.messaging().drain;
+        tokio::select! {
+            () = self.reporter.report(&report) => Ok(()),
+            () = drain.until(|phase| phase == Phase::Cancelling) => Err(Attempted::Cancelled),
+        }
+    }
+
+    /// Returns the time until the total timeout, and the progress.
+    async fn stored(&self) -> Result<(Duration, Option<Saved>), Attempted> {
+        let timers = self.link.timers.upgrade().ok_or(Attempted::NotStarted)?;
+        let Started { entity, timer, .. } = &self.reporter.started;
+        let read = async {
+            timers.catch_up().await?;
+            if timers.with(|ledger, _| ledger.timer(entity, timer).is_none()) {
+                // The letter must not end merely because its transaction is still being applied.
+                timers.journal.store().transaction().commit().await?;
+                timers.catch_up().await?;
+            }
+            stored_timer(&timers, entity, timer).await
+        };
+        match read.await {
+            Ok(Some(timer)) => Ok((timer.delay, timer.activity.and_then(|it| it.progress))),
+            Ok(None) => Err(Attempted::Delivered),
+            Err(error) => Err(failure(Cause::Waiting, format!("{error:#}"))),
+        }
+    }
+
+    /// Waits for the slots and calls the function. Returns the report if that ends the activity.
+    async fn call_supervised(&self) -> Result<Report, Attempted> {
+        let (attempt, function, run) = (self.attempt, self.function, &self.reporter.run);
+        // Until it asks for a slot, it waits for an attempt on the previous owner.
+        let elsewhere = run.running();
+        let admission = async {
+            drop(elsewhere);
+            let local = function.slots.take(attempt.begin.attempt).await;
+            Ok((local, self.cluster_slot().await?, self.stored().await?))
+        };
+        let mut report = None;
+        let reported = &mut report;
+        let attempted = attempt.supervised(&function.queue, admission, |(local, mut slot, (left, saved))| {
+            Box::pin(async move {
+                let _held = (local, run.running(), function.running.enter());
+                if left.is_zero() {
+                    *reported = Some(timed_out());
+                    return Attempted::NotStarted;
+                }
+if let Some(queue) = self.link.queue.upgrade() { queue.with(|ledger, _| ledger.stop_waiting(attempt.begin.id)); }
+                let lost = async {
+                    match &mut slot {
+                        Some(slot) if slot.is_valid() => slot.lost().await,
+                        Some(_) => {}
+                        None => pending().await,
+                    }
+                };
+                let cx = ActivityContext::new(self.reporter.clone(), self.key, attempt.begin.attempt, saved);
+                match (function.call)(cx, &self.reporter.started.input) {
+                    Ok(calling) => tokio::select! {
+                        biased;
+                        () = lost => failure(Cause::Waiting, "failed to renew its slot of cluster_concurrency"),
+                        attempted = self.call(calling, reported) => attempted,
+                    },
+                    Err(error) => failure(Cause::Unsupported, format!("failed to decode its input: {error}")),
+                }
+            })
+        }).await;
+        report.ok_or(attempted)
+    }
+
+    async fn cluster_slot(&self) -> Result<Option<Slot>, Attempted> {
+        let (shared, limit) = (
+            &self.attempt.shared,
+            self.function.options.cluster_concurrency,
+        );
+        let Some(limit) = limit.filter(|_| shared.messaging().is_cluster) else {
+            return Ok(None);
+        };
+        let slot = Slot::take(shared, self.function, limit).await.map(Some);
+        slot.map_err(|error| {
+            failure(
+                Cause::Waiting,
+                format!("failed to get a slot of cluster_concurrency: {error}"),
+            )
+        })
+    }
+
+    /// Runs the function with its breaker and its timeout. Sets `report` if no attempt follows.
+    async fn call(&self, calling: Calling, report: &mut Option<Report>) -> Attempted {
+        let (options, now) = (&self.function.options, || Instant::now().into_std());
+        let (breaker, limit) = (options.breaker.as_deref(), options.attempt_timeout);
+        let is_probe =
+            breaker.is_some_and(|it| matches!(it.state(), State::Open | State::HalfOpen));
+        let permit = match breaker.map(|it| it.try_acquire(now())).transpose() {
+            Ok(permit) => permit,
+            Err(rejected) => return Attempted::BreakerOpen(rejected.retry_after),
+        };
+        let ended = timeout(limit, AssertUnwindSafe(calling).catch_unwind()).await;
+        let is_late = ended.is_err();
+        let result = match ended {
+            Ok(Ok(result)) => result,
+            Ok(Err(panic)) => Err(ActivityError::transient(format!(
+                "panic: {}",
+                Panic::from_payload(panic)
+            ))),
+            Err(_) => Err(ActivityError::transient(format!(
+                "no result within the attempt_timeout of {limit:?}"
+            ))),
+        };
+        if let Some(permit) = permit {
+            permit.finish(result.as_ref().is_err_and(|it| !it.is_permanent), now);
+        }
+        let error = match result {
+            Ok(outcome) => {
+                *report = Some(Report::Outcome(Stage::Done, outcome));
+                return Attempted::Delivered;
+            }
+            Err(error) => error,
+        };
+        self.function.failures.fetch_add(1, Ordering::Relaxed);
+        let (text, attempts) = (
+            abbreviated(&error.cause, ERROR_BYTES_MAX),
+            self.attempt.begin.attempt,
+        );
+        if error.is_permanent || (attempts >= options.attempts_max && !is_probe) {
+            tracing::warn!(
+                target: "treewarden::app",
+                activity = self.function.name(), entity = self.reporter.started.entity,
+                attempts, error = text, "an activity has failed, and is not retried"
+            );
+            *report = Some(match is_late {
+                true => timed_out(),
+                false => Report::Outcome(Stage::Failed, Outcome::Failed(text.clone()).encoded()),
+            });
+        }
+        let cause = if is_probe {
+            Cause::Probe
+        } else {
+            Cause::Transient
+        };
+        Attempted::Failed(cause, text, error.retry_after)
+    }
+
+    /// Once the range has moved, keeps its new owner from starting another attempt. Returns when
+    /// this attempt must stop.
+    async fn follow_move(&self) -> Attempted {
+        let Attempt {
+            shared,
+            holds,
+            departure,
+            begin,
+            ..
+        } = self.attempt;
+        departure.started().await;
+        let request = (&*self.function.queue, begin.id);
+        let mut until = Instant::now() + MOVED_LEASE;
+        loop {
+            sleep(RENEW_EVERY).await;
+            let sent = Instant::now();
+            let renewal = shared.call_range_within(holds.range, RENEW, &request, RENEW_TIMEOUT);
+            match timeout_at(until, renewal).await {
+                Ok(Ok(Renewal::Renewed)) => until = sent + MOVED_LEASE,
+                Ok(Ok(Renewal::Ended)) => return Attempted::Delivered,
+                Ok(Err(_)) if sent < until => {}
+                _ => return Attempted::NotStarted,
+            }
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+enum Renewal {
+    Renewed,
+    Ended,
+    /// The owner no longer waits for this attempt.
+    Replaced,
+}
+
+pub(super) fn serve(app: &mut App) {
+    owner::serve(
+        app,
+        RENEW,
+        |shared, state, (name, id): (String, u64)| async move {
+            let queue = state.outbox(shared.messaging(), &name.as_str().into());
+            queue.catch_up().await?;
+            if !queue.with(|ledger, _| ledger.queue.contains(id)) {
+                return Ok(Renewal::Ended);
+            }
+            Ok(
+                match state.holds.change(|it| it.renew_handover(&name, id)) {
+                    true => Renewal::Renewed,
+                    false => Renewal::Replaced,
+                },
+            )
+        },
+    );
+}

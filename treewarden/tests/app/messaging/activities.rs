@@ -1,0 +1,547 @@
+//! Activities, in virtual time.
+
+use tokio::time::{Instant, sleep};
+use treewarden::app::{
+    ActivityContext, ActivityError, ActivityOptions, CallError, Deliveries, Outcome, ProgressError,
+};
+use treewarden::resilience::breaker::BreakerConfig;
+use treewarden::testkit::NodeFault;
+
+use super::*;
+use crate::app::simulate_small;
+
+const SECOND: Duration = Duration::from_secs(1);
+const QUEUE: &str = "activity/work";
+
+/// What an activity does.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Task {
+    /// Takes this many seconds.
+    Takes(u32),
+    /// Fails in this many attempts.
+    Fails(u32),
+    Refuses,
+    /// Runs this text of the script.
+    Runs(String),
+    /// Saves its progress each second up to this number, and returns the number it has started at.
+    Counts(u32),
+    ExceedsLimits,
+}
+
+/// What the outside system sees. It outlives the nodes.
+#[derive(Clone, Default)]
+pub(super) struct Outside {
+    /// The idempotency key of each attempt, and the number of attempts that were then running.
+    attempts: Arc<Mutex<Vec<(String, usize)>>>,
+    running: Arc<Arc<()>>,
+    script: Script,
+}
+
+impl Outside {
+    fn running(&self) -> usize {
+        Arc::strong_count(&*self.running) - 1
+    }
+
+    /// Returns the number of attempts, and of their distinct keys.
+    fn attempts(&self) -> (usize, usize) {
+        let attempts = self.attempts.lock().unwrap();
+        (
+            attempts.len(),
+            BTreeSet::from_iter(attempts.iter().map(|it| &it.0)).len(),
+        )
+    }
+
+    fn peak(&self) -> Option<usize> {
+        self.attempts.lock().unwrap().iter().map(|it| it.1).max()
+    }
+}
+
+pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, ActivityError> {
+    let outside = cx.resource::<Outside>();
+    let _running = Arc::clone(&*outside.running);
+    let attempt = (cx.idempotency_key().to_string(), outside.running());
+    outside.attempts.lock().unwrap().push(attempt);
+    match task {
+        Task::Takes(seconds) => sleep(seconds * SECOND).await,
+        Task::Fails(times) if cx.attempt() <= times => Err(std::io::Error::other("down"))?,
+        Task::Fails(_) => {}
+        Task::Refuses => Err(Failure::permanent("refused"))?,
+        Task::Runs(text) => cx.resource::<Script>().run(&text).await,
+        Task::Counts(end) => {
+            let start = cx.progress()?.unwrap_or(0);
+            for done in start + 1..=end {
+                sleep(SECOND).await;
+                cx.save_progress(&done).await?;
+            }
+            return Ok(format!("from {start}"));
+        }
+        Task::ExceedsLimits => {
+            let saved = cx.save_progress(&"x".repeat(64 << 10)).await;
+            assert!(matches!(saved, Err(ProgressError::TooLarge { .. })));
+            return Ok("x".repeat(1 << 20));
+        }
+    }
+    Ok(format!("attempt {}", cx.attempt()))
+}
+
+fn build(
+    outside: &Outside,
+    options: ActivityOptions,
+) -> impl Fn(&mut App) -> Result<Entities<Probe>, Failure> + use<> {
+    let outside = outside.clone();
+    move |app| {
+        app.provide(outside.clone());
+        app.activity_with("work", options.clone(), work)?;
+        probes(app, &outside.script)
+    }
+}
+
+async fn start(nodes: usize, options: ActivityOptions) -> (Cluster, Outside) {
+    let outside = Outside::default();
+    (
+        TestCluster::start(nodes, build(&outside, options))
+            .await
+            .unwrap(),
+        outside,
+    )
+}
+
+pub(super) fn activity(name: &str, task: Task) -> Step {
+    Step::Activity(name.into(), task)
+}
+
+fn cancel(name: &str) -> Step {
+    Step::CancelActivity(name.into())
+}
+
+/// Returns an entity's notes in sorted order, once nothing is pending.
+async fn outcomes(app: &Cluster, key: &str) -> Vec<String> {
+    let is_busy = |node| metric(app.system(node), "app_queue_pending", "") > 0.0;
+    sleep(SECOND).await;
+    while app.running().into_iter().any(is_busy) {
+        sleep(SECOND).await;
+    }
+    let mut notes = notes(app, key).await;
+    notes.sort();
+    notes
+}
+
+async fn until_outcomes(app: &Cluster, keys: usize) {
+    for key in 0..keys {
+        while !app
+            .node(0)
+            .of(key.to_string())
+            .notes()
+            .await
+            .is_ok_and(|it| !it.is_empty())
+        {
+            sleep(SECOND).await;
+        }
+    }
+}
+
+#[test]
+fn each_way_to_end_returns_exactly_one_outcome() {
+    simulate_small(async || {
+        let (app, outside) = start(
+            1,
+            ActivityOptions::new()
+                .attempts_max(3)
+                .attempt_timeout(5 * SECOND),
+        )
+        .await;
+        outside.script.with(|it| it.failing.insert("x".into()));
+        let tasks = [
+            (Task::Takes(4), "Done(\"attempt 1\")", 1),
+            (Task::Fails(2), "Done(\"attempt 3\")", 3),
+            (Task::Fails(3), "Failed(\"down\")", 3),
+            (Task::Refuses, "Failed(\"refused\")", 1),
+            (Task::Runs("x".into()), "Failed(\"panic: x is scripted", 3),
+            (Task::Takes(6), "TimedOut", 3),
+            (Task::ExceedsLimits, "Failed(\"the result has", 1),
+        ];
+        for (key, (task, outcome, attempts)) in tasks.into_iter().enumerate() {
+            act(&app, &key.to_string(), [activity("a", task)]).await;
+            let notes = outcomes(&app, &key.to_string()).await;
+            assert!(notes.len() == 1 && notes[0].contains(outcome), "{notes:?}");
+            assert_eq!(outside.attempts(), (attempts, 1), "{outcome}");
+            outside.attempts.lock().unwrap().clear();
+        }
+        let count = |outcome| metric(app.system(0), "app_activity_outcomes_total", outcome);
+        assert_eq!(
+            ["done", "failed", "timed_out", "cancelled"].map(count),
+            [2.0, 4.0, 1.0, 0.0]
+        );
+        assert_eq!(
+            metric(app.system(0), "app_activity_failed_attempts_total", QUEUE),
+            13.0
+        );
+    });
+}
+
+#[test]
+fn activity_runs_for_an_hour_beside_its_entity_and_is_not_late() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new().attempt_timeout(7200 * SECOND)).await;
+        act(&app, "k", [activity("a", Task::Takes(3600))]).await;
+        app.advance(3590 * SECOND).await;
+        act(&app, "k", [note("served")]).await;
+        let report = report(&app, "k").await;
+        let shown = [
+            "/problems",
+            "/outgoing/listed/0/name",
+            "/outgoing/listed/0/stage",
+            "/timers/listed/0/timer",
+        ]
+        .map(|path| report.pointer(path).unwrap().to_string());
+        assert_eq!(
+            shown.join(" "),
+            r#"[] "a" "running" "a (activity timeout)""#
+        );
+        let read = |name| metric(app.system(0), name, QUEUE);
+        assert_eq!(
+            ["app_activity_running", "app_queue_oldest_seconds"].map(read),
+            [1.0, 0.0]
+        );
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Done(\"attempt 1\")", "served"]
+        );
+        assert_eq!(outside.attempts(), (1, 1));
+    });
+}
+
+#[test]
+fn cancellation_stops_running_retrying_and_unstarted_activities() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        let slow = || activity("a", Task::Takes(500));
+        act(
+            &app,
+            "k",
+            [
+                slow(),
+                activity("a", Task::Fails(9)),
+                activity("b", Task::Takes(9)),
+            ],
+        )
+        .await;
+        sleep(5 * SECOND).await;
+        // The second command runs before the first one is durable.
+        tokio::join!(biased; act(&app, "k", [slow()]), act(&app, "k", [slow(), cancel("a"), cancel("a")]));
+        sleep(SECOND / 10).await;
+        let attempts = outside.attempts();
+        assert_eq!(
+            (
+                outside.running(),
+                metric(app.system(0), "app_queue_pending", QUEUE)
+            ),
+            (1, 1.0)
+        );
+        let notes = outcomes(&app, "k").await;
+        assert_eq!(notes[..4], ["a: Cancelled"; 4]);
+        assert_eq!(notes[4..], ["b: Done(\"attempt 1\")"]);
+        assert_eq!(outside.attempts(), attempts);
+    });
+}
+
+#[test]
+fn result_waits_durably_for_a_paused_entity_unless_it_is_cancelled() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new().total_timeout(10 * SECOND)).await;
+        operate(&app, "deliveries", "pause", "entities/probes")
+            .await
+            .unwrap();
+        act(
+            &app,
+            "k",
+            [("a", 1), ("b", 1), ("c", 99)].map(|(name, time)| activity(name, Task::Takes(time))),
+        )
+        .await;
+        sleep(11 * SECOND).await;
+        assert_eq!((outside.running(), notes(&app, "k").await.len()), (0, 0));
+        crash(&mut app).await;
+        act(&app, "k", [cancel("b")]).await;
+        operate(&app, "deliveries", "resume", "entities/probes")
+            .await
+            .unwrap();
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Done(\"attempt 1\")", "b: Cancelled", "c: TimedOut"]
+        );
+        assert_eq!(outside.attempts(), (3, 3));
+    });
+}
+
+#[test]
+fn deletion_cancels_activities_without_an_outcome() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [note("old"), activity("a", Task::Takes(500))]).await;
+        sleep(SECOND).await;
+        assert_eq!(outside.running(), 1);
+        app.node(0).delete("k").await.unwrap();
+        sleep(SECOND).await;
+        assert_eq!((outside.running(), outcomes(&app, "k").await.len()), (0, 0));
+    });
+}
+
+#[test]
+fn next_attempt_has_the_key_and_the_progress_after_a_crash() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Counts(10))]).await;
+        sleep(SECOND * 9 / 2).await;
+        crash(&mut app).await;
+        sleep(SECOND).await;
+        app.inject(0, NodeFault::ClockJump(400 * 24 * 3600));
+        assert_eq!(outcomes(&app, "k").await, ["a: Done(\"from 4\")"]);
+        assert_eq!(outside.attempts(), (2, 1));
+    });
+}
+
+#[test]
+fn paused_activities_wait_time_out_or_are_discarded() {
+    simulate_small(async || {
+        let (app, outside) = start(
+            1,
+            ActivityOptions::new()
+                .total_timeout(10 * SECOND)
+                .attempts_max(99),
+        )
+        .await;
+        operate(
+            &app,
+            "deliveries",
+            "pause",
+            &Deliveries::to_activity("work").to_string(),
+        )
+        .await
+        .unwrap();
+        act(&app, "late", [activity("a", Task::Takes(0))]).await;
+        assert_eq!(outcomes(&app, "late").await, ["a: TimedOut"]);
+        for key in ["resumed", "orphan"] {
+            act(&app, key, [activity("a", Task::Takes(0))]).await;
+        }
+        sleep(SECOND).await;
+        // Release 0.1.2 also leaves a letter without its timer when it deletes an entity.
+        operate(&app, "timers", "discard", "entities/probes/orphan")
+            .await
+            .unwrap();
+        operate(&app, "deliveries", "resume", QUEUE).await.unwrap();
+        assert_eq!(outcomes(&app, "resumed").await, ["a: Done(\"attempt 1\")"]);
+        assert_eq!(outside.attempts(), (1, 1));
+    });
+}
+
+#[test]
+fn release_without_the_function_reports_it_and_uses_no_attempt() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        act(
+            &app,
+            "k",
+            [activity("a", Task::Takes(5)), activity("b", Task::Takes(5))],
+        )
+        .await;
+        app.kill(0);
+        app.restart_with(0, |app| probes(app, &Script::default()))
+            .await
+            .unwrap();
+        sleep(10 * SECOND).await;
+        assert!(
+            problem(app.system(0), QUEUE)
+                .unwrap()
+                .contains("no such activity")
+        );
+        let started = app
+            .node(0)
+            .of("k")
+            .act(vec![activity("c", Task::Refuses)])
+            .await;
+        assert!(
+            matches!(started, Err(CallError::Rejected(cause)) if cause.contains("App::activity"))
+        );
+        let list = operate(&app, QUEUE, "list", "").await.unwrap();
+        assert!(
+            list.contains(r#"from "probes/k", content: {"Takes":5}"#),
+            "{list}"
+        );
+        let first = list.lines().nth(1).and_then(|it| it.split(' ').next());
+        operate(&app, QUEUE, "discard", first.unwrap())
+            .await
+            .unwrap();
+        app.stop(0).await;
+        app.restart_with(0, build(&outside, ActivityOptions::new()))
+            .await
+            .unwrap();
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Cancelled", "b: Done(\"attempt 1\")"]
+        );
+    });
+}
+
+#[test]
+fn open_breaker_spares_the_outside_system_and_the_attempts() {
+    simulate_small(async || {
+        let breaker = BreakerConfig::default()
+            .last_calls(2)
+            .min_calls(2)
+            .probes(1)
+            .open_for(10 * SECOND);
+        let options = ActivityOptions::new().breaker(Arc::new(breaker.build().unwrap()));
+        let (app, outside) = start(1, options.attempts_max(2).concurrency(1)).await;
+        outside.script.with(|it| it.failing.insert("x".into()));
+        act(&app, "k", vec![activity("a", Task::Runs("x".into())); 20]).await;
+        sleep(35 * SECOND).await;
+        assert!(
+            (3..=5).contains(&outside.attempts().0),
+            "{:?}",
+            outside.attempts()
+        );
+        outside.script.with(|it| it.failing.clear());
+        assert_eq!(
+            outcomes(&app, "k")
+                .await
+                .iter()
+                .filter(|it| it.contains("Done"))
+                .count(),
+            20
+        );
+    });
+}
+
+#[test]
+fn invalid_activity_rejects_its_command_or_its_registration() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        for (mut steps, expected) in [
+            (
+                vec![activity(&"n".repeat(256), Task::Refuses)],
+                "the limit is 255",
+            ),
+            (
+                vec![activity("a", Task::Runs("x".repeat(1 << 20)))],
+                "the input of the activity",
+            ),
+            (
+                vec![activity("a", Task::Refuses); 1001],
+                "the limit is 1000",
+            ),
+            (vec![Step::ActivityWithoutOutcome], "once and unchanged"),
+        ] {
+            steps.push(note("stored"));
+            let called = app.node(0).of("k").act(steps).await;
+            assert!(
+                matches!(&called, Err(CallError::Rejected(it)) if it.contains(expected)),
+                "{called:?}"
+            );
+        }
+        assert_eq!(
+            (outcomes(&app, "k").await.len(), outside.attempts().0),
+            (0, 0)
+        );
+        let registering = TestCluster::start(1, |app| {
+            app.activity_with(
+                "work",
+                ActivityOptions::new().cluster_concurrency(1001),
+                work,
+            )
+            .unwrap_err();
+            app.activity("work", work)?;
+            app.activity("again", work).unwrap_err();
+            probes(app, &Script::default())
+        });
+        registering.await.unwrap();
+    });
+}
+
+/// Starts an activity whose command ignores the outcome.
+pub(super) fn start_without_outcome(cx: &mut Context<Probe>) {
+    cx.activity("a", work, Task::Refuses, |probe, _| {
+        probe.ended(Outcome::Cancelled, "a".into())
+    });
+}
+
+#[test]
+fn stop_lets_a_short_attempt_finish_and_repeats_a_long_one() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        act(
+            &app,
+            "k",
+            [
+                activity("a", Task::Takes(5)),
+                activity("a", Task::Takes(30)),
+            ],
+        )
+        .await;
+        sleep(SECOND).await;
+        app.stop(0).await;
+        app.restart(0).await.unwrap();
+        assert_eq!(outcomes(&app, "k").await, ["a: Done(\"attempt 1\")"; 2]);
+        assert_eq!(outside.attempts(), (3, 2));
+    });
+}
+
+#[test]
+fn cluster_limit_holds_while_a_node_is_cut_off() {
+    const KEYS: usize = 24;
+    simulate_small(async || {
+        let (mut app, outside) = start(3, ActivityOptions::new().cluster_concurrency(4)).await;
+        for key in 0..KEYS {
+            act(&app, &key.to_string(), [activity("a", Task::Takes(4))]).await;
+        }
+        // One of the nodes keeps the slots.
+        for node in 0..3 {
+            sleep(2 * SECOND).await;
+            app.partition(&[node]);
+            sleep(10 * SECOND).await;
+            app.heal();
+        }
+        until_outcomes(&app, KEYS).await;
+        assert_eq!((outside.peak(), outside.attempts().1), (Some(4), KEYS));
+    });
+}
+
+#[test]
+fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
+    const KEYS: usize = 24;
+    simulate_small(async || {
+        let (mut app, outside) =
+            start(3, ActivityOptions::new().cluster_concurrency(2 * KEYS)).await;
+        for key in 0..KEYS {
+            act(
+                &app,
+                &key.to_string(),
+                [
+                    activity("a", Task::Takes(60)),
+                    activity("b", Task::Takes(500)),
+                ],
+            )
+            .await;
+        }
+        sleep(2 * SECOND).await;
+        let (started, added) = (Instant::now(), app.add().await.unwrap());
+        while !(0..KEYS).any(|key| app.owner(key) == Some(added)) {
+            sleep(SECOND).await;
+        }
+        assert!(
+            started.elapsed() < 25 * SECOND,
+            "the attempts must outlast their handovers"
+        );
+        until_outcomes(&app, KEYS).await;
+        for key in 0..KEYS {
+            act(&app, &key.to_string(), [cancel("b")]).await;
+        }
+        sleep(2 * SECOND).await;
+        assert_eq!((outside.running(), outside.attempts().0), (0, 2 * KEYS));
+        for key in 0..KEYS {
+            assert_eq!(
+                notes(&app, &key.to_string()).await,
+                ["a: Done(\"attempt 1\")", "b: Cancelled"]
+            );
+        }
+    });
+}
