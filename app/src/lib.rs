@@ -16,11 +16,12 @@
 //!
 //! `database_url` needs the feature `postgres`, and `node_file` needs `cluster`. In the crate
 //! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.
+//! Cron schedules need `cron`, which is `app-cron` there, and also part of `app`.
 //! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(
-    not(all(feature = "cluster", feature = "postgres")),
+    not(all(feature = "cluster", feature = "cron", feature = "postgres")),
     allow(dead_code, reason = "the full build checks for unused code")
 )]
 
@@ -71,6 +72,8 @@ pub use self::error::AppError;
 pub use self::messaging::activities::{
     ActivityContext, ActivityError, ActivityFn, ActivityOptions, Outcome, ProgressError,
 };
+#[cfg(feature = "cron")]
+pub use self::messaging::schedules::{Schedule, ScheduleError};
 pub use self::messaging::{IdempotencyKey, OutboxHandler};
 pub use self::read_models::{
     Page, ReadModel, ReadModelError, ReadModelOptions, ReadModelStatus, View,

@@ -5,6 +5,8 @@
 
 pub use treewarden_runtime::Failure;
 
+#[cfg(feature = "cron")]
+pub use crate::Schedule;
 pub use crate::{
     ActivityContext, ActivityError, ActivityOptions, App, AppConfig, CallError, Context, Delivery,
     Entities, EntityOptions, IdempotencyKey, NotDelivered, Outcome, Page, ShutdownSignal,

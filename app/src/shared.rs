@@ -10,6 +10,7 @@ use treewarden_runtime::{Failure, System};
 
 use super::disk::WriteGate;
 use super::entity::Requests;
+use super::messaging::schedules::Schedules;
 use super::messaging::{Messaging, Outboxes};
 use super::ranges::{Range, RangeCalls};
 use super::read_models::Layout;
@@ -36,6 +37,7 @@ pub(super) struct Registry {
     pub(super) retired_types: Vec<&'static str>,
     /// They move into `messaging` when the app becomes a child.
     pub(super) outboxes: Outboxes,
+    pub(super) schedules: Schedules,
     pub(super) messaging: Option<Arc<Messaging>>,
     pub(super) resources: BTreeMap<TypeId, Box<dyn Any + Send + Sync>>,
     pub(super) range_calls: Option<RangeCalls>,

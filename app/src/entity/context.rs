@@ -48,6 +48,8 @@ pub struct Context<E: DurableEntity> {
     pub(super) effects: Vec<Effect>,
     pub(super) deletes: bool,
     rolls_back: bool,
+    /// When the timer that has sent this command was due.
+    pub(super) due_ms: Option<u64>,
     /// Why the command is rejected.
     rejection: Option<String>,
 }
@@ -63,6 +65,7 @@ impl<E: DurableEntity> Context<E> {
             effects: Vec::new(),
             deletes: false,
             rolls_back: false,
+            due_ms: None,
             rejection: None,
         }
     }

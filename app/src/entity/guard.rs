@@ -98,7 +98,8 @@ impl Guard {
                 false => actor.handle(request).await,
             };
         }
-        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !is_report(&request) {
+        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !only_sets_timers(&request)
+        {
             return refuse(request, Refusal::paused());
         }
         let (entity, command) = (self.entity.clone(), request.command.clone());
@@ -125,11 +126,11 @@ impl Guard {
     }
 }
 
-/// A pause lets a report through, so that its result is stored. The outcome then waits as a timer.
-fn is_report(request: &Request) -> bool {
+/// A pause lets these through, because they run no handler. An activity's result is thus stored.
+fn only_sets_timers(request: &Request) -> bool {
     matches!(
         decode_origin(&request.headers),
-        Ok(Some(Origin::Report { .. }))
+        Ok(Some(Origin::Report { .. } | Origin::Declared { .. }))
     )
 }
 

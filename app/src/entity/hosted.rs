@@ -148,6 +148,7 @@ impl<E: DurableEntity> Hosted<E> {
         let mut cx = Context::new(self.identity.clone());
         // A handler that does not return may leave them half changed, so they are dropped with it.
         cx.transients = self.transients.take();
+        cx.due_ms = origin.as_ref().and_then(Origin::due_ms);
         let described = Command {
             key: self.identity.clone(),
             encoded: command.clone(),

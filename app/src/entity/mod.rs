@@ -16,6 +16,7 @@ mod options;
 mod request;
 mod retrying;
 mod returned;
+mod schedules;
 mod setback;
 mod transient;
 

@@ -26,7 +26,7 @@ use super::range::Departure;
 use super::receipts::Progress;
 use super::records::{self, Message, Record, TimerSet};
 use super::senders::Sender;
-use super::session::{Origin, Sent};
+use super::session::{Origin, Sent, Tick};
 use super::trace::outbox_span;
 use super::{handover, owner};
 use crate::entity::{Refusal, ask_once, deadline};
@@ -309,6 +309,18 @@ impl Attempt {
             return Ok((letter.order.to_owned(), message.command, origin));
         }
         let timer = TimerSet::of_letter(&letter)?;
+        if let Some(schedule) = timer.schedule {
+            let tick = Tick {
+                name: timer.name,
+                id,
+                due_ms: letter.queued_ms,
+                valid_from_ms: schedule.valid_from_ms(),
+                cron: schedule.cron,
+                timeline,
+                trace: timer.trace,
+            };
+            return Ok((timer.entity, schedule.command, Origin::Tick(Box::new(tick))));
+        }
         let origin = Origin::Timer {
             name: timer.name,
             id,

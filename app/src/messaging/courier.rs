@@ -28,8 +28,9 @@ use super::pipeline::Round;
 use super::range::{Departure, RangeState};
 use super::receipts::Progress;
 use super::records::{self, Message, Record};
+use super::schedules::CHECK_CLOCK_EVERY;
 use super::senders::Note;
-use super::table::Followed;
+use super::table::{Followed, Now};
 use super::upkeep::delete_to;
 use crate::ranges::Range;
 use crate::shared::Shared;
@@ -79,6 +80,7 @@ struct Courier<'a> {
     /// The first sequence number of the journal, which only the courier changes.
     first: u64,
     delete_at: Option<Instant>,
+    check_clock_at: Option<Instant>,
 }
 
 /// Delivers the letters of a ledger until the store fails, or an outbox has been handed over.
@@ -108,6 +110,7 @@ pub(super) async fn run(
         unwritten: Unwritten::default(),
         first: 1,
         delete_at: None,
+        check_clock_at: None,
     };
     courier.serve().await
 }
@@ -145,7 +148,12 @@ impl Courier<'_> {
             }
             let next_at = self.ledger.with(|ledger, _| ledger.queue.next_at());
             let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
-            let times = [next_at, self.unwritten.next_at(), self.delete_at];
+            let times = [
+                next_at,
+                self.unwritten.next_at(),
+                self.delete_at,
+                self.check_clock_at,
+            ];
             let wake_at = times.into_iter().flatten().min();
             if let Some(at) = wake_at.filter(|at| *at != nap.deadline()) {
                 nap.as_mut().reset(at);
@@ -236,6 +244,11 @@ impl Courier<'_> {
         loop {
             let (now, random) = (Instant::now().into_std(), self.dice.roll());
             let next = self.ledger.with(|ledger, _| {
+                self.check_clock_at = (!ledger.wall_timers.is_empty()).then(|| {
+                    ledger.follow_clock(Now::read());
+                    let planned = self.check_clock_at.filter(|at| at.into_std() > now);
+                    planned.unwrap_or(Instant::from_std(now) + CHECK_CLOCK_EVERY)
+                });
                 let (begin, progress) = ledger.begin(now, random)?;
                 // A resume takes the ledger's lock too, so it cannot miss this letter.
                 let entity = ledger.entity(begin.id);

@@ -30,6 +30,7 @@ use super::pipeline::{AHEAD_MAX, Pipelines, Round};
 use super::quarantine::Suspicion;
 use super::receipts::Progress;
 use super::records::{self, Record, TimerEnded, TimerSet};
+use super::schedules::WallTimers;
 use super::senders::{Sender, Senders};
 use super::table::{Now, Table};
 use crate::ranges::Range;
@@ -97,6 +98,7 @@ pub(super) struct Ledger {
     stuck: usize,
     timers: BTreeMap<TimerName, u64>,
     timer_names: BTreeMap<u64, TimerName>,
+    pub(super) wall_timers: WallTimers,
     /// When the timers of activities are due.
     deadlines: BTreeMap<u64, Instant>,
     /// The entities with a timer in flight, and their other timers that are due.
@@ -144,6 +146,7 @@ impl Ledger {
             stuck: 0,
             timers: BTreeMap::new(),
             timer_names: BTreeMap::new(),
+            wall_timers: WallTimers::default(),
             deadlines: BTreeMap::new(),
             firing: BTreeMap::new(),
             ended: Some(HashSet::new()),
@@ -228,7 +231,13 @@ impl Ledger {
         let left_ms = letter.queued_ms.saturating_sub(now.unix_ms);
         let delay = Duration::from_millis(left_ms.min(timer.delay_ms.unwrap_or(u64::MAX)));
         self.queue.queued(sequence, bytes);
-        let due = now.instant + delay.min(DELAY_MAX);
+        let valid_from_ms = timer.schedule.map_or(0, |it| it.valid_from_ms());
+        let due = match timer.is_absolute {
+            true => self
+                .wall_timers
+                .add(id, valid_from_ms..letter.queued_ms, now),
+            false => now.instant + delay.min(DELAY_MAX),
+        };
         self.queue.schedule(id, due);
         self.deadlines.extend(timer.activity.map(|_| (id, due)));
         Ok(())
@@ -284,6 +293,7 @@ impl Ledger {
         if let Some(name) = self.timer_names.remove(&id) {
             self.timers.remove(&name);
             self.deadlines.remove(&id);
+            self.wall_timers.remove(id);
         }
         if self.kind.is_outbox() {
             self.senders.remove(self.queue.tag(id));
@@ -332,11 +342,30 @@ impl Ledger {
         timers.map(|((_, name), _)| &**name)
     }
 
+    /// Moves the timers that follow the wall clock, if that was set. It precedes each
+    /// [`begin`](Self::begin).
+    pub(super) fn follow_clock(&mut self, now: Now) {
+        for id in self.wall_timers.diverged(now) {
+            if !self.tried.contains_key(&id) {
+                self.release_entity(id, now.instant);
+                self.queue
+                    .schedule(id, self.wall_timers.waits_until(id).unwrap_or(now.instant));
+            }
+        }
+    }
+
     /// Returns the next attempt to make, and for a message what its receiver should record.
     pub(super) fn begin(&mut self, now: Instant, random: u64) -> Option<(Begin, Progress)> {
         loop {
             let begin = self.queue.begin(now, random)?;
             let id = begin.id;
+            if let Some(due) = self.wall_timers.waits_until(id).filter(|due| *due > now)
+                && !self.tried.contains_key(&id)
+            {
+                self.release_entity(id, now);
+                self.queue.schedule(id, due);
+                continue;
+            }
             // One timer of an entity fires at a time, so a stalled entity takes only one slot.
             if let Some((entity, _)) = self.timer_names.get(&id) {
                 let (firing, due) = self.firing.entry(entity.clone()).or_insert((id, vec![]));

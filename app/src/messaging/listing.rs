@@ -52,6 +52,7 @@ pub(crate) struct Listed {
     to: Option<String>,
     timer: Option<String>,
     period_ms: Option<u64>,
+    schedule: Option<String>,
     /// When it was sent or, for a timer, when it is due, in Unix milliseconds.
     pub(crate) at: u64,
     attempts: u32,
@@ -109,7 +110,8 @@ impl Listed {
                 let timer = TimerSet::of_letter(letter)?;
                 (listed.timer, listed.period_ms) =
                     (Some(TimerName::shown(&timer.name)), timer.period_ms);
-                (Some(timer.command), timer.trace)
+                listed.schedule = timer.schedule.as_ref().map(|it| it.cron.to_string());
+                (Some(timer.command()), timer.trace)
             }
             Kind::Outbox(_) if kind.is_activity() => {
                 let started = Started::of_letter(letter)?;

@@ -39,6 +39,7 @@ mod range;
 mod receipts;
 mod records;
 mod retries;
+pub(super) mod schedules;
 mod senders;
 mod session;
 mod table;
@@ -67,6 +68,7 @@ use self::range::Departure;
 pub(super) use self::range::RangeState;
 pub(super) use self::records::OUTBOX;
 pub(super) use self::retries::Names;
+use self::schedules::Schedules;
 #[cfg(test)]
 pub(super) use self::session::Sent;
 pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer, Writes};
@@ -82,6 +84,7 @@ pub(super) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
 /// The state of one process.
 pub(super) struct Messaging {
     pub(super) outboxes: Outboxes,
+    schedules: Schedules,
     backlog: Arc<Backlog>,
     drain: Arc<Drain>,
     quarantine: Arc<Quarantine>,
@@ -107,7 +110,7 @@ pub(super) fn install(app: &mut App) {
     );
     let messaging = Messaging::new(
         settings,
-        outboxes,
+        (outboxes, std::mem::take(&mut app.registry.schedules)),
         Arc::downgrade(&shared),
         app.deployment.is_cluster(),
     );
@@ -120,6 +123,7 @@ pub(super) fn install(app: &mut App) {
     attempt::serve(app);
     handover::serve(app);
     activities::serve(app);
+    schedules::install(app, &messaging.schedules);
     messaging.quarantine.install(app);
     app.supervise(drain);
     app.registry.messaging = Some(messaging);
@@ -132,13 +136,14 @@ pub(super) fn install(app: &mut App) {
 impl Messaging {
     fn new(
         settings: &Settings,
-        outboxes: Outboxes,
+        (outboxes, schedules): (Outboxes, Schedules),
         shared: Weak<Shared>,
         is_cluster: bool,
     ) -> Arc<Self> {
         let drain = Arc::<Drain>::default();
         Arc::new(Self {
             outboxes,
+            schedules,
             backlog: Arc::new(Backlog::new(settings.backlog_max)),
             quarantine: Quarantine::new(shared, drain.clone(), settings.suspects_wait),
             drain,

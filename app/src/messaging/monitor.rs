@@ -105,6 +105,7 @@ fn metrics(messaging: &Messaging, app: &str) -> Vec<MetricFamily> {
         ),
     ];
     let of_activities = messaging.outboxes.functions.metrics(app);
+    let of_schedules = messaging.schedules.metrics(app);
     let (app, now_ms) = (("app", app.to_owned().into()), now_ms());
     for (queue, totals) in totals(messaging) {
         let age_ms = totals.oldest_ms.map_or(0, |it| now_ms.saturating_sub(it));
@@ -114,7 +115,7 @@ fn metrics(messaging: &Messaging, app: &str) -> Vec<MetricFamily> {
             family.push([Clone::clone(&app), ("queue", queue.clone().into())], value);
         }
     }
-    families.extend(of_activities);
+    families.extend(of_activities.into_iter().chain(of_schedules));
     let (held, backlog) = (held(messaging), &messaging.backlog);
     let gauges = [
         (

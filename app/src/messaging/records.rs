@@ -13,6 +13,7 @@ use treewarden_persistence::outbox::plumbing::Letter;
 use super::Trace;
 use super::activities::records::Awaited;
 use super::receipts::Progress;
+use super::schedules::Recurring;
 
 pub(super) const MESSAGES: &str = "messages";
 pub(super) const TIMERS: &str = "timers";
@@ -104,6 +105,21 @@ pub(super) struct TimerSet {
     pub(super) trace: Option<Trace>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) activity: Option<Awaited>,
+    /// Whether it follows the wall clock.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_absolute: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) schedule: Option<Recurring>,
+}
+
+impl TimerSet {
+    /// Returns the command to run. A schedule keeps it where release 0.1.2 does not find it.
+    pub(super) fn command(&self) -> Bytes {
+        self.schedule
+            .as_ref()
+            .map_or(&self.command, |it| &it.command)
+            .clone()
+    }
 }
 
 impl Record for TimerSet {

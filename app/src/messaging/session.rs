@@ -1,6 +1,7 @@
 //! [`Session`]: an entity's side of messaging. It recognizes repeated requests, and turns a
 //! command's effects into records that commit with its events.
 
+mod schedules;
 mod timers;
 
 use std::collections::BTreeMap;
@@ -15,6 +16,7 @@ use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, TRIED, now_ms};
 use treewarden_persistence::{Journal, ReadError, Store};
 use treewarden_runtime::Failure;
 
+pub(super) use self::schedules::Tick;
 pub(crate) use self::timers::Timer;
 pub(super) use self::timers::stored_timer;
 use super::backlog::Sending;
@@ -24,6 +26,7 @@ use super::range::RangeState;
 use super::receipts::{Progress, Receiving};
 use super::records::{Message, Received, Record, Replied};
 use super::retries::{Recode, is_repeated, outline};
+use super::schedules::DECLARED;
 use super::senders::{Note, Sender, name_of};
 use super::table::{Followed, Table, Writing};
 use super::{Messaging, PAYLOAD_BYTES_MAX, Trace};
@@ -53,6 +56,11 @@ pub(crate) enum Origin {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
     },
+    Tick(Box<Tick>),
+    /// The request to set the timer of a schedule that the app declares.
+    Declared {
+        timer: String,
+    },
     /// A report about the activity that has this timer.
     Report {
         timer: String,
@@ -77,15 +85,25 @@ pub(crate) struct Sent {
 impl Origin {
     pub(crate) fn trace(&self) -> Option<Trace> {
         match self {
-            Self::Call { .. } | Self::Report { .. } => None,
+            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Tick(tick) => tick.trace,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
             Self::Timer { trace, .. } => *trace,
         }
     }
 
+    pub(crate) fn due_ms(&self) -> Option<u64> {
+        match self {
+            Self::Timer { due_ms, .. } => Some(*due_ms),
+            Self::Tick(tick) => Some(tick.due_ms),
+            _ => None,
+        }
+    }
+
     fn timeline(&self) -> Option<u64> {
         match self {
-            Self::Call { .. } | Self::Report { .. } => None,
+            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Tick(tick) => tick.timeline,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.timeline,
             Self::Timer { timeline, .. } => *timeline,
         }
@@ -100,7 +118,8 @@ pub(crate) enum Effect {
     },
     /// Sets or cancels the timer with this name.
     Timer(String, Option<Timer>),
-    /// Cancels all timers of the entity, including those that this command sets.
+    /// Cancels all timers of the entity, including those that this command sets. The
+    /// schedules of the app stay.
     CancelTimers,
     /// Cancels the activities with this name.
     CancelActivities(String),
@@ -248,24 +267,35 @@ impl Session {
             Origin::Pipelined(sent, after) => {
                 self.is_new(messaging, entity, sent, Some(*after)).await?
             }
-            Origin::Timer { name, id, .. } => {
-                // The table must have the timer before its absence means that it has ended.
-                state.timers.catch_up().await.map_err(unavailable)?;
-                let (is_pending, is_changing) = state.timers.view(self.writer, |ledger, marks| {
-                    let is_changing = marks.flatten().any(|(changed, _)| changed == name);
-                    (ledger.timer(entity, name) == Some(*id), is_changing)
-                });
-                // The mark may be that of this very timer. The next attempt will tell.
-                if *id > state.timers.journal.last_sequence() || (is_pending && is_changing) {
-                    return Err(Refusal::overload("the timer is being changed".into()));
-                }
-                is_pending
+            Origin::Timer { name, id, .. } => self.is_pending(entity, name, *id).await?,
+            Origin::Tick(tick) if self.is_pending(entity, &tick.name, tick.id).await? => {
+                return Box::pin(self.admit_tick(messaging, entity, tick, command)).await;
+            }
+            Origin::Tick(_) => false,
+            Origin::Declared { timer } => {
+                return Box::pin(self.admit_declared(messaging, entity, timer)).await;
             }
         };
         Ok(match is_new {
             true => Admission::New,
             false => Admission::Repeated(NO_REPLY),
         })
+    }
+
+    /// Returns whether a timer has neither fired, nor been cancelled or replaced.
+    async fn is_pending(&self, entity: &str, name: &str, id: u64) -> Result<bool, Refusal> {
+        let timers = &self.state.timers;
+        // The table must have the timer before its absence means that it has ended.
+        timers.catch_up().await.map_err(unavailable)?;
+        let (is_pending, is_changing) = timers.view(self.writer, |ledger, marks| {
+            let is_changing = marks.flatten().any(|(changed, _)| changed == name);
+            (ledger.timer(entity, name) == Some(id), is_changing)
+        });
+        // The mark may be that of this very timer. The next attempt will tell.
+        if id > timers.journal.last_sequence() || (is_pending && is_changing) {
+            return Err(Refusal::overload("the timer is being changed".into()));
+        }
+        Ok(is_pending)
     }
 
     /// Returns whether a message has not been handled yet, or declines one that has come too early.
@@ -349,7 +379,11 @@ impl Session {
         let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
         let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
         match origin {
-            None | Some(Origin::Report { .. }) => {}
+            None | Some(Origin::Report { .. } | Origin::Declared { .. }) => {}
+            Some(Origin::Tick(tick)) => {
+                let next = tick.finish(messaging, command, now_ms, &mut writes)?;
+                timers.insert(tick.name, Some(next));
+            }
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(
                     "the reply has {} bytes; with an idempotency key, the limit is \
@@ -435,12 +469,14 @@ impl Session {
                 .extend(note.map(|note| (journal, TRIED, note)));
         }
         if cancels_all {
-            let cancelled = |name: &str| (name.to_owned(), None);
-            self.timer_names(entity, |names| {
-                timers.extend(names.into_iter().map(cancelled))
-            })
-            .await?;
-            timers.values_mut().for_each(|timer| *timer = None);
+            let mut names = self
+                .timer_names(entity, |names| {
+                    Vec::from_iter(names.into_iter().map(String::from))
+                })
+                .await?;
+            names.extend(timers.keys().cloned());
+            names.retain(|name| !name.starts_with(DECLARED));
+            timers.extend(names.into_iter().map(|name| (name, None)));
         }
         if !timers.is_empty() {
             self.record_timers(messaging, entity, timers, now_ms, &mut writes)

@@ -35,7 +35,12 @@ impl Source {
         match origin {
             None | Some(Origin::Call { .. }) => Self::Call,
             Some(Origin::Message(_) | Origin::Pipelined(..)) => Self::Message,
-            Some(Origin::Timer { .. } | Origin::Report { .. }) => Self::Timer,
+            Some(
+                Origin::Timer { .. }
+                | Origin::Tick(_)
+                | Origin::Report { .. }
+                | Origin::Declared { .. },
+            ) => Self::Timer,
         }
     }
 }

@@ -41,6 +41,7 @@ pages! {
     remote: "concepts/remote.md",
     resilience: "concepts/resilience.md",
     sagas: "guides/sagas.md",
+    schedules: "concepts/schedules.md",
     schema_evolution: "guides/schema-evolution.md",
     sharding: "concepts/sharding.md",
     standby: "concepts/standby.md",

@@ -15,6 +15,7 @@ use crate::messaging::activities::records::{Awaited, Ended, Report, Stage, Timer
 use crate::messaging::ledger::{DELAY_MAX, Ledger};
 use crate::messaging::listing::payload;
 use crate::messaging::records::{self, Record, TimerEnded, TimerSet};
+use crate::messaging::schedules::{Cron, Recurring, UNDECODABLE};
 use crate::messaging::table::Followed;
 use crate::messaging::{Messaging, Trace};
 
@@ -23,6 +24,9 @@ const TIMERS_MAX: usize = 1000;
 #[derive(Clone, Default)]
 pub(crate) struct Timer {
     pub(crate) delay: Duration,
+    /// A Unix time that replaces the delay.
+    pub(crate) at_ms: Option<u64>,
+    pub(crate) cron: Option<Box<Cron>>,
     pub(crate) period: Option<Duration>,
     pub(crate) command: Bytes,
     pub(crate) trace: Option<Trace>,
@@ -39,19 +43,26 @@ impl Timer {
     }
 
     /// Returns the payload of its `queued` event.
-    fn queued(self, entity: String, name: String, now_ms: u64) -> Vec<u8> {
+    pub(crate) fn queued(mut self, entity: String, name: String, now_ms: u64) -> Vec<u8> {
         // The clock is rounded down, and a timer must not fire early.
         let delay_ms = millis(self.delay) + 1;
+        let schedule = self.cron.map(|cron| Recurring {
+            cron: *cron,
+            set_ms: now_ms,
+            command: std::mem::replace(&mut self.command, UNDECODABLE),
+        });
         let set = TimerSet {
             entity,
             name,
             period_ms: self.period.map(millis),
-            delay_ms: Some(delay_ms),
+            delay_ms: self.at_ms.is_none().then_some(delay_ms),
+            is_absolute: self.at_ms.is_some(),
+            schedule,
             command: self.command,
             trace: self.trace,
             activity: self.activity,
         };
-        set.queued("", now_ms + delay_ms)
+        set.queued("", self.at_ms.unwrap_or(now_ms + delay_ms))
     }
 }
 
@@ -84,7 +95,9 @@ pub(in crate::messaging) async fn stored_timer(
             return Ok(Some(Timer {
                 delay: deadline.unwrap_or(now).saturating_duration_since(now),
                 period: set.period_ms.map(Duration::from_millis),
-                command: set.command,
+                command: set.command(),
+                at_ms: set.is_absolute.then_some(letter.queued_ms),
+                cron: set.schedule.map(|it| Box::new(it.cron)),
                 trace: set.trace,
                 activity: set.activity,
             }));

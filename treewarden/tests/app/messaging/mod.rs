@@ -10,6 +10,7 @@ mod messages;
 mod outbox;
 mod pauses;
 mod pipelining;
+mod schedules;
 mod timers;
 
 use std::collections::{BTreeSet, HashMap};
@@ -17,7 +18,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Outcome, Stored, View};
+use treewarden::app::{
+    App, AppConfig, Context, Entities, EntityOptions, Outcome, Schedule, Stored, View,
+};
 use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::runtime::{ActionOrder, Failure, System};
@@ -77,6 +80,10 @@ enum Step {
     Timer(String, u64, Vec<Step>),
     Periodic(String, u64, Vec<Step>),
     TimerForAnother,
+    /// The timer runs `NoteTime`.
+    TimerAt(String, std::time::SystemTime),
+    Schedule(String, Schedule, Vec<Step>),
+    NoteTime,
     Cancel(String),
     Deliver(String),
     DeliverInOrder(String),
@@ -135,6 +142,13 @@ impl Probe {
                     cx.periodic_timer(name, ms(period), cx.myself().act(steps));
                 }
                 Step::TimerForAnother => cx.timer("t", ms(1), cx.of::<Self>("other").act(vec![])),
+                Step::TimerAt(name, time) => {
+                    cx.timer_at(name, time, cx.myself().act(vec![Step::NoteTime]))
+                }
+                Step::Schedule(name, schedule, steps) => {
+                    cx.schedule(name, &schedule, cx.myself().act(steps))
+                }
+                Step::NoteTime => cx.persist(Text(schedules::times(cx))),
                 Step::Cancel(name) => cx.cancel_timer(name),
                 Step::Deliver(text) => cx.deliver(Text(text)),
                 Step::DeliverInOrder(text) => cx.deliver_in_order(Text(text)),

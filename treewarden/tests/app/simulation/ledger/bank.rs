@@ -7,11 +7,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use treewarden::app::{
     ActivityContext, ActivityError, ActivityOptions, Admin, App, Context, Entities, EntityOptions,
-    Outcome, Stored, View,
+    Outcome, Schedule, Stored, View,
 };
 use treewarden::runtime::{Failure, System};
 
 pub(super) const ACCOUNTS: usize = 8;
+/// The tally that a schedule increments.
+pub(super) const AUDITS: u32 = 1000;
 pub(super) const HEARTBEAT: Duration = Duration::from_millis(500);
 /// How long a review occupies its entity.
 pub(super) const REVIEW: Duration = Duration::from_millis(250);
@@ -131,6 +133,14 @@ impl Tally {
         self.0
     }
 
+    pub fn audit(&mut self) {
+        self.0 += 1;
+    }
+
+    pub fn audits(&self) -> i64 {
+        self.0
+    }
+
     pub async fn review(&mut self) {
         tokio::time::sleep(REVIEW).await;
         self.0 += 1;
@@ -182,12 +192,18 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
             tokio::time::sleep(Duration::from_millis(50)).await;
             Ok(())
         })?;
+        let tallies = app.entities::<Tally>()?;
+        app.schedule(
+            "audit",
+            &Schedule::cron("*/10 * * * * *", "UTC")?,
+            tallies.of(AUDITS).audit(),
+        )?;
         let heartbeats = Arc::<AtomicU64>::default();
         tokio::spawn(beat(heartbeats.clone()));
         tokio::spawn(operate(app.system().clone(), app.admin()));
         Ok(Bank {
             accounts,
-            tallies: app.entities()?,
+            tallies,
             balances,
             system: app.system().clone(),
             heartbeats,

@@ -19,10 +19,10 @@ use tokio::time::{Instant, sleep};
 use treewarden::app::Outcome;
 use treewarden::persistence::backup::service::Archive;
 use treewarden::runtime::Failure;
-use treewarden::testkit::{Simulation, TestClusterBuilder};
+use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
 use treewarden_test_support::{soak, temp_dir};
 
-use self::bank::{ACCOUNTS, Account, Bank, Deliveries, Transfer, bank, is_withdrawn};
+use self::bank::{ACCOUNTS, AUDITS, Account, Bank, Deliveries, Transfer, bank, is_withdrawn};
 use self::clients::{Clients, History, problems};
 use self::subscribers::Subscriber;
 
@@ -107,6 +107,7 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         let problems = async || same(problems(cluster.system(node)), vec![]);
         eventually(&format!("node {node} is healthy"), problems).await;
     }
+    check_schedule(&mut cluster).await;
     drop(cluster);
 
     let ids = Archive::at(backups.path()).list().await.unwrap();
@@ -173,6 +174,20 @@ fn screened(account: &Account) -> Vec<i64> {
     }
     amounts.sort();
     amounts
+}
+
+/// No fault stops a schedule. It would wait out an hour by which a clock was ahead, so this check
+/// sets the clocks past that.
+async fn check_schedule(cluster: &mut TestCluster<Bank>) {
+    let tally = cluster.node(0).tallies.of(AUDITS);
+    let before = eventually("the audits are served", async || Ok(tally.audits().await?)).await;
+    for node in cluster.running() {
+        cluster.inject(node, NodeFault::ClockJump(3 * 3600));
+    }
+    eventually("the schedule runs", async || {
+        same(tally.audits().await? > before, true)
+    })
+    .await;
 }
 
 fn check_replies(accounts: &[Account], history: &History) {
