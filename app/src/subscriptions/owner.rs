@@ -211,8 +211,12 @@ impl Watchers {
             return;
         };
         self.count.fetch_sub(1, Ordering::SeqCst);
+        self.remove_all(&session);
+    }
+
+    fn remove_all(&self, session: &Arc<Session>) {
         let watches: Vec<_> = session.state.locked().watches.keys().copied().collect();
-        watches.into_iter().for_each(|id| self.remove(&session, id));
+        watches.into_iter().for_each(|id| self.remove(session, id));
     }
 
     /// Waits for changes, and returns a page for each changed watch.
@@ -336,7 +340,9 @@ async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(
         watchers.remove(&session, id);
     }
     session.changed.notify_one();
-    Ok(())
+    // A failed poll may have closed the session in the meantime.
+    let listed = watchers.session(changes.session, &store).map(drop);
+    listed.inspect_err(|_| watchers.remove_all(&session))
 }
 
 pub(super) fn serve(app: &mut App) {
