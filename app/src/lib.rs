@@ -76,7 +76,8 @@ pub use self::messaging::activities::{
 pub use self::messaging::schedules::{Schedule, ScheduleError};
 pub use self::messaging::{IdempotencyKey, OutboxHandler};
 pub use self::read_models::{
-    Page, ReadModel, ReadModelError, ReadModelOptions, ReadModelStatus, View,
+    Index, IndexKey, IndexQuery, Page, PageRequest, ReadModel, ReadModelError, ReadModelOptions,
+    ReadModelStatus, View, WriteToken,
 };
 #[cfg(feature = "postgres")]
 pub use self::read_models::{PostgresReadModel, PostgresTarget};

@@ -16,6 +16,7 @@ use super::asking::{CallOptions, call};
 use super::error::CallError;
 use super::request::DELETE;
 use crate::messaging::IdempotencyKey;
+use crate::read_models::WriteToken;
 use crate::shared::Shared;
 
 /// The entities of one type, wherever they run. Clones are cheap.
@@ -192,6 +193,21 @@ impl<E: DurableEntity, R> Call<E, R> {
             Err(error) => self.command = Err(error),
         }
         self
+    }
+
+    /// Makes the call, and also returns a token with which a later query of any read model
+    /// [waits](crate::ReadModel::wait_for) for its write. An axum handler can return the result.
+    ///
+    /// The token does not cover the effects of messages that the command sends.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the call does.
+    pub async fn with_token(self) -> Result<(WriteToken, R), CallError>
+    where
+        R: DeserializeOwned + 'static,
+    {
+        Ok((WriteToken::of(&self.to.key), self.await?))
     }
 
     /// Returns the receiver's key and the command, for a message or a timer.

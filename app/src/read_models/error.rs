@@ -17,6 +17,15 @@ pub enum ReadModelError {
     /// This version of the program cannot decode a row or its key.
     #[error("{0}")]
     BadRow(String),
+    /// The `after` of an index query is not the [`next`](crate::Page::next) of one of its pages.
+    #[error("invalid cursor: it must come from a page of the same query")]
+    InvalidCursor,
+    /// A text is not that of a [`WriteToken`](crate::WriteToken).
+    #[error("invalid write token")]
+    InvalidToken,
+    /// The key of an index query has this many bytes when it is encoded, which is more than 256.
+    #[error("the key of the query has {0} bytes; the limit is 256")]
+    KeyTooLong(usize),
 }
 
 /// The response names no read model or key. The details go to the log.
@@ -31,7 +40,10 @@ impl IntoResponse for ReadModelError {
                 );
                 Refusal::Busy.into_response()
             }
-            Self::InvalidLimit(_) => (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response(),
+            Self::InvalidLimit(_)
+            | Self::InvalidCursor
+            | Self::InvalidToken
+            | Self::KeyTooLong(_) => (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response(),
             Self::BadRow(_) => {
                 tracing::warn!(
                     target: "treewarden::app",

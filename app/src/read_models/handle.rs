@@ -1,5 +1,6 @@
 //! [`ReadModel`]: inspects and rebuilds a read model on all nodes.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use treewarden_runtime::{Action, Failure};
 use super::error::ReadModelError;
 use super::parts::{Layout, Part, Parts, Target};
 use super::status::{PartStatus, ReadModelStatus, why_behind};
+use super::token::WriteToken;
 use crate::ranges::{Range, RangeServices};
 use crate::shared::Shared;
 
@@ -58,12 +60,30 @@ impl ReadModel {
     /// Waits until the read model has all events that were durable when this was called.
     ///
     /// It sends a request to each range and forces an update there. Use it in tests and after a
-    /// rebuild, and not before each query.
+    /// rebuild. Before a query, use [`wait_for`](Self::wait_for) instead.
     ///
     /// # Errors
     ///
     /// Fails if a range has not caught up after the app's `call_timeout`. The error has the reason.
     pub async fn caught_up(&self) -> Result<(), ReadModelError> {
+        self.catch_up(self.layout.homes().collect()).await
+    }
+
+    /// Waits until the read model has the writes of a token, so that a later query sees them.
+    ///
+    /// It asks only the ranges that were written. They update at once, up to their latest events. An
+    /// empty token costs nothing.
+    ///
+    /// # Errors
+    ///
+    /// See [`caught_up`](Self::caught_up).
+    pub async fn wait_for(&self, token: &WriteToken) -> Result<(), ReadModelError> {
+        let written = Range::all().filter(|range| token.0.contains(range));
+        let homes = written.map(|range| self.layout.home(range)).collect();
+        self.catch_up(homes).await
+    }
+
+    async fn catch_up(&self, homes: BTreeSet<Range>) -> Result<(), ReadModelError> {
         let started = Instant::now();
         let wait = |home| async move {
             loop {
@@ -75,7 +95,7 @@ impl ReadModel {
                 }
             }
         };
-        let waited = try_join_all(self.layout.homes().map(wait)).await;
+        let waited = try_join_all(homes.into_iter().map(wait)).await;
         waited.map_err(|error| self.unavailable("wait for", &error))?;
         Ok(())
     }

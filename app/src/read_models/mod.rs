@@ -11,6 +11,7 @@ mod parts;
 #[cfg(feature = "postgres")]
 mod postgres;
 mod status;
+mod token;
 mod view;
 
 use std::collections::BTreeMap;
@@ -29,7 +30,8 @@ use self::parts::{Parts, Target};
 #[cfg(feature = "postgres")]
 pub use self::postgres::{PostgresReadModel, PostgresTarget};
 pub use self::status::ReadModelStatus;
-pub use self::view::{Page, View};
+pub use self::token::WriteToken;
+pub use self::view::{Index, IndexKey, IndexQuery, Page, PageRequest, View};
 use super::config::check_name;
 use super::deployment::Deployment;
 use super::ranges::Ranges;

@@ -89,6 +89,7 @@ fn build(app: &mut App) -> Result<Service, Failure> {
         row.get_or_insert_default().0.push(event.text.clone());
     };
     let view = app.view(&notes, "all-notes", update)?;
+    app.index_many(&view, "texts", |row| row.0.clone())?;
     let admin = app.admin();
     Ok(Service { notes, view, admin })
 }

@@ -1,21 +1,31 @@
 //! [`View`]: a read model with up to one row for each entity, kept in the entity's own store.
 
+mod entry;
+mod index;
+mod journals;
+mod key;
 mod projection;
+mod query;
 mod row;
 mod table;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use futures_util::future::try_join_all;
 use serde::Serialize;
+use treewarden_base::sync::MutexExt;
 use treewarden_entities::admin::Merge;
 use treewarden_runtime::Failure;
 
+use self::entry::{Definition, Span};
+pub use self::index::Index;
+pub use self::key::IndexKey;
 use self::projection::{Update, ViewTarget};
+pub use self::query::{IndexQuery, PageRequest};
 use self::row::{RowData, RowId};
 use self::table::Table;
 use super::{ReadModel, ReadModelError, ReadModelOptions, parse_key};
@@ -24,13 +34,18 @@ use crate::{App, AppError, DurableEntity, Entities, IntoKey, Stored};
 
 const PAGE_MAX: usize = 1000;
 
+/// The indexes of a view. They no longer change once the app has started.
+type Indexes = Arc<Mutex<Vec<Definition>>>;
+/// The rows of a page, and its [`next`](Page::next).
+type Encoded = (Vec<RowData>, Option<String>);
+
 impl App {
     /// Adds a view: a read model with up to one row for each entity, which needs no database.
     ///
     /// `update` gets the entity's row, its key and its next event, and creates, changes or removes
     /// the row. For a state-stored entity, each event is a whole state. The function must be
     /// deterministic and must not block. If it panics, the view is reported as failing at that event.
-    /// The row of a deleted entity is removed.
+    /// The row of a deleted entity is removed. To find rows by other keys, add an [index](Self::index).
     ///
     /// # Errors
     ///
@@ -49,8 +64,15 @@ impl App {
         let options = options.into();
         let update: Arc<Update<E, Row>> = Arc::new(update);
         let (name, version) = (Arc::<str>::from(&*options.name), options.version);
+        let indexes = Indexes::default();
+        let defined = indexes.clone();
         let target = move |ranges, store| ViewTarget::<E, Row> {
-            table: Table::new(store, ranges, name.clone(), version),
+            table: Table::new(
+                (ranges, store),
+                name.clone(),
+                version,
+                defined.locked().clone(),
+            ),
             update: update.clone(),
         };
         let (read_model, parts) = self.add_read_model::<E, _>(&options, target)?;
@@ -58,16 +80,22 @@ impl App {
         let (services, wait) = (&mut self.range_services, self.shared.call_timeout / 2);
         read_model.add_service(services, &parts, "ids", move |part, request| async move {
             let ((after, limit), table) = (request, &part.target.table);
-            let generation = table.built(&part.projection, wait).await?;
+            let generation = table.built(&part.projection, None, wait).await?;
             table.ids(generation, after, limit).await
         });
         read_model.add_service(services, &parts, "rows", move |part, ids| async move {
             let table = &part.target.table;
-            let generation = table.built(&part.projection, wait).await?;
+            let generation = table.built(&part.projection, None, wait).await?;
             table.rows(generation, ids).await
+        });
+        read_model.add_service(services, &parts, "entries", move |part, span| async move {
+            let (Span { index, .. }, table) = (&span, &part.target.table);
+            let generation = table.built(&part.projection, Some(index), wait).await?;
+            table.entries(generation, &span).await
         });
         Ok(View {
             read_model,
+            indexes,
             types: PhantomData,
         })
     }
@@ -76,13 +104,14 @@ impl App {
 /// The rows that [`App::view`] maintains. Any node can query them. Clones are cheap.
 ///
 /// Queries are eventually consistent: they may lack the latest events. It dereferences to
-/// [`ReadModel`], which has the status, `caught_up` and `rebuild`.
+/// [`ReadModel`], which has the status, `wait_for`, `caught_up` and `rebuild`.
 pub struct View<E, Row> {
     read_model: ReadModel,
+    indexes: Indexes,
     types: PhantomData<fn() -> (E, Row)>,
 }
 
-/// Consecutive rows of a [`View`].
+/// Consecutive rows of a [`View`] or an [`Index`]. An axum handler can return it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Page<Key, Row> {
@@ -127,31 +156,47 @@ impl<E: DurableEntity, Row: Stored> View<E, Row> {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page<E::Key, Row>, ReadModelError> {
-        if !(1..=PAGE_MAX).contains(&limit) {
-            return Err(ReadModelError::InvalidLimit(limit));
-        }
+        check_limit(limit)?;
         let read_model = &self.read_model;
         let page = page(read_model, after, limit).await;
-        let (rows, next) = page.map_err(|error| read_model.unavailable("list", &error))?;
-        let decode = |row: RowData| Ok((parse_key::<E>(row.key())?, row.decode()?));
-        let rows: Result<_, Failure> = rows.into_iter().map(decode).collect();
-        let rows = rows.map_err(|error| bad_row(read_model, &error))?;
-        Ok(Page { rows, next })
+        let page = page.map_err(|error| read_model.unavailable("list", &error))?;
+        decode_page::<E, Row>(read_model, page)
     }
 }
 
-/// Finds the IDs of a page in the owners' memory, and then reads only those rows.
-async fn page(
+fn check_limit(limit: usize) -> Result<(), ReadModelError> {
+    match limit {
+        1..=PAGE_MAX => Ok(()),
+        _ => Err(ReadModelError::InvalidLimit(limit)),
+    }
+}
+
+fn decode_page<E: DurableEntity, Row: Stored>(
     view: &ReadModel,
-    after: Option<&str>,
-    limit: usize,
-) -> Result<(Vec<RowData>, Option<String>), Failure> {
+    (rows, next): Encoded,
+) -> Result<Page<E::Key, Row>, ReadModelError> {
+    let decode = |row: RowData| Ok((parse_key::<E>(row.key())?, row.decode()?));
+    let rows: Result<_, Failure> = rows.into_iter().map(decode).collect();
+    let rows = rows.map_err(|error| bad_row(view, &error))?;
+    Ok(Page { rows, next })
+}
+
+/// Finds the IDs of a page, and then reads only those rows.
+async fn page(view: &ReadModel, after: Option<&str>, limit: usize) -> Result<Encoded, Failure> {
     let mut merge = Merge::<_, RowId>::new(view.layout.homes(), after, limit);
     while let Some(requests) = merge.requests() {
         let ask = |(home, request)| async move { view.call(home, "ids", &request).await };
         merge.add(try_join_all(requests.into_iter().map(ask)).await?);
     }
     let (ids, next) = merge.finish();
+    let rows = fetch_all(view, ids.into_iter().collect()).await?;
+    Ok((rows.into_values().collect(), next))
+}
+
+async fn fetch_all(
+    view: &ReadModel,
+    ids: BTreeSet<RowId>,
+) -> Result<BTreeMap<RowId, RowData>, Failure> {
     let mut by_home = BTreeMap::<_, Vec<_>>::new();
     for id in ids {
         let home = view.layout.home(id.range);
@@ -159,8 +204,7 @@ async fn page(
     }
     let fetches = by_home.into_iter();
     let found = try_join_all(fetches.map(|(home, ids)| fetch(view, home, ids))).await?;
-    let sorted: BTreeMap<_, _> = found.into_iter().flatten().collect();
-    Ok((sorted.into_values().collect(), next))
+    Ok(found.into_iter().flatten().collect())
 }
 
 /// Returns those of the rows that exist. The owner splits large responses.
@@ -194,6 +238,7 @@ impl<E, Row> Clone for View<E, Row> {
     fn clone(&self) -> Self {
         Self {
             read_model: self.read_model.clone(),
+            indexes: self.indexes.clone(),
             types: PhantomData,
         }
     }

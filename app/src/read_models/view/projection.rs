@@ -9,16 +9,15 @@ use treewarden_persistence::follow::{
 };
 use treewarden_runtime::Failure;
 
+use super::journals::RowChange;
 use super::row::{RowData, RowId};
 use super::table::Table;
 use crate::read_models::parts::Target;
 use crate::read_models::{key_text, parse_key};
 use crate::{DurableEntity, Model, Stored};
 
-/// The size of the rows that one batch may write, unless it has only one.
+/// The size of the rows and index entries that one batch may write, unless it has only one row.
 const BATCH_BYTES: usize = 4 << 20;
-/// About how many bytes a row needs in a transaction besides its key and its value.
-const ROW_OVERHEAD: usize = 128;
 
 pub(super) type Update<E, Row> = dyn Fn(&mut Option<Row>, &<E as DurableEntity>::Key, &<E as DurableEntity>::Event)
     + Send
@@ -90,25 +89,22 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             .map(|it| RowId::of(key_text::<E>(&it.1)))
             .collect();
         let mut rows = self.0.table.current(ids.clone());
-        let (mut changes, mut deleted, mut bytes) = (Vec::new(), Vec::new(), 0);
+        let (mut changes, mut bytes) = (Vec::new(), 0);
         for (id, (first, journal, events)) in ids.into_iter().zip(entities) {
             let before = rows.try_next().await?.expect("each ID has a result");
             let after = (self.0).apply(key_text::<E>(&journal), before.as_ref(), &events)?;
-            bytes += ROW_OVERHEAD + id.slot.len() + after.as_ref().map_or(0, RowData::size);
+            if after == before {
+                continue;
+            }
+            let change = RowChange::new(&self.0.table.indexes, id, before.as_ref(), after)?;
+            bytes += change.size();
             if bytes > BATCH_BYTES && first > 0 {
                 return Err(BatchTooLarge(first).into());
             }
-            if after.is_none() && events.iter().any(|it| matches!(it, Change::Deleted)) {
-                deleted.push(id);
-            } else if after != before {
-                changes.push((id, after));
-            }
+            changes.push(change);
         }
         // A state that was replaced during the build arrives only after the existing ones.
         let is_built = cursor.is_past_existing() && E::MODEL == Model::EventSourced;
-        self.0
-            .table
-            .commit(changes, deleted, cursor, is_built)
-            .await
+        self.0.table.commit(changes, cursor, is_built).await
     }
 }

@@ -1,7 +1,5 @@
 //! The identity and the encoded form of a row. Both are stored and sent as CBOR arrays.
 
-use std::fmt::Write;
-
 use bytes::Bytes;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
@@ -29,17 +27,28 @@ impl AsRef<str> for RowId {
 
 impl RowId {
     pub(super) fn of(key: &str) -> Self {
-        let mut slot = key.to_owned();
-        let range = Range::of(&slot);
-        if key.len() > KEY_BYTES_MAX {
-            // The result is longer than any key that is not cut, so the two cannot collide.
-            slot.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
-            for byte in digest(&SHA256, key.as_bytes()).as_ref() {
-                write!(slot, "{byte:02x}").expect("a string accepts all writes");
-            }
+        Self {
+            slot: shortened(key, KEY_BYTES_MAX),
+            range: Range::of(&key.to_owned()),
         }
-        Self { slot, range }
     }
+}
+
+/// Cuts a key that has more than `bytes_max` bytes, and appends its hash. The result is longer than
+/// any key that is not cut, so the two cannot collide.
+pub(super) fn shortened(key: &str, bytes_max: usize) -> String {
+    let mut text = key[..key.floor_char_boundary(bytes_max)].to_owned();
+    if key.len() > bytes_max {
+        text += &hex(digest(&SHA256, key.as_bytes()).as_ref().iter().copied());
+    }
+    text
+}
+
+pub(super) fn hex(bytes: impl Iterator<Item = u8>) -> String {
+    let digit = |value: u8| char::from(b"0123456789abcdef"[usize::from(value)]);
+    bytes
+        .flat_map(|it| [digit(it >> 4), digit(it & 15)])
+        .collect()
 }
 
 /// The text of a row's key, and the name, version and bytes of its [`Stored`] format.

@@ -1,5 +1,6 @@
 //! Read models of an app, in views and in PostgreSQL.
 
+mod indexes;
 mod postgres;
 mod views;
 

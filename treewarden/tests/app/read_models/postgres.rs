@@ -147,6 +147,28 @@ async fn events_count_once_through_a_kill_and_a_database_crash() {
 }
 
 #[tokio::test]
+async fn sql_query_after_a_token_sees_the_write() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let database = Database::new(server, "tokens");
+    let url = database.url();
+    let build = move |app: &mut App| {
+        let (accounts, target) = (app.entities::<Account>()?, PostgresTarget::new(&url)?);
+        let options = ReadModelOptions::new("balances").interval(Duration::from_secs(3600));
+        let balances = app.postgres_read_model(&accounts, options, &target, Balances)?;
+        Ok((accounts, balances))
+    };
+    let app = TestCluster::start(1, build).await.unwrap();
+    let (accounts, balances) = app.node(0);
+    for cents in ["1", "2", "3"] {
+        let (token, ()) = accounts.of("a").deposit(1).with_token().await.unwrap();
+        balances.wait_for(&token).await.unwrap();
+        assert_eq!(database.sql("SELECT cents FROM balances"), cents);
+    }
+}
+
+#[tokio::test]
 async fn hanging_batch_is_cancelled_without_an_effect() {
     let Some(server) = Server::shared() else {
         return;

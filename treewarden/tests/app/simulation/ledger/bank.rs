@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use treewarden::app::{
     ActivityContext, ActivityError, ActivityOptions, Admin, App, Context, Entities, EntityOptions,
-    Outcome, Schedule, Stored, View,
+    Index, Outcome, Schedule, Stored, View,
 };
 use treewarden::runtime::{Failure, System};
 
@@ -122,7 +122,7 @@ async fn screen(cx: ActivityContext, amount: i64) -> Result<i64, ActivityError> 
 }
 
 /// A state-stored entity that is often deleted. It is also the row of the view.
-#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Stored)]
 #[stored(name = "tally", version = 1)]
 pub(super) struct Tally(pub(super) i64);
 
@@ -155,6 +155,7 @@ pub(super) struct Bank {
     pub(super) accounts: Entities<Account>,
     pub(super) tallies: Entities<Tally>,
     pub(super) balances: View<Account, Tally>,
+    pub(super) by_balance: Index<Account, Tally, i64>,
     pub(super) system: System,
     /// It stops rising when the process would not respond to a health probe.
     pub(super) heartbeats: Arc<AtomicU64>,
@@ -204,6 +205,7 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
         Ok(Bank {
             accounts,
             tallies,
+            by_balance: app.index(&balances, "balance", |row| row.0)?,
             balances,
             system: app.system().clone(),
             heartbeats,

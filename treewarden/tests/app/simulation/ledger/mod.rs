@@ -160,6 +160,15 @@ async fn settled(bank: &Bank) -> Vec<Account> {
         Ok(())
     })
     .await;
+    eventually("the index has the rows of the view", async || {
+        let (token, ()) = bank.accounts.of(0).touch().with_token().await?;
+        let indexed = bank.by_balance.range(..).limit(ACCOUNTS);
+        let indexed = indexed.including(&token).await?;
+        let mut listed = bank.balances.list(None, ACCOUNTS).await?;
+        listed.rows.sort_by_key(|(_, row)| row.0);
+        same(indexed, listed)
+    })
+    .await;
     accounts
 }
 
