@@ -33,7 +33,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
-/// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
+/// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
 /// | `subscriptions_max` | 100,000 | the most open subscriptions in one process |
 /// | `drain_timeout` | `"10s"` | how long a stopping process waits for its outbox calls |
@@ -121,7 +121,7 @@ impl Default for Settings {
             handler_timeout: None,
             entity_memory_mib: None,
             idempotency_retention: Duration::from_secs(24 * 3600),
-            idempotency_keys_max: 10_000_000,
+            idempotency_keys_max: isize::MAX as usize,
             backlog_max: 1_000_000,
             subscriptions_max: 100_000,
             drain_timeout: Duration::from_secs(10),
@@ -284,8 +284,10 @@ impl AppConfig {
         self
     }
 
-    /// Limits the idempotency keys that one process keeps. Each takes up to 100 bytes of memory. At
-    /// the limit, calls with new keys fail with [`Busy`](super::CallError::Busy).
+    /// Limits the idempotency keys that one process keeps. By default there is no limit: they are
+    /// on disk, and each takes about 3.3 bytes of memory.
+    ///
+    /// At the limit, calls with new keys fail with [`Busy`](super::CallError::Busy).
     pub fn idempotency_keys_max(mut self, keys: usize) -> Self {
         self.settings.idempotency_keys_max = keys;
         self

@@ -1,4 +1,8 @@
-//! The sans-I/O index of the idempotency keys of one range. The replies stay in the journal.
+//! The sans-I/O table of the newest idempotency keys of one range. The replies stay in the journal,
+//! and older keys are [sealed].
+
+mod filter;
+mod sealed;
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -10,6 +14,8 @@ use ring::digest::{Context, SHA256};
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 
+pub(super) use self::sealed::Sealed;
+use self::sealed::{BLOCK_KEYS, Block};
 use super::records::{Record, Replied};
 use super::table::{Now, Table};
 
@@ -18,10 +24,12 @@ type Digest = [u8; 16];
 
 pub(super) struct Keys {
     sequences: HashMap<Digest, u64>,
-    /// The key of each record that has not expired, in the order of the journal.
+    /// The key of each record that is neither sealed nor expired, in the order of the journal.
     records: VecDeque<Digest>,
     /// The sequence number of the first of `records`.
     first: u64,
+    /// The number of records before that one that have not expired.
+    sealed: u64,
     /// The number of records in all ranges.
     total: Arc<AtomicUsize>,
 }
@@ -32,6 +40,7 @@ impl Keys {
             sequences: HashMap::new(),
             records: VecDeque::new(),
             first: 1,
+            sealed: 0,
             total,
         }
     }
@@ -52,11 +61,46 @@ impl Keys {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.records.is_empty()
+        self.records.is_empty() && self.sealed == 0
+    }
+
+    /// Starts an empty table after `count` sealed records that end at `last`.
+    fn start_after(&mut self, last: u64, count: u64) {
+        (self.first, self.sealed) = (last + 1, count);
+        self.total.fetch_add(count as usize, Ordering::Relaxed);
+    }
+
+    fn last_sealed(&self) -> Option<u64> {
+        (self.sealed > 0).then(|| self.first - 1)
+    }
+
+    /// Returns the whole blocks that the records form, the oldest first.
+    fn blocks(&self) -> impl Iterator<Item = Block> {
+        let size = BLOCK_KEYS as usize;
+        (size..=self.records.len())
+            .step_by(size)
+            .map(move |end| Block {
+                last: self.first + end as u64 - 1,
+                digests: self
+                    .records
+                    .range(end - size..end)
+                    .flat_map(short)
+                    .collect(),
+            })
     }
 
     /// Forgets the records up to this sequence number.
     pub(super) fn expire(&mut self, sequence: u64) {
+        self.seal(sequence);
+        let expired = self
+            .sealed
+            .saturating_sub((self.first - 1).saturating_sub(sequence));
+        self.sealed -= expired;
+        self.total.fetch_sub(expired as usize, Ordering::Relaxed);
+    }
+
+    /// Frees the memory of the records up to this sequence number.
+    fn seal(&mut self, sequence: u64) {
         while self.first <= sequence
             && let Some(digest) = self.records.pop_front()
         {
@@ -65,7 +109,7 @@ impl Keys {
                 self.sequences.remove(&digest);
             }
             self.first += 1;
-            self.total.fetch_sub(1, Ordering::Relaxed);
+            self.sealed += 1;
         }
         if self.records.len() < self.records.capacity() / 4 || self.records.is_empty() {
             self.records.shrink_to_fit();
@@ -76,7 +120,8 @@ impl Keys {
 
 impl Drop for Keys {
     fn drop(&mut self) {
-        self.total.fetch_sub(self.records.len(), Ordering::Relaxed);
+        self.total
+            .fetch_sub(self.records.len() + self.sealed as usize, Ordering::Relaxed);
     }
 }
 
@@ -98,6 +143,11 @@ fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Digest {
     }
     let hash = hash.finish();
     *hash.as_ref().first_chunk().expect("SHA-256 has 32 bytes")
+}
+
+/// Returns the part of a key's digest that is stored.
+fn short(digest: &Digest) -> [u8; 8] {
+    *digest.first_chunk().expect("a digest has 16 bytes")
 }
 
 /// Returns the digest of a command, which is stored. It ignores the order of fields and of map

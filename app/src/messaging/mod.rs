@@ -10,7 +10,7 @@
 //! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
 //! | `activity/NAME` | the same, as the outbox of [`activities`] | [`courier`] |
 //! | `received` | [`receipts`] | [`upkeep`] |
-//! | `idempotency`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
+//! | `idempotency`, `key-digests`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and [`handover`] | |
 //!
 //! The worker of an unused range is a task that waits for a notification.
@@ -90,7 +90,7 @@ pub(super) struct Messaging {
     quarantine: Arc<Quarantine>,
     started: Instant,
     is_cluster: bool,
-    /// The number of idempotency keys in memory.
+    /// The number of idempotency keys in the ranges of this process.
     keys: Arc<AtomicUsize>,
     keys_max: usize,
     retention: Duration,

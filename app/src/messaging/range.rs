@@ -18,7 +18,7 @@ use treewarden_resilience::backoff::{BackoffConfig, Jitter};
 use treewarden_runtime::Failure;
 
 use super::holds::Holds;
-use super::keys::Keys;
+use super::keys::{Keys, Sealed};
 use super::ledger::{Kind, Ledger};
 use super::outbox::{is_outbox, rules_for_a_range};
 use super::receipts::Receipts;
@@ -66,6 +66,7 @@ pub(crate) struct RangeState {
     pub(super) timers: Arc<Followed<Ledger>>,
     pub(super) receipts: Arc<Followed<Receipts>>,
     pub(super) keys: Arc<Followed<Keys>>,
+    pub(super) sealed: Sealed,
     outboxes: Mutex<BTreeMap<Arc<str>, Arc<Followed<Ledger>>>>,
     /// The number of the last entity incarnation that has used this state.
     pub(super) writers: AtomicU32,
@@ -91,6 +92,7 @@ impl RangeState {
             let (journal, backlog) = (journal(kind.name()), messaging.backlog.clone());
             follow(journal, Ledger::new(kind, entity_rules(), backlog))
         };
+        let keys = Followed::new(journal(records::KEYS), Keys::new(messaging.keys.clone()));
         Self {
             range,
             holds: Holds::new(range, store, messaging.quarantine.clone()),
@@ -98,7 +100,8 @@ impl RangeState {
             messages: ledger(Kind::Messages),
             timers: ledger(Kind::Timers),
             receipts: Followed::new(journal(records::RECEIPTS), Receipts::default()),
-            keys: Followed::new(journal(records::KEYS), Keys::new(messaging.keys.clone())),
+            sealed: Sealed::new(range, &keys),
+            keys,
             outboxes: Mutex::default(),
             writers: AtomicU32::new(0),
             workers: AtomicU32::new(0),

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, TRIED, now_ms};
-use treewarden_persistence::{Journal, ReadError, Store};
+use treewarden_persistence::{Journal, Store};
 use treewarden_runtime::Failure;
 
 pub(super) use self::schedules::Tick;
@@ -333,6 +333,7 @@ impl Session {
         command: &[u8],
         recode: Recode,
     ) -> Result<Admission, Refusal> {
+        self.state.sealed.open().await.map_err(unavailable)?;
         let keys = &self.state.keys;
         load(keys, &mut self.has_keys).await?;
         let (mut first, sequence) = keys.view(self.writer, |keys, marks| {
@@ -340,7 +341,14 @@ impl Session {
             (marked.cloned(), keys.find(entity, key))
         });
         if let (None, Some(sequence)) = (&first, sequence) {
-            first = read_reply(keys, sequence).await.map_err(unavailable)?;
+            first = keys.record(sequence).await.map_err(unavailable)?;
+        } else if first.is_none() {
+            first = self
+                .state
+                .sealed
+                .find(entity, key)
+                .await
+                .map_err(unavailable)?;
         }
         match first {
             Some(first) => match is_repeated(&first, command, recode) {
@@ -539,23 +547,6 @@ fn admit_effects(
         })?;
     }
     Ok(lineage)
-}
-
-/// Returns `None` if the record has just expired.
-async fn read_reply<T: Table>(
-    keys: &Followed<T>,
-    sequence: u64,
-) -> Result<Option<Replied>, Failure> {
-    let mut replay = keys.journal.replay(sequence..=sequence);
-    let event = match replay.next().await {
-        Err(ReadError::Gone { .. }) => return Ok(None),
-        events => events?.and_then(|events| events.iter().next()),
-    };
-    let replied = event.ok_or_else(|| "it is missing".into());
-    let replied = replied.and_then(|event| Replied::of_event(&event));
-    Ok(Some(
-        replied.map_err(|cause| keys.unreadable(sequence, &cause))?,
-    ))
 }
 
 /// Returns the delay that keeps a periodic timer on its schedule, and skips the ticks that were

@@ -19,8 +19,10 @@ use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::now_ms;
-use treewarden_persistence::{Event, Journal};
+use treewarden_persistence::{Event, Journal, ReadError};
 use treewarden_runtime::Failure;
+
+use super::records::Record;
 
 /// One moment on both clocks.
 #[derive(Clone, Copy)]
@@ -102,6 +104,32 @@ impl<T: Table> Followed<T> {
         let state = self.state.locked();
         let marks = state.marks.range((writer, 0)..=(writer, u64::MAX));
         view(&state.table, &mut marks.map(|(_, (mark, _))| mark))
+    }
+
+    /// Starts a table that has read nothing after the event `read`. `start` accounts for the others.
+    pub(super) fn skip_to(&self, read: u64, start: impl FnOnce(&mut T)) {
+        let mut state = self.state.locked();
+        debug_assert_eq!(state.read, 0);
+        state.read = read;
+        start(&mut state.table);
+    }
+
+    /// Reads one event from the storage. Returns `None` if it has been deleted.
+    pub(super) async fn record<R: Record>(&self, sequence: u64) -> Result<Option<R>, Failure> {
+        if sequence < self.journal.first_sequence() {
+            return Ok(None);
+        }
+        let mut replay = self.journal.replay(sequence..=sequence);
+        let event = match replay.next().await {
+            Err(ReadError::Gone { .. }) => return Ok(None),
+            events => events?.and_then(|events| events.iter().next()),
+        };
+        let record = event
+            .ok_or_else(|| "it is missing".into())
+            .and_then(|event| R::of_event(&event));
+        record
+            .map(Some)
+            .map_err(|cause| self.unreadable(sequence, &cause))
     }
 
     /// Notes a write that is about to be submitted.

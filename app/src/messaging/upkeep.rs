@@ -22,7 +22,7 @@ const EXPIRY_STEP: (Duration, Duration) = (Duration::from_secs(30), Duration::fr
 /// The receipts of a range are merged when their journal has this many events.
 const RECEIPTS_MAX: u64 = 2048;
 
-/// Deletes the keys of a range as they expire. It returns only after an error.
+/// Seals the keys of a range, and deletes them as they expire. It returns only after an error.
 pub(super) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure {
     let Err(error) = try_expire(state, messaging).await;
     error
@@ -36,6 +36,7 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         Some(it) => KeyAges::decode(&it.name, it.version, &it.payload).map_err(Failure::boxed)?,
         None => KeyAges::default(),
     };
+    state.sealed.start().await?;
     loop {
         keys.settle().await?;
         let Some(newest) = keys.with(|keys, read| (!keys.is_empty()).then_some(read)) else {
@@ -47,13 +48,14 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         let step = (started.elapsed() / 2).clamp(EXPIRY_STEP.0, EXPIRY_STEP.1);
         let due = observed + step.min(retention / 16) + Duration::from_millis(1);
         // Under steady load a notification can always be ready, and the timeout would not fire.
-        while now() < due && timeout_at(due, keys.woken_at(u64::MAX)).await.is_ok() {
+        while now() < due {
+            let full_at = state.sealed.seal().await?;
+            let _ = timeout_at(due, keys.woken_at(full_at)).await;
             keys.settle().await?;
         }
         ages.advance((now() - observed).as_millis() as u64);
         if let Some(expired) = ages.take_expired(retention.as_millis() as u64) {
-            keys.with(|keys, _| keys.expire(expired));
-            delete_to(&keys.journal, expired).await?;
+            state.sealed.expire(expired).await?;
         }
         let record = ages.encode();
         match journal

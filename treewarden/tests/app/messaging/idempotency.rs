@@ -30,6 +30,61 @@ async fn repeated_call_returns_the_first_reply_also_after_a_crash() {
     assert_eq!(notes(&app, "a").await.len(), 2);
 }
 
+/// Makes enough calls for several blocks of digests, and returns their replies.
+async fn append_many(app: &Cluster) -> Vec<usize> {
+    let mut replies = Vec::new();
+    for batch in 0..20 {
+        let call = |number| {
+            app.node(0)
+                .of("a")
+                .append(HashMap::new())
+                .idempotency_key(format!("{batch}/{number}"))
+                .into_future()
+        };
+        replies.extend(
+            futures_util::future::try_join_all((0..30).map(call))
+                .await
+                .unwrap(),
+        );
+    }
+    replies
+}
+
+#[tokio::test]
+async fn keys_are_sealed_in_blocks_while_the_app_runs() {
+    let (mut app, _) = start().await;
+    append_many(&app).await;
+    // The stop can overtake the second block.
+    assert!((1..=2).contains(&stored_events(&mut app, "/key-digests").await));
+}
+
+#[test]
+fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
+    crate::app::simulate_small(async || {
+        let (backups, minute) = (treewarden_test_support::temp_dir(), Duration::from_secs(60));
+        let (dir, build) = (backups.path().to_owned(), |app: &mut App| {
+            probes(app, &Script::default())
+        });
+        let app = TestClusterBuilder::new(1)
+            .configure(move |it| it.backup_dir(&dir).backup_every(minute));
+        let mut app = app.start(build).await.unwrap();
+        let first = append_many(&app).await;
+        crash(&mut app).await;
+        assert_eq!(append_many(&app).await, first);
+        assert_eq!(append(&app, "a", "0/0").await, Err(CallError::KeyReused));
+        tokio::time::sleep(3 * minute).await;
+        drop(app);
+
+        let app = TestClusterBuilder::new(1).configure(move |it| it.restore_from(backups.path()));
+        let app = app.start(build).await.unwrap();
+        assert_eq!(append_many(&app).await, first);
+        assert_eq!(metric(app.system(0), KEYS, ""), 600.0);
+        app.advance(48 * 60 * minute).await;
+        assert_eq!(metric(app.system(0), KEYS, ""), 0.0);
+        assert_eq!(append(&app, "a", "0/0").await, Ok(601));
+    });
+}
+
 #[tokio::test]
 async fn key_with_another_command_is_refused_with_status_422() {
     let (app, _) = start().await;

@@ -1,0 +1,347 @@
+//! [`Sealed`]: finds the older idempotency keys of a range, which are not in its table.
+//!
+//! The digests of each 256 consecutive keys become a [`Block`] in the journal `key-digests`. A
+//! [`Filter`] follows that journal from the first lookup on, so a new key needs no read.
+//!
+//! - Blocks are derived data. Release 0.1.2 ignores them, and may add and expire keys in between.
+//! - A key leaves the table only after its block is durable, and a lookup tries the table first.
+//! - The blocks have no gap, except for keys that the journal no longer has.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
+use treewarden_persistence::{AppendError, Expected, NewEvent};
+use treewarden_runtime::Failure;
+
+use super::filter::Filter;
+use super::{Keys, digest, short};
+use crate::messaging::records::{Record, Replied};
+use crate::messaging::table::Followed;
+use crate::messaging::upkeep::delete_to;
+use crate::ranges::Range;
+
+/// This is part of the stored format.
+pub(super) const BLOCK_KEYS: u64 = 256;
+/// The most blocks in one append.
+const APPENDED_MAX: usize = 32;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Block {
+    /// The sequence number of its last key.
+    pub(super) last: u64,
+    /// Eight bytes for each key, in the order of the journal.
+    pub(super) digests: Bytes,
+}
+
+impl Record for Block {
+    const NAME: &str = "key-digests";
+}
+
+impl Block {
+    pub(super) fn digests(&self) -> &[[u8; 8]] {
+        self.digests.as_chunks().0
+    }
+}
+
+pub(in crate::messaging) struct Sealed {
+    keys: Arc<Followed<Keys>>,
+    blocks: Arc<Followed<Filter>>,
+    opened: OnceCell<()>,
+}
+
+impl Sealed {
+    pub(crate) fn new(range: Range, keys: &Arc<Followed<Keys>>) -> Self {
+        let journal = keys.journal.store().journal(range.journal(Block::NAME));
+        Self {
+            keys: keys.clone(),
+            blocks: Followed::new(journal, Filter::default()),
+            opened: OnceCell::new(),
+        }
+    }
+
+    /// Lets the table start after the last block. It must succeed before the table reads anything.
+    pub(crate) async fn open(&self) -> Result<(), Failure> {
+        self.opened
+            .get_or_try_init(|| Box::pin(self.skip_sealed()))
+            .await
+            .copied()
+    }
+
+    async fn skip_sealed(&self) -> Result<(), Failure> {
+        let (journal, first) = (&self.blocks.journal, self.keys.journal.first_sequence());
+        let Some((id, block)) = self.newest().await?.filter(|it| it.1.last >= first) else {
+            return Ok(());
+        };
+        // A repair of the store can have removed events from either journal.
+        let count = block.last + 1 - first;
+        if count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
+            && block.last <= self.keys.journal.last_sequence()
+            && let Some(Replied { entity, key, .. }) = self.keys.record(block.last).await?
+            && block.digests().last() == Some(&short(&digest([entity, key])))
+        {
+            self.keys
+                .skip_to(block.last, |keys| keys.start_after(block.last, count));
+            return Ok(());
+        }
+        tracing::warn!(target: "treewarden::app", ?journal, "the digests do not match the idempotency keys; rebuilding them");
+        journal.delete_to(id).await?;
+        Ok(())
+    }
+
+    async fn newest(&self) -> Result<Option<(u64, Block)>, Failure> {
+        let id = self.blocks.journal.last_sequence();
+        Ok(self.blocks.record(id).await?.map(|block| (id, block)))
+    }
+
+    /// Returns the newest record of a key that the table did not have.
+    pub(crate) async fn find(&self, entity: &str, key: &str) -> Result<Option<Replied>, Failure> {
+        let Some(last) = self.keys.with(|keys, _| keys.last_sealed()) else {
+            return Ok(None);
+        };
+        if self.blocks.with(|filter, _| filter.last < last) {
+            Box::pin(self.load()).await?;
+        }
+        let wanted = short(&digest([entity, key]));
+        for id in self
+            .blocks
+            .with(|filter, _| filter.candidates(&wanted))
+            .into_iter()
+            .rev()
+        {
+            if let Some(replied) = Box::pin(self.find_in(id, wanted, (entity, key))).await? {
+                return Ok(Some(replied));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn load(&self) -> Result<(), Failure> {
+        loop {
+            let first = self.blocks.journal.first_sequence();
+            match self.blocks.catch_up().await {
+                // An expiry has overtaken the replay.
+                Err(_) if self.blocks.journal.first_sequence() > first => {}
+                loaded => return loaded,
+            }
+        }
+    }
+
+    async fn find_in(
+        &self,
+        id: u64,
+        wanted: [u8; 8],
+        names: (&str, &str),
+    ) -> Result<Option<Replied>, Failure> {
+        let Some(block) = self.blocks.record::<Block>(id).await? else {
+            return Ok(None);
+        };
+        for (sequence, digest) in (0..=block.last).rev().zip(block.digests().iter().rev()) {
+            if *digest == wanted
+                && let Some(replied) = self.keys.record::<Replied>(sequence).await?
+                && (&*replied.entity, &*replied.key) == names
+            {
+                return Ok(Some(replied));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Prepares a worker, which alone seals and expires keys.
+    pub(crate) async fn start(&self) -> Result<(), Failure> {
+        self.open().await?;
+        // An earlier worker may have been dropped while it wrote a block.
+        self.keys.settle().await?;
+        if let Some((_, block)) = self.newest().await? {
+            self.keys.with(|keys, _| keys.seal(block.last));
+        }
+        Ok(())
+    }
+
+    /// Moves all whole blocks out of the table. Returns the sequence number at which to do it again.
+    pub(crate) async fn seal(&self) -> Result<u64, Failure> {
+        loop {
+            let (blocks, next) = self.keys.with(|keys, read| {
+                let missing = BLOCK_KEYS - keys.records.len() as u64 % BLOCK_KEYS;
+                (
+                    Vec::from_iter(keys.blocks().take(APPENDED_MAX)),
+                    read + missing,
+                )
+            });
+            let Some(last) = blocks.last().map(|block| block.last) else {
+                return Ok(next);
+            };
+            let records: Vec<_> = blocks.iter().map(Block::encode).collect();
+            let events: Vec<_> = records
+                .iter()
+                .map(|it| NewEvent::new(Block::NAME, 1, it))
+                .collect();
+            match self.blocks.journal.append(Expected::Any, &events).await {
+                Ok(_) => self.keys.with(|keys, _| keys.seal(last)),
+                Err(AppendError::Full(_)) => return Ok(next),
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    /// Deletes the keys up to this sequence number, and the blocks that have no other keys.
+    pub(crate) async fn expire(&self, sequence: u64) -> Result<(), Failure> {
+        delete_to(&self.keys.journal, sequence).await?;
+        // On a full disk they stay in the table too, so that the next block leaves no gap.
+        let deleted = self.keys.journal.first_sequence() - 1;
+        let sealed = self.keys.with(|keys, _| {
+            keys.expire(deleted);
+            keys.sealed
+        });
+        let journal = &self.blocks.journal;
+        let expired = journal
+            .last_sequence()
+            .saturating_sub(sealed.div_ceil(BLOCK_KEYS));
+        if expired >= journal.first_sequence() {
+            delete_to(journal, expired).await?;
+            self.blocks
+                .with(|filter, read| filter.expire(expired, read));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::Ordering;
+
+    use treewarden_persistence::Store;
+    use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+    use treewarden_test_support::seeds::Random;
+
+    use super::*;
+
+    async fn open(store: &Store, journal: &str) -> Sealed {
+        let keys = Followed::new(store.journal(journal), Keys::new(Arc::default()));
+        let sealed = Sealed::new(Range(0), &keys);
+        sealed.start().await.unwrap();
+        sealed
+    }
+
+    /// Adds records whose keys are the name of the journal and their sequence numbers.
+    async fn add(store: &Store, name: &str, count: u64) {
+        let journal = store.journal(name);
+        let first = journal.last_sequence() + 1;
+        let record = |at_ms| {
+            let [command, reply, outline] = Default::default();
+            Replied {
+                entity: name.into(),
+                key: format!("{at_ms}"),
+                at_ms,
+                command,
+                reply,
+                outline,
+            }
+            .encode()
+        };
+        let records: Vec<_> = (first..first + count).map(record).collect();
+        let events: Vec<_> = records
+            .iter()
+            .map(|it| NewEvent::new(Replied::NAME, 1, it))
+            .collect();
+        journal.append(Expected::Any, &events).await.unwrap();
+    }
+
+    async fn has(sealed: &Sealed, sequence: u64) -> bool {
+        let (entity, key) = (sealed.keys.journal.name(), sequence.to_string());
+        sealed
+            .keys
+            .with(|keys, _| keys.find(entity, &key))
+            .is_some()
+            || sealed.find(entity, &key).await.unwrap().is_some()
+    }
+
+    async fn store(seed: u64) -> (SimulatedDisk, Store) {
+        let disk = SimulatedDisk::seeded(seed).file_length(16 << 20);
+        let store = Store::open(disk.storage()).await.unwrap();
+        (disk, store)
+    }
+
+    #[tokio::test]
+    async fn start_loads_only_the_newest_keys_and_a_new_key_needs_no_read() {
+        let (disk, store) = store(0).await;
+        add(&store, "$a", 40 * BLOCK_KEYS + 3).await;
+        open(&store, "$a").await.seal().await.unwrap();
+        let sealed = Sealed::new(
+            Range(0),
+            &Followed::new(store.journal("$a"), Keys::new(Arc::default())),
+        );
+        sealed.open().await.unwrap();
+        sealed.keys.catch_up().await.unwrap();
+        assert_eq!(sealed.keys.with(|keys, _| keys.records.len()), 3);
+        assert_eq!(sealed.blocks.with(|_, read| read), 0);
+        assert!(has(&sealed, 1).await);
+        disk.inject(Operation::Read, 0, Fault::Fails);
+        for new in 20_000..20_100 {
+            assert!(!has(&sealed, new).await);
+        }
+        sealed.find("$a", "5000").await.map(drop).unwrap_err();
+    }
+
+    #[tokio::test]
+    async fn digests_of_another_history_are_rebuilt() {
+        let (_disk, store) = store(0).await;
+        for (journal, count) in [("$a", 600), ("$b", 600), ("$c", 300)] {
+            add(&store, journal, count).await;
+            let sealed = open(&store, journal).await;
+            sealed.seal().await.unwrap();
+            assert!(has(&sealed, 1).await && has(&sealed, count).await);
+        }
+    }
+
+    #[tokio::test]
+    async fn old_keys_are_found_across_restarts_rollbacks_and_full_disks() {
+        for seed in 0..6 {
+            let ((disk, store), mut random) = (store(seed).await, Random::new(seed));
+            let (mut sealed, journal) = (open(&store, "$a").await, store.journal("$a"));
+            for _ in 0..30 {
+                add(&store, "$a", 1 + random.below(400)).await;
+                let last = journal.last_sequence();
+                let expired = last
+                    .saturating_sub(random.below(1200))
+                    .max(journal.first_sequence());
+                sealed.keys.catch_up().await.unwrap();
+                match random.below(8) {
+                    0 => sealed = open(&store, "$a").await,
+                    1 => {
+                        // Release 0.1.2 knows only the journal of the keys.
+                        journal.delete_to(expired).await.unwrap();
+                        sealed = open(&store, "$a").await;
+                    }
+                    2 => sealed.expire(expired).await.unwrap(),
+                    3 => {
+                        disk.inject(Operation::Append, 0, Fault::IsFull);
+                        sealed.expire(last).await.unwrap();
+                    }
+                    _ => drop(sealed.seal().await.unwrap()),
+                }
+                let first = journal.first_sequence();
+                for key in [
+                    first - 1,
+                    first,
+                    last,
+                    last + 1,
+                    first + random.below(last + 2 - first),
+                ] {
+                    assert_eq!(
+                        has(&sealed, key).await,
+                        (first..=last).contains(&key),
+                        "seed {seed}, key {key}"
+                    );
+                }
+                let total = sealed
+                    .keys
+                    .with(|keys, _| keys.total.load(Ordering::Relaxed));
+                assert_eq!(total as u64, last + 1 - first);
+            }
+            sealed.expire(journal.last_sequence()).await.unwrap();
+            assert!(sealed.newest().await.unwrap().is_none());
+        }
+    }
+}
