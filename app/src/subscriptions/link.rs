@@ -59,7 +59,7 @@ pub(super) struct Link {
 #[derive(Default)]
 struct State {
     feeds: BTreeMap<u64, Feed>,
-    ids: BTreeMap<String, u64>,
+    ids: BTreeMap<Box<str>, u64>,
     last_id: u64,
     /// The session has been sent the feeds up to this ID.
     announced: u64,

@@ -52,7 +52,7 @@ pub(super) struct Watchers {
     sessions: Mutex<BTreeMap<u64, Arc<Session>>>,
     /// The number of sessions. Commits take no lock while it is 0.
     count: AtomicUsize,
-    by_journal: DashMap<String, Vec<(Arc<Session>, u64)>>,
+    by_journal: DashMap<Box<str>, Vec<(Arc<Session>, u64)>>,
     pub(super) sent: AtomicU64,
 }
 
@@ -65,7 +65,8 @@ struct Session {
 
 #[derive(Default)]
 struct State {
-    watches: BTreeMap<u64, Watch>,
+    /// Rising IDs leave the nodes of a map half empty, so the box saves memory.
+    watches: BTreeMap<u64, Box<Watch>>,
     changed: VecDeque<u64>,
     is_used: bool,
     /// Whether an entity has stopped with a write that may still become durable.
@@ -106,7 +107,7 @@ impl State {
         let ids = self.changed.drain(..count.min(self.changed.len()));
         let take = |id| {
             let watch = self.watches.get_mut(&id)?;
-            Some((id, watch.change.take()?, watch.clone()))
+            Some((id, watch.change.take()?, Watch::clone(watch)))
         };
         ids.filter_map(take).collect()
     }
@@ -160,7 +161,7 @@ impl Watchers {
 
     fn notify(&self, name: [&str; 3], change: Change, is_durable: bool) {
         if self.has_sessions()
-            && let Some(watches) = self.by_journal.get(&name.concat())
+            && let Some(watches) = self.by_journal.get(&*name.concat())
         {
             for (session, id) in watches.iter() {
                 let mut state = session.state.locked();
@@ -188,10 +189,10 @@ impl Watchers {
     fn add(&self, session: &Arc<Session>, id: u64, watch: Watch) {
         let (since, deletes) = (watch.floor, false);
         let listed = self.by_journal.entry(watch.source.journal.clone());
-        let mut listed = listed.or_default();
+        let mut listed = listed.or_insert_with(|| Vec::with_capacity(1));
         listed.push((session.clone(), id));
         let mut state = session.state.locked();
-        state.watches.insert(id, watch);
+        state.watches.insert(id, Box::new(watch));
         state.mark(id, Change { since, deletes });
     }
 

@@ -21,7 +21,7 @@ const LAST_BYTES_MAX: usize = 4 << 20;
 /// The journal of an entity.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Source {
-    pub(super) journal: String,
+    pub(super) journal: Box<str>,
     /// Whether it has only the latest state.
     pub(super) is_state: bool,
 }

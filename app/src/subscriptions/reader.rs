@@ -52,7 +52,7 @@ impl Reader {
         }
         let too_many = |_| hub.counts.ended(SubscriptionError::TooMany(hub.limit));
         hub.places.try_acquire().map_err(too_many)?.forget();
-        let journal = [entity_type, "/", key].concat();
+        let journal = [entity_type, "/", key].concat().into();
         Ok(Box::new(Self {
             _counted: hub.counts.types[entity_type].open.enter(),
             hub,
