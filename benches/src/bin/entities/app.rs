@@ -19,7 +19,7 @@ use treewarden::volumes::{Volumes, VolumesConfig};
 
 use crate::cluster::{CALLERS, callers, data_directory, settings, until_settled};
 
-const NAMES: [&str; 3] = ["a", "b", "c"];
+pub(crate) const NAMES: [&str; 3] = ["a", "b", "c"];
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -64,7 +64,11 @@ impl StateStored for ByHand {
     }
 }
 
-fn node_config(name: &str, seed: Option<SocketAddr>, dir: &Path) -> Result<NodeConfig, Failure> {
+pub(crate) fn node_config(
+    name: &str,
+    seed: Option<SocketAddr>,
+    dir: &Path,
+) -> Result<NodeConfig, Failure> {
     let voters = ConsensusSettings::new(NAMES, dir.join("consensus"))?;
     Ok(settings(name, seed).consensus(voters))
 }

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 
 use lexopt::prelude::*;
 
+use crate::live::Sizes;
 use crate::measure::Workload;
 use crate::systems::System;
 
@@ -11,6 +12,7 @@ pub(crate) const HELP: &str = "\
 entities: what a small actor costs that is found by its key
 
 Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT]
+       entities live [--nodes 1|3] [--subscribers COUNT] [--rows COUNT]
 
   --quick          one round with a tenth of the keys; else five rounds, of which the median counts
   --system NAME    entities, persistent, app, actors, ractor, kameo, actix, file; default: all
@@ -26,6 +28,12 @@ Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT
   counter  commands of 1000 callers to state-stored entities on three nodes, under App and assembled by hand
   regions  changes of 1000 callers, until another region has them all on its disk
 
+`live` checks the gates of an app's subscriptions and indexed views. A count of 0 leaves its part out.
+
+  --nodes 1|3          a single process, or a cluster on volumes (default 1)
+  --subscribers COUNT  the subscribers of one entity (default 10000)
+  --rows COUNT         the rows of the view, which is also queried at a tenth of them (default 1000000)
+
 Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 the flags make no sense
 ";
 
@@ -35,6 +43,7 @@ pub(crate) enum Command {
     /// In a process of its own.
     Measure(System, Workload, u64),
     Compare(Plan),
+    Live(Sizes),
 }
 
 /// What is to be compared.
@@ -59,6 +68,7 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
     while let Some(arg) = parser.next()? {
         match arg {
             Short('h') | Long("help") => return Ok(Command::Help),
+            Value(command) if command == "live" => return parse_live(parser),
             Long("quick") => (plan.rounds, plan.keys) = (1, 50_000),
             Long("system") => plan.systems.push(named(parser.value()?, System::named)?),
             Long("only") => plan
@@ -85,6 +95,27 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         plan.workloads = Workload::ALL.into();
     }
     Ok(Command::Compare(plan))
+}
+
+fn parse_live(mut parser: lexopt::Parser) -> Result<Command, lexopt::Error> {
+    let mut sizes = Sizes {
+        nodes: 1,
+        subscribers: 10_000,
+        rows: 1_000_000,
+    };
+    while let Some(arg) = parser.next()? {
+        match arg {
+            Short('h') | Long("help") => return Ok(Command::Help),
+            Long("nodes") => sizes.nodes = parser.value()?.parse()?,
+            Long("subscribers") => sizes.subscribers = parser.value()?.parse()?,
+            Long("rows") => sizes.rows = parser.value()?.parse()?,
+            _ => return Err(arg.unexpected()),
+        }
+    }
+    match sizes.nodes {
+        1 | 3 => Ok(Command::Live(sizes)),
+        _ => Err("--nodes must be 1 or 3".into()),
+    }
 }
 
 fn named<T>(value: OsString, find: fn(&str) -> Option<T>) -> Result<T, lexopt::Error> {

@@ -8,6 +8,7 @@
 //! - `measure`: the workloads, once for every system
 //! - `systems`, `persistent`: the systems
 //! - `cluster`, `regions`: the workloads with several nodes, which share one process and its two workers
+//! - `live`: the gates of subscriptions and indexed views
 //! - `report`: the processes, the table and the gates
 
 use std::process::ExitCode;
@@ -16,6 +17,7 @@ mod account;
 mod app;
 mod cli;
 mod cluster;
+mod live;
 mod measure;
 #[expect(dead_code, reason = "the peak is for other benchmarks")]
 #[path = "../../memory.rs"]
@@ -24,6 +26,17 @@ mod persistent;
 mod regions;
 mod report;
 mod systems;
+
+fn exit_code(has_met_gates: Result<bool, impl std::fmt::Display>) -> ExitCode {
+    match has_met_gates {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("entities: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
 
 fn main() -> ExitCode {
     match cli::parse(std::env::args_os()) {
@@ -35,14 +48,8 @@ fn main() -> ExitCode {
             println!("{}", system.measure(workload, count));
             ExitCode::SUCCESS
         }
-        Ok(cli::Command::Compare(plan)) => match report::compare(&plan) {
-            Ok(true) => ExitCode::SUCCESS,
-            Ok(false) => ExitCode::FAILURE,
-            Err(error) => {
-                eprintln!("entities: {error}");
-                ExitCode::FAILURE
-            }
-        },
+        Ok(cli::Command::Compare(plan)) => exit_code(report::compare(&plan)),
+        Ok(cli::Command::Live(sizes)) => exit_code(live::run(sizes)),
         Err(error) => {
             eprintln!("entities: {error}");
             ExitCode::from(2)
