@@ -66,6 +66,8 @@ mod store;
 #[cfg(feature = "actors")]
 pub mod timers;
 
+#[doc(hidden)]
+pub use log::index::IndexCache;
 pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
 #[doc(hidden)]
 pub use store::gathering::Gathering;

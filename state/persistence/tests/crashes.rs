@@ -13,7 +13,7 @@ use treewarden_persistence::storage::{
     Fault, Operation, SimulatedDisk, SimulatedStorage, StorageErrorKind,
 };
 use treewarden_persistence::{
-    AppendError, Expected, Journal, NewEvent, OpenError, ReadError, Store, StoreOptions,
+    AppendError, Expected, IndexCache, Journal, NewEvent, OpenError, ReadError, Store, StoreOptions,
 };
 
 /// What follows the number in a payload.
@@ -39,6 +39,17 @@ struct Known {
 
 fn open(storage: SimulatedStorage) -> Result<Store, OpenError> {
     StoreOptions::new().inline().open_blocking(storage)
+}
+
+/// Like [`open`], but one seed in five keeps nearly all of the index in files.
+fn opener(seed: u64) -> impl Fn(SimulatedStorage) -> Result<Store, OpenError> + Copy {
+    move |storage| match seed % 5 {
+        0 => StoreOptions::new()
+            .inline()
+            .index_cache(IndexCache::new(2500))
+            .open_blocking(storage),
+        _ => open(storage),
+    }
 }
 
 fn payloads(journal: &Journal) -> Vec<u64> {
@@ -111,10 +122,16 @@ impl Callers {
 }
 
 /// Opens a store on a disk whose power may be cut again while it opens.
-fn open_at_last(disk: &SimulatedDisk, random: &mut Random) -> Store {
+fn open_at_last(
+    disk: &SimulatedDisk,
+    random: &mut Random,
+    open: impl Fn(SimulatedStorage) -> Result<Store, OpenError>,
+) -> Store {
     while random.one_in(2) {
         disk.cut_power_after(random.below(12));
         match open(disk.storage()) {
+            // The removal of an obsolete index file may fail without failing the open.
+            Ok(_) if disk.is_down() => {}
             Ok(store) => return store,
             Err(error) => assert!(disk.is_down(), "{error}"),
         }
@@ -126,11 +143,12 @@ fn open_at_last(disk: &SimulatedDisk, random: &mut Random) -> Store {
 #[test]
 fn what_was_answered_survives_power_cuts_at_any_operation() {
     for_seeds(500, |seed| {
+        let open = opener(seed);
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
         for _ in 0..1 + random.below(6) {
-            let store = open_at_last(&disk, &mut random);
+            let store = open_at_last(&disk, &mut random, open);
             callers.check(&store);
             disk.cut_power_after(random.below(60));
             callers.work(&store, &mut random, 40);
@@ -149,6 +167,18 @@ fn what_was_answered_survives_power_cuts_at_any_operation() {
 #[test]
 fn nothing_is_answered_after_a_failed_sync() {
     for_seeds(200, |seed| {
+        // The index can refer to a table that a failed sync has lost. A read then fails the store.
+        let open = |storage: SimulatedStorage| {
+            let store = opener(seed)(storage.clone())?;
+            for name in store.journals("") {
+                drop(store.journal(name).replay(..).next_blocking());
+            }
+            if !store.has_failed() {
+                return Ok(store);
+            }
+            drop(store);
+            opener(seed)(storage)
+        };
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -182,6 +212,7 @@ fn nothing_is_answered_after_a_failed_sync() {
 #[test]
 fn a_full_disk_refuses_appends_and_goes_on_when_there_is_room() {
     for_seeds(200, |seed| {
+        let open = opener(seed);
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let store = open(disk.storage()).expect("it opens");
@@ -218,6 +249,7 @@ fn any_failing_operation_leaves_a_store_that_opens_again() {
         Operation::Read,
     ];
     for_seeds(400, |seed| {
+        let open = opener(seed);
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -242,6 +274,7 @@ fn any_failing_operation_leaves_a_store_that_opens_again() {
 #[test]
 fn whoever_opens_a_store_fences_the_one_before() {
     for_seeds(200, |seed| {
+        let open = opener(seed);
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -384,6 +417,7 @@ fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
 #[test]
 fn old_segments_go_and_nothing_that_is_needed_goes_with_them() {
     for_seeds(100, |seed| {
+        let open = opener(seed);
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
         // Journal 0 is written once and never again; the others keep their last few events.

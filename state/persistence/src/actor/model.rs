@@ -20,7 +20,7 @@ pub enum Model {
 impl Model {
     /// Returns the model of the data in `journal` that an actor with this model would not read.
     pub(super) fn conflict_in(self, journal: &Journal) -> Option<Self> {
-        let index = journal.store().inner.shared.index();
+        let index = journal.index();
         let stored = index.journal(index.find(journal.name())?)?;
         let state = stored.snapshots[0].filter(|newest| newest.is_state);
         match self {

@@ -104,7 +104,8 @@ pub(super) async fn recover<A: EventSourced>(
     let store = journal.store();
     let recoveries = &store.inner.recoveries;
     let _permit = unless_stopped(cx, recoveries.acquire()).await?;
-    let before = journal.last_sequence();
+    let before = unless_stopped(cx, journal.load()).await?;
+    let before = before.map_err(|error| failed(journal, error))?;
     // An earlier incarnation may have appends on their way: their fate comes first.
     unless_stopped(cx, store.transaction().commit()).await??;
 

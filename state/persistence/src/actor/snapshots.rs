@@ -261,6 +261,8 @@ impl Since {
             deletes_events: snapshots.deletes_events,
             is_saving: IsSaving(is_saving.clone()),
         };
+        // This succeeds while the actor's handle exists, so the later calls need no I/O.
+        saving.journal.try_load();
         Some(Box::new(move || {
             // This ties the handle to the current journal, in case a later incarnation deletes it.
             let _ = saving.journal.last_sequence();

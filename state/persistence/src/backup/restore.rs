@@ -113,6 +113,7 @@ fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
         is_restoring: true,
         is_internal: false,
         token: None,
+        index_cache: None,
     };
     let (mut log, _) = Log::open(storage, opening)?;
     let closed = block_on(log.close()).and_then(|()| block_on(log.remove_file(&marker())));

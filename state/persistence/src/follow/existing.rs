@@ -2,16 +2,18 @@
 //!
 //! Old events may have been written again behind newer ones, when their segment went. So the log doesn't have their order any more; the journals do.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
 
 use super::batch::Batch;
-use super::selection::{Filter, is_state};
+use super::selection::Filter;
 use super::tail::{Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
 use crate::log::Shared;
 use crate::log::format::entry::{Kind, Record};
-use crate::log::index::Located;
+use crate::log::index::{Journal, Located};
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{self, Cursor};
 
@@ -21,43 +23,58 @@ const STATE_WEIGHT: usize = 8;
 /// Events that are still to be read.
 #[derive(Debug)]
 pub(super) struct Existing {
-    /// The next journal last.
+    /// One page of journals, the next one last.
     rest: Vec<Rest>,
+    /// The numbers of the journals after that page.
+    unlisted: Range<u64>,
+    appended: Appended,
     /// In the next journal.
     cursor: Option<Cursor>,
     memory: read::Batch,
     prefetched: Prefetched,
     /// How many journals of `rest` come after the prefetched ones.
     uncovered: usize,
-    /// How many events there are in `rest`.
+    /// How many events are left. It is an estimate for the unlisted journals.
     pub(super) left: u64,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct Rest {
     journal: u64,
+    name: Arc<str>,
     /// The next event.
     next: u64,
     /// Behind the last.
     end: u64,
-    /// Whether the journal holds a state. `next` is then its revision.
-    is_state: bool,
+    /// Where its state was when it was listed, if it holds one. `next` is then the revision.
+    state: Option<Located>,
 }
 
 impl Rest {
-    fn upcoming(&self, shared: &Shared) -> Upcoming {
-        let state = self.is_state.then(|| self.locate_state(shared)).flatten();
+    /// Returns all events of a journal, if it is followed.
+    fn of(number: u64, journal: &Journal, follow: &Follow) -> Option<Self> {
+        let state = journal.snapshots[0].filter(|newest| newest.is_state);
+        (journal.last > 0 && follow.has_journal(&journal.name)).then(|| Self {
+            journal: number,
+            name: journal.name.clone(),
+            next: if state.is_some() { journal.last } else { 1 },
+            end: journal.last + 1,
+            state,
+        })
+    }
+
+    fn upcoming(&self) -> Upcoming {
         Upcoming {
             journal: self.journal,
-            events: self.next..self.end,
-            snapshots: [state, None],
+            events: self.state.map_or(self.next..self.end, |_| 0..0),
+            snapshots: [self.state, None],
         }
     }
 
-    /// Returns `None` if the state has been replaced.
-    fn locate_state(&self, shared: &Shared) -> Option<Located> {
-        let newest = shared.index().journal(self.journal)?.snapshots[0];
-        newest.filter(|state| state.sequence == self.next)
+    /// Returns `None` if the journal has been deleted, and `Some(None)` if its state was replaced.
+    async fn locate_state(&self, shared: &Shared) -> Result<Option<Option<Located>>, ReadError> {
+        let state = |it: &Journal| it.snapshots[0].filter(|state| state.sequence == self.next);
+        Ok(shared.with_journal(self.journal, &|_| false, state).await?)
     }
 }
 
@@ -69,36 +86,88 @@ impl Existing {
         begun: u64,
         (journal, sequence): (u64, u64),
     ) -> Result<Self, FollowError> {
-        let mut rest = journals(shared, filter, journal);
-        if rest.iter().any(|journal| journal.is_state) && !filter.has_states(shared) {
-            rest.retain(|journal| !journal.is_state);
-        }
-        if let Some(first) = rest.first_mut().filter(|first| first.journal == journal) {
-            first.next = sequence.max(first.next);
-        }
-        // What was appended since then comes later, from the log.
-        let appended = first_appended(shared, begun).await?;
-        for (&number, &first) in &appended {
-            // The earlier events of a deleted journal cannot be read, so its later ones are skipped.
-            if number >= journal && first > 1 && shared.index().journal(number).is_none() {
-                filter.names.skip(number);
-            }
-        }
-        for journal in &mut rest {
-            if let Some(&first) = appended.get(&journal.journal) {
-                journal.end = journal.end.min(first);
-            }
-        }
-        rest.retain(|journal| journal.next < journal.end);
-        rest.reverse();
-        Ok(Self {
-            left: rest.iter().map(|journal| journal.end - journal.next).sum(),
+        let unlisted = journal..shared.index().next_number;
+        let mut existing = Self {
+            rest: Vec::new(),
+            unlisted,
+            appended: Appended {
+                begun,
+                tail: Tail::before(shared, begun)?,
+                firsts: BTreeMap::new(),
+            },
+            left: 0,
             prefetched: Prefetched::default(),
-            uncovered: rest.len(),
-            rest,
+            uncovered: 0,
             cursor: None,
             memory: read::Batch::default(),
-        })
+        };
+        existing.list(shared, filter, sequence).await?;
+        existing.left = existing.count(shared, filter).await?;
+        Ok(existing)
+    }
+
+    /// Lists the next journals with events to read, unless some are listed. The first unlisted
+    /// journal starts at `sequence`.
+    async fn list(
+        &mut self,
+        shared: &Shared,
+        filter: &mut Filter,
+        sequence: u64,
+    ) -> Result<(), FollowError> {
+        let resumed = self.unlisted.start;
+        while self.rest.is_empty() && !self.unlisted.is_empty() {
+            if self.unlisted.start > resumed {
+                crate::pool::yield_now().await;
+            }
+            let (Range { start, end }, mut numbers, rest) =
+                (self.unlisted.clone(), Vec::new(), &mut self.rest);
+            let mut add = |number, journal: &Journal| {
+                numbers.push(number);
+                rest.extend(Rest::of(number, journal, &filter.follow).filter(|_| number < end));
+            };
+            let next = shared
+                .page(start, &mut add)
+                .await
+                .map_err(ReadError::from)?;
+            if rest.iter().any(|it| it.state.is_some()) && !filter.has_states(shared).await? {
+                rest.retain(|journal| journal.state.is_none());
+            }
+            if let Some(first) = rest.first_mut().filter(|first| first.journal == resumed) {
+                first.next = sequence.max(first.next);
+            }
+            // The log is read after the journals, so that it lacks nothing that they have.
+            self.appended.read(shared, start..end).await?;
+            rest.retain_mut(|journal| self.appended.cut(journal) > 0);
+            rest.reverse();
+            (self.unlisted.start, self.uncovered) = (next.unwrap_or(end), rest.len());
+            let later = self.appended.firsts.split_off(&self.unlisted.start);
+            for (number, first) in std::mem::replace(&mut self.appended.firsts, later) {
+                // The earlier events of a deleted journal cannot be read, so its later ones are skipped.
+                if first > 1 && numbers.binary_search(&number).is_err() {
+                    filter.names.skip(number);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn count(&self, shared: &Shared, filter: &Filter) -> Result<u64, ReadError> {
+        let mut left = self.rest.iter().map(|it| it.end - it.next).sum();
+        let has_states = filter.knows_states(shared) == Some(true);
+        let mut add = |number, journal: &Journal| {
+            let rest =
+                Rest::of(number, journal, &filter.follow).filter(|_| number < self.unlisted.end);
+            if let Some(mut rest) = rest.filter(|rest| has_states || rest.state.is_none()) {
+                left += self.appended.cut(&mut rest);
+            }
+            number < self.unlisted.end
+        };
+        if !self.unlisted.is_empty() {
+            shared
+                .for_each_journal(self.unlisted.start, &mut add)
+                .await?;
+        }
+        Ok(left)
     }
 
     /// The journal and event at which it goes on; `None` at the end.
@@ -115,22 +184,24 @@ impl Existing {
     ) -> Result<(), FollowError> {
         let mut seen = 0;
         while seen < BATCH_EVENTS && batch.size() < BATCH_BYTES {
+            self.list(shared, filter, 0).await?;
             if self.rest.len() == self.uncovered {
-                let upcoming = self.rest.iter().rev().map(|rest| rest.upcoming(shared));
-                let prefetch = Prefetch::new(shared, upcoming, BATCH_BYTES);
+                let upcoming = Vec::from_iter(self.rest.iter().rev().map(Rest::upcoming));
+                let prefetch = Prefetch::new(shared, &upcoming, BATCH_BYTES).await?;
                 self.uncovered -= prefetch.covered;
                 self.prefetched = prefetch.run(shared).await?;
             }
             let Some(rest) = self.rest.last_mut() else {
                 break;
             };
-            let Ok(Some(name)) = filter.journal(shared, rest.journal) else {
-                self.skip_deleted(filter);
-                continue;
-            };
-            if rest.is_state {
+            let name = rest.name.clone();
+            if rest.state.is_some() {
+                let Some(located) = rest.locate_state(shared).await? else {
+                    self.skip_deleted(filter);
+                    continue;
+                };
                 if let Some((kind, version, payload)) =
-                    read_state(shared, &self.prefetched, rest).await?
+                    read_state(shared, &self.prefetched, rest, located).await?
                 {
                     let record = Record {
                         kind,
@@ -141,7 +212,7 @@ impl Existing {
                     batch.add(shared, filter, (rest.journal, &name), place, &record);
                 }
                 seen += STATE_WEIGHT;
-                self.left -= 1;
+                self.left = self.left.saturating_sub(1);
                 self.rest.pop();
                 continue;
             }
@@ -175,21 +246,21 @@ impl Existing {
                 batch.add(shared, filter, (rest.journal, &name), place, &record);
             }
             seen += self.memory.len().max(1);
-            self.left -= next.min(rest.end) - rest.next;
+            self.left = self.left.saturating_sub(next.min(rest.end) - rest.next);
             rest.next = next;
             if next >= rest.end {
                 self.rest.pop();
                 self.cursor = None;
             }
         }
-        Ok(())
+        self.list(shared, filter, 0).await
     }
 
     /// Skips the rest of the next journal, which has been deleted.
     fn skip_deleted(&mut self, filter: &mut Filter) {
         if let Some(rest) = self.rest.pop() {
             filter.names.skip(rest.journal);
-            self.left -= rest.end - rest.next;
+            self.left = self.left.saturating_sub(rest.end - rest.next);
         }
         self.cursor = None;
     }
@@ -201,66 +272,85 @@ async fn read_state(
     shared: &Shared,
     prefetched: &Prefetched,
     rest: &Rest,
+    mut next: Option<Located>,
 ) -> Result<Option<(u32, u32, Vec<u8>)>, ReadError> {
     let mut missing = None;
-    while let Some(located) = rest.locate_state(shared) {
+    while let Some(located) = next {
         match read::read_snapshot_with(shared, prefetched, located).await {
-            Err(error) if read::may_have_moved(&error, located.segment, &mut missing) => {}
+            Err(error) if read::may_have_moved(&error, located.segment, &mut missing) => {
+                next = rest.locate_state(shared).await?.flatten();
+            }
             state => return state.map(Some),
         }
     }
     Ok(None)
 }
 
-/// All events of the journals that are followed, from a journal on.
-fn journals(shared: &Shared, filter: &Filter, first: u64) -> Vec<Rest> {
-    let mut rest = Vec::new();
-    shared.for_each_journal(first, |number, journal| {
-        if journal.last > 0 && filter.follow.has_journal(&journal.name) {
-            let is_state = is_state(journal);
-            rest.push(Rest {
-                journal: number,
-                next: if is_state { journal.last } else { 1 },
-                end: journal.last + 1,
-                is_state,
-            });
-        }
-        true
-    });
-    rest
-}
-
 /// Returns the error at which a reader of `follow` would fail if it began with the first event.
-pub(super) fn find_deleted(shared: &Shared, follow: &Follow) -> Option<FollowError> {
+#[cfg(feature = "actors")]
+pub(super) async fn find_deleted(
+    store: &crate::Store,
+    follow: &Follow,
+) -> Result<Option<FollowError>, FollowError> {
     if follow.without_deleted {
-        return None;
+        return Ok(None);
     }
-    let mut error = None;
-    shared.for_each_journal(0, |_, journal| {
-        if !is_state(journal) && journal.deleted > 0 && follow.has_journal(&journal.name) {
-            let (journal, first) = (journal.name.clone(), journal.deleted + 1);
-            error = Some(FollowError::Deleted { journal, first });
-        }
-        error.is_none()
-    });
-    error
+    let (shared, follow) = (store.inner.shared.clone(), follow.clone());
+    let search = async move {
+        let mut error = None;
+        let mut visit = |_, it: &Journal| {
+            if !super::selection::is_state(it) && it.deleted > 0 && follow.has_journal(&it.name) {
+                let (journal, first) = (it.name.clone(), it.deleted + 1);
+                error = Some(FollowError::Deleted { journal, first });
+            }
+            error.is_none()
+        };
+        shared
+            .for_each_journal(0, &mut visit)
+            .await
+            .map_err(ReadError::from)?;
+        Ok(error)
+    };
+    store.run_read(search).await
 }
 
-/// The first event of each journal that was appended from a position on.
-async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u64, u64>, FollowError> {
-    let mut appended = HashMap::new();
-    // Read after the journals, so that nothing is missing here that they have.
-    let end = shared.index().position;
-    let mut tail = Tail::before(shared, begun)?;
-    tail.read(shared, end, &mut |frame| {
-        for (position, entry) in frame.entries() {
-            let is_change = matches!(entry.kind, Kind::Events | Kind::State);
-            if position >= begun && is_change && !entry.is_copy {
-                appended.entry(entry.subject).or_insert(entry.sequence);
+/// What was appended since the reader began. The reader gets it later, from the log.
+#[derive(Debug)]
+struct Appended {
+    begun: u64,
+    tail: Tail,
+    /// The first such event of each unlisted journal.
+    firsts: BTreeMap<u64, u64>,
+}
+
+impl Appended {
+    /// Continues to the end of the log.
+    async fn read(&mut self, shared: &Shared, journals: Range<u64>) -> Result<(), FollowError> {
+        let (
+            end,
+            Self {
+                begun,
+                tail,
+                firsts,
+            },
+        ) = (shared.index().position, self);
+        tail.read(shared, end, &mut |frame| {
+            for (position, entry) in frame.entries() {
+                let is_change = matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
+                if position >= *begun && is_change && journals.contains(&entry.subject) {
+                    firsts.entry(entry.subject).or_insert(entry.sequence);
+                }
             }
+            Visit::Continue
+        })
+        .await
+    }
+
+    /// Removes the appended events from a journal, and returns how many others it has.
+    fn cut(&self, rest: &mut Rest) -> u64 {
+        if let Some(&first) = self.firsts.get(&rest.journal) {
+            rest.end = rest.end.min(first);
         }
-        Visit::Continue
-    })
-    .await?;
-    Ok(appended)
+        rest.end.saturating_sub(rest.next)
+    }
 }

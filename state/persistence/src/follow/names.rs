@@ -8,18 +8,26 @@ use std::sync::Arc;
 
 use super::tail::{Tail, Visit};
 use super::{Follow, FollowError};
+use crate::ReadError;
 use crate::log::Shared;
 use crate::log::format::entry::Kind;
+use crate::log::index::OnMiss;
+use crate::pool::block_on;
+
+/// The number of existing journals whose names are kept from one batch to the next.
+const CACHED_MAX: usize = 4096;
 
 #[derive(Debug, Default)]
 pub(super) struct Names {
     /// The name is `None` if the journal is not followed.
+    cached: BTreeMap<u64, Option<Arc<str>>>,
+    /// The same for deleted journals, until the reader has passed their deletion.
     known: BTreeMap<u64, Option<Arc<str>>>,
     /// The place up to which the log was searched for deletions.
     ahead: Option<Tail>,
 }
 
-/// The journal has been deleted, and its name is further ahead in the log.
+/// The name is in an index file, or further ahead in the log because the journal has been deleted.
 pub(super) struct Unknown;
 
 impl Names {
@@ -31,14 +39,45 @@ impl Names {
         number: u64,
     ) -> Result<Option<&Arc<str>>, Unknown> {
         use std::collections::btree_map::Entry::{Occupied, Vacant};
-        let name = match self.known.entry(number) {
-            Occupied(known) => known.into_mut(),
+        if let Some(name) = self.known.get(&number) {
+            return Ok(name.as_ref());
+        }
+        let name = match self.cached.entry(number) {
+            Occupied(cached) => cached.into_mut(),
             Vacant(vacant) => {
-                let name = shared.index().journal(number).ok_or(Unknown)?.name.clone();
+                let name = block_on(shared.name_of(number, OnMiss::Fail));
+                let name = name.ok().flatten().ok_or(Unknown)?;
                 vacant.insert(follow.has_journal(&name).then_some(name))
             }
         };
         Ok(name.as_ref())
+    }
+
+    /// Finds a name that was [`Unknown`].
+    pub(super) async fn find(
+        &mut self,
+        shared: &Shared,
+        follow: &Follow,
+        reader: &Tail,
+        number: u64,
+    ) -> Result<(), FollowError> {
+        if self.known.contains_key(&number) || self.cached.contains_key(&number) {
+            return Ok(());
+        }
+        let name = shared.name_of(number, OnMiss::Read).await;
+        let Some(name) = name.map_err(ReadError::from)? else {
+            return self.look_ahead(shared, follow, reader, number).await;
+        };
+        self.cached
+            .insert(number, follow.has_journal(&name).then_some(name));
+        Ok(())
+    }
+
+    /// Bounds the memory. It is called between two batches.
+    pub(super) fn trim(&mut self) {
+        if self.cached.len() > CACHED_MAX {
+            self.cached.clear();
+        }
     }
 
     /// Skips the remaining events of a deleted journal whose earlier events the reader has missed.
@@ -49,11 +88,12 @@ impl Names {
     /// Forgets a journal, because the reader has passed its deletion.
     pub(super) fn forget(&mut self, number: u64) {
         self.known.remove(&number);
+        self.cached.remove(&number);
     }
 
     /// Reads ahead of `reader` up to the deletion of the journal `number`, and remembers the names
     /// of all journals that are deleted on the way.
-    pub(super) async fn look_ahead(
+    async fn look_ahead(
         &mut self,
         shared: &Shared,
         follow: &Follow,

@@ -93,6 +93,7 @@ impl Reading {
             tail,
             ..
         } = self;
+        filter.names.trim();
         loop {
             let mut problem = None;
             tail.read(shared, end, &mut |frame| {
@@ -111,9 +112,14 @@ impl Reading {
             .await?;
             match problem {
                 None => return Ok(()),
-                Some(Problem::Unnamed(number)) => {
+                Some(Problem::Undecided) => {
+                    filter.has_states(shared).await?;
+                }
+                Some(Problem::Unnamed(numbers)) => {
                     let Filter { names, follow, .. } = filter;
-                    names.look_ahead(shared, follow, tail, number).await?;
+                    for number in numbers {
+                        names.find(shared, follow, tail, number).await?;
+                    }
                 }
                 Some(Problem::Malformed(position)) => {
                     return Err(tail.damaged(position, "an event is malformed").into());
@@ -146,8 +152,10 @@ impl Reading {
 
 /// The reason why a frame was not added to a batch.
 enum Problem {
-    /// The journal with this number has been deleted, so the index lacks its name.
-    Unnamed(u64),
+    /// The names of these journals are not in memory.
+    Unnamed(Vec<u64>),
+    /// It is not known yet whether states are followed.
+    Undecided,
     /// The entry at this position cannot be parsed.
     Malformed(u64),
 }
@@ -164,13 +172,21 @@ fn add_frame(
     let is_change =
         |entry: &Entry<'_>| matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
     // The names come first, so that a frame is added as a whole or not at all.
-    let journals = new()
-        .filter(|(_, entry)| is_change(entry))
-        .map(|(_, entry)| {
-            let name = filter.journal(shared, entry.subject);
-            name.map_err(|_| Problem::Unnamed(entry.subject))
-        });
-    let mut journals = journals.collect::<Result<Vec<_>, _>>()?.into_iter();
+    let (mut journals, mut unnamed) = (Vec::new(), Vec::new());
+    for (_, entry) in new().filter(|(_, entry)| is_change(entry)) {
+        match filter.journal(shared, entry.subject) {
+            Ok(Some(name)) if entry.kind == Kind::State => {
+                let has_states = filter.knows_states(shared).ok_or(Problem::Undecided)?;
+                journals.push(has_states.then_some(name));
+            }
+            Ok(name) => journals.push(name),
+            Err(_) => unnamed.push(entry.subject),
+        }
+    }
+    if !unnamed.is_empty() {
+        return Err(Problem::Unnamed(unnamed));
+    }
+    let mut journals = journals.into_iter();
     let (mut open_transaction, before) = (None, batch.len());
     for (position, entry) in new() {
         let transaction = open_transaction.unwrap_or(position);
@@ -188,9 +204,6 @@ fn add_frame(
         let Some(journal) = journals.next().flatten() else {
             continue;
         };
-        if entry.kind == Kind::State && !filter.has_states(shared) {
-            continue;
-        }
         let mut records = entry.records;
         for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
             let record = Record::take(&mut records).ok_or(Problem::Malformed(position))?;

@@ -174,27 +174,18 @@ impl Filter {
     ///
     /// Programs keep states, such as cursors, beside the events that they follow. So states are
     /// implied only by a selection that is within an entity type and has no events.
-    pub(super) fn has_states(&mut self, shared: &Shared) -> bool {
-        if let Some(has_states) = self.has_states {
-            return has_states;
+    pub(super) async fn has_states(&mut self, shared: &Shared) -> Result<bool, crate::ReadError> {
+        if let Some(has_states) = self.knows_states(shared) {
+            return Ok(has_states);
         }
-        let (follow, index) = (&self.follow, shared.index());
-        let is_entity_type = match &follow.journals {
-            Journals::Prefix(prefix) => prefix.match_indices('/').any(|(end, _)| {
-                let record = format!("$entity-type/{}", &prefix[..end]);
-                index.find(&record).is_some()
-            }),
-            _ => false,
+        let (follow, mut has_events) = (&self.follow, false);
+        let mut visit = |_, it: &index::Journal| {
+            has_events = it.last > 0 && !is_state(it) && follow.has_journal(&it.name);
+            !has_events
         };
-        if self.has_warned && !is_entity_type {
-            return false;
-        }
-        let has_events = index.journals().any(|journal| {
-            journal.last > 0 && !is_state(journal) && follow.has_journal(&journal.name)
-        });
-        drop(index);
-        if has_events || is_entity_type {
-            return *self.has_states.insert(!has_events);
+        shared.for_each_journal(0, &mut visit).await?;
+        if has_events || self.is_entity_type(shared) {
+            return Ok(*self.has_states.insert(!has_events));
         }
         self.has_warned = true;
         tracing::warn!(
@@ -202,7 +193,23 @@ impl Filter {
             "a reader ignores the selected journals, because they hold states instead of events; \
              use Follow::with_states() to read them"
         );
-        false
+        Ok(false)
+    }
+
+    /// Returns the result of [`has_states`](Self::has_states), if that needs no search.
+    pub(super) fn knows_states(&self, shared: &Shared) -> Option<bool> {
+        let is_ignoring = || self.has_warned && !self.is_entity_type(shared);
+        self.has_states.or_else(|| is_ignoring().then_some(false))
+    }
+
+    fn is_entity_type(&self, shared: &Shared) -> bool {
+        match &self.follow.journals {
+            Journals::Prefix(prefix) => prefix.match_indices('/').any(|(end, _)| {
+                let record = format!("$entity-type/{}", &prefix[..end]);
+                shared.index().find(&record).is_some()
+            }),
+            _ => false,
+        }
     }
 
     /// The name of a journal, if it is followed.

@@ -9,7 +9,7 @@ use super::compose::{Composer, Kept};
 use super::format::ERASING_VERSION;
 use super::format::entry::{Entry, HEAD_MAX, Kind};
 use super::format::frame::{FrameHead, HEADER, Holds};
-use super::index::Mark;
+use super::index::{Mark, Step};
 use super::{AppendError, Binding, Ended, Log};
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -29,6 +29,8 @@ pub(crate) enum Transaction {
     InSeries(Vec<Write>, Series),
     /// Written to a new segment.
     InNewSegment(Write),
+    /// Changes only the index files.
+    Index(Box<Step>),
 }
 
 /// Transactions of which each builds on the one before, and does not wait for it. Once one is refused, all later ones are, with the same error.
@@ -128,6 +130,7 @@ impl Transaction {
         match self {
             Self::One(write) | Self::InNewSegment(write) => std::slice::from_ref(write),
             Self::Several(writes) | Self::InSeries(writes, _) => writes,
+            Self::Index(_) => &[],
         }
     }
 
@@ -159,6 +162,52 @@ impl Log {
         &mut self,
         transactions: &[T],
     ) -> Vec<Outcome> {
+        if self.ended.is_none()
+            && let Some(damage) = self.shared.index_damage().cloned()
+        {
+            // The files may be missing because another writer has taken over.
+            self.end(damage).await;
+        }
+        let mut outcomes = self.commit_writes(transactions).await;
+        for (at, outcome) in outcomes.iter_mut().enumerate() {
+            if let Transaction::Index(step) = transactions[at].borrow() {
+                *outcome = Box::pin(self.run_step(step)).await;
+            }
+        }
+        if let (None, Some(indexer)) = (&self.ended, &mut self.indexer)
+            && indexer.has_obsolete()
+        {
+            Box::pin(indexer.sweep_or_warn(&mut *self.storage)).await;
+        }
+        outcomes
+    }
+
+    /// Takes a checkpoint if the index needs too much memory, and loads what the writes change.
+    async fn prepare_index<T: Borrow<Transaction>>(
+        &mut self,
+        transactions: &[T],
+    ) -> Result<(), StorageError> {
+        if self.is_checkpoint_due() && self.segment.has_entries {
+            let format = self.shared.index().format;
+            match Box::pin(self.roll(format)).await {
+                // The writes may still fit into this segment, and may free space.
+                Err(error) if error.kind == StorageErrorKind::Full => {}
+                rolled => rolled?,
+            }
+        }
+        if self.indexer.is_some() && self.shared.index().has_files() {
+            for transaction in transactions {
+                for write in transaction.borrow().writes() {
+                    if !self.is_prepared(write) {
+                        Box::pin(self.prepare(write)).await?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn commit_writes<T: Borrow<Transaction>>(&mut self, transactions: &[T]) -> Vec<Outcome> {
         let refuse_all = |error: AppendError| -> Vec<Outcome> {
             transactions
                 .iter()
@@ -189,6 +238,9 @@ impl Log {
                 };
                 return transactions.iter().map(outcome).collect();
             }
+            return refuse_all(self.end(error).await.refusal());
+        }
+        if let Err(error) = self.prepare_index(transactions).await {
             return refuse_all(self.end(error).await.refusal());
         }
         let mut marks = std::mem::take(&mut self.marks);
@@ -265,12 +317,14 @@ impl Log {
 
     /// Writes the table of the segment, so that nothing is scanned when the store is opened again. No more is written afterwards.
     pub(crate) async fn close(&mut self) -> Result<(), StorageError> {
+        Box::pin(self.discard_distrusted_index()).await;
         match &self.ended {
             Some(Ended::Closed) => return Ok(()),
             Some(Ended::Failed(error) | Ended::Fenced(error)) => return Err(error.clone()),
             None => self.ended = Some(Ended::Closed),
         }
         self.finish_segment().await?;
+        Box::pin(self.close_index()).await?;
         self.storage.io().sync().await
     }
 
@@ -401,7 +455,7 @@ impl Log {
     }
 
     /// Nothing is written any more, because something else than a sync has failed.
-    async fn end(&mut self, error: StorageError) -> &Ended {
+    pub(super) async fn end(&mut self, error: StorageError) -> &Ended {
         // Whoever has fenced us may have created or removed the file. A sync tells, and nothing is made of its success.
         let fenced = self.storage.io().sync().await.err();
         let fenced = fenced.filter(|other| other.kind == StorageErrorKind::Fenced);

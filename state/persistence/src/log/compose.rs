@@ -228,6 +228,13 @@ fn check_retirement(index: &Index, oldest: u64) -> Result<(), AppendError> {
     if oldest == 0 {
         return Ok(());
     }
+    if index.paging.usage.needs_before(oldest) {
+        return Err(AppendError::Conflict {
+            journal: "(inactive)".into(),
+            expected: 0,
+            found: 0,
+        });
+    }
     match index
         .journals()
         .find(|journal| journal.needs_before(oldest))

@@ -1,5 +1,7 @@
 //! Damage that was found while the log is open, by whoever read it: one place for each file.
 
+use std::sync::atomic::Ordering;
+
 use super::error::REPLICA_REMEDY;
 use super::{Damage, ReadError, Shared, file_of, segment_of};
 use treewarden_base::sync::MutexExt;
@@ -7,8 +9,16 @@ use treewarden_base::sync::MutexExt;
 impl Shared {
     /// Keeps it for [`damages`](Self::damages), and tells people unless the file is known to be damaged.
     pub(crate) fn found(&self, damage: &Damage) {
+        self.distrust_index();
         if self.keep(damage) {
             self.report(damage);
+        }
+    }
+
+    /// Makes the next open read all tables, so that it rewrites a damaged one.
+    pub(super) fn distrust_index(&self) {
+        if let Some(disk) = &self.disk {
+            disk.is_distrusted.store(true, Ordering::Relaxed);
         }
     }
 

@@ -14,8 +14,7 @@
 //! | `commit` | writes a group of appends as one frame |
 //! | `compose` | checks appends, and turns them into entries |
 //! | `segment` | begins and finishes segments |
-//! | `index` | where the entries of each journal are |
-//! | `pinned` | the index as it was at one moment |
+//! | `index/` | where the entries of each journal are |
 //! | `sparse` | the map that holds the journals of the index |
 //! | `binding` | the number that the name of a handle stands for |
 //! | `read` | the events of one journal |
@@ -48,8 +47,6 @@ pub(crate) mod gap;
 mod hold;
 pub(crate) mod index;
 mod opening;
-#[cfg_attr(not(feature = "service-backup"), allow(dead_code))]
-pub(crate) mod pinned;
 pub(crate) mod prefetch;
 pub(crate) mod read;
 pub(crate) mod recent;
@@ -83,7 +80,7 @@ pub use self::format::StoreId;
 use self::format::frame::FrameBuilder;
 pub use self::format::header::History;
 pub use self::hold::Hold;
-use self::index::Index;
+use self::index::{Disk, Index, IndexWriter};
 pub(crate) use self::opening::{
     INTERNAL, Opening, RESTORING, STANDBY, check, is_own, manifest_file, manifest_of, new_store_id,
     random,
@@ -99,6 +96,8 @@ pub(crate) struct Shared {
     pub(crate) store: StoreId,
     pub(crate) reader: Arc<dyn Reader>,
     index: Mutex<Index>,
+    /// It is set if the index may have files.
+    pub(crate) disk: Option<Arc<Disk>>,
     types: RwLock<Types>,
     /// Those who read the files of the log.
     holds: Mutex<Vec<Weak<hold::Held>>>,
@@ -124,6 +123,7 @@ impl Shared {
             store,
             reader,
             index: Mutex::default(),
+            disk: None,
             types: RwLock::default(),
             holds: Mutex::default(),
             unheld_at: Mutex::default(),
@@ -152,26 +152,9 @@ impl Shared {
         self.index.locked()
     }
 
-    /// Calls `visit` for each journal from the number `first` on, until it returns `false`. The
-    /// index is unlocked now and then, so that appends can continue.
-    pub(crate) fn for_each_journal(
-        &self,
-        mut first: u64,
-        mut visit: impl FnMut(u64, &index::Journal) -> bool,
-    ) {
-        const SLICE: usize = 4096;
-        loop {
-            let (index, from) = (self.index(), first);
-            for (number, journal) in index.journals_from(from).take(SLICE) {
-                if !visit(number, journal) {
-                    return;
-                }
-                first = number + 1;
-            }
-            if first == from {
-                return;
-            }
-        }
+    /// Returns the damage that was found in the index files. The store has failed then.
+    pub(crate) fn index_damage(&self) -> Option<&StorageError> {
+        self.disk.as_ref()?.damage.get()
     }
 
     pub(crate) fn types(&self) -> RwLockReadGuard<'_, Types> {
@@ -202,6 +185,7 @@ pub(crate) struct Log {
     unremoved: Vec<u64>,
     ended: Option<Ended>,
     recorder: end::Recorder,
+    indexer: Option<Box<IndexWriter>>,
     /// Unix time in milliseconds, for the frames.
     now_ms: fn() -> u64,
 }

@@ -17,8 +17,9 @@ use treewarden_base::lease::Token;
 use super::end::Recorder;
 use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
-use super::format::header::{Header, History};
+use super::format::header::{self, Header, History};
 use super::format::{FIRST_VERSION, StoreId};
+use super::index::IndexCache;
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
@@ -28,7 +29,7 @@ use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// How a log is opened.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Opening {
     pub(crate) on_damage: OnDamage,
     /// Whether finished segments are compared with their checksums first.
@@ -41,6 +42,8 @@ pub(crate) struct Opening {
     pub(crate) is_internal: bool,
     /// By which right it is opened, if that can be told.
     pub(crate) token: Option<Token>,
+    /// It is set if the index is kept on disk.
+    pub(crate) index_cache: Option<IndexCache>,
 }
 
 /// The highest epoch that a token can demand. PostgreSQL stores epochs as signed 64-bit integers,
@@ -70,6 +73,7 @@ pub(crate) fn manifest_of(file: &FileName) -> Option<u64> {
 pub(crate) fn is_own(file: &FileName) -> bool {
     segment_of(file).is_some()
         || manifest_of(file).is_some()
+        || file.is_index()
         || token::of_file(file).is_some()
         || gap::of_marker(file).is_some()
         || [RESTORING, STANDBY, INTERNAL].contains(&file.as_str())
@@ -139,7 +143,18 @@ impl Log {
         survey.expects_log = storage.was_settled();
         survey.reads_all = opening.reads_all;
         survey.cancellation = cancellation.clone();
-        let segments = survey.run(&files).await?;
+        let standby = files.iter().find(|file| file.name.as_str() == STANDBY);
+        let (segments, indexer) = match opening.index_cache {
+            None => (survey.run(&files).await?, None),
+            Some(cache) => {
+                let may_resume = opening.on_damage == OnDamage::Refuse
+                    && !opening.reads_all
+                    && standby.is_none();
+                let run = survey.run_indexed(&mut *storage, &files, cache, may_resume);
+                let (segments, indexer) = Box::pin(run).await?;
+                (segments, Some(Box::new(indexer)))
+            }
+        };
         let (headers, end) = (&segments.headers, &segments.end);
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());
 
@@ -181,7 +196,6 @@ impl Log {
         if is_copy && survey.reader.revocable().is_none() {
             crate::log_limited!(warn, store = %header.store, "this store was moved or copied, so it starts a new history");
         }
-        let standby = files.iter().find(|file| file.name.as_str() == STANDBY);
         let begins_history = opening.begins_history || is_copy || standby.is_some();
         if header.histories.is_empty() || survey.has_given_up || begins_history {
             // Positions are used again for other events; those that are written again keep theirs.
@@ -215,6 +229,7 @@ impl Log {
                 store: header.store,
                 reader,
                 index: Mutex::new(index),
+                disk: indexer.as_ref().map(|indexer| indexer.disk.clone()),
                 types: RwLock::new(types),
                 holds: Mutex::default(),
                 unheld_at: Mutex::default(),
@@ -235,6 +250,7 @@ impl Log {
             unremoved: Vec::new(),
             ended: None,
             recorder: Recorder::default(),
+            indexer,
             now_ms,
         };
         log.write_first_frame(unproven).await?;
@@ -246,6 +262,7 @@ impl Log {
             remove.push(replaced.segment);
         }
         log.tidy_up(untabled, remove).await?;
+        Box::pin(log.open_index(&files)).await?;
         if let Some(marker) = standby {
             log.remove_file(&marker.name).await?;
         }
@@ -300,6 +317,12 @@ impl Log {
             };
             let epoch = self.epoch.0;
             segment::write_table(&mut *self.storage, &self.shared, &finished, epoch).await?;
+            if let Some(indexer) = &mut self.indexer {
+                // The size of the frames locates the table.
+                let (number, bytes) = (segment.number as u32, segment.end.offset - header::LENGTH);
+                self.shared.index().finish(number, bytes);
+                indexer.scanned.push(number);
+            }
         }
         self.remove(remove).await
     }

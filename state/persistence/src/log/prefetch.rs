@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use super::format::entry::{Entry, HEAD_MAX, PREFIX};
 use super::format::table;
-use super::index::{Entries, Located, Run};
+use super::index::{Entries, Journal, Located, Run};
 use super::{ReadError, Shared, file_of};
 use crate::storage::{FileRange, StorageErrorKind};
 
@@ -82,20 +82,26 @@ pub(crate) struct Prefetch {
 
 impl Prefetch {
     /// Plans about `bytes` of the upcoming reads, or none if the storage cannot batch reads.
-    pub(crate) fn new(
+    pub(crate) async fn new(
         shared: &Shared,
-        upcoming: impl ExactSizeIterator<Item = Upcoming>,
+        upcoming: &[Upcoming],
         bytes: usize,
-    ) -> Self {
+    ) -> Result<Self, ReadError> {
         let (mut plan, mut left) = (Self::default(), bytes.min(BYTES_MAX));
         if shared.reader.as_ranges().is_none() {
             plan.covered = upcoming.len();
-            return plan;
+            return Ok(plan);
         }
         for upcoming in upcoming {
             plan.covered += 1;
-            if let Some(journal) = shared.index().journal(upcoming.journal) {
-                plan.add_events(&journal.runs, upcoming.events, &mut left);
+            let Range { start, end } = upcoming.events;
+            let events =
+                start..end.min(start.saturating_add(left.div_ceil(EVENT_BYTES_MIN) as u64));
+            if !events.is_empty() {
+                let add = |it: &Journal| plan.add_events(&it.runs, events.clone(), &mut left);
+                shared
+                    .with_journal(upcoming.journal, &|run| run.overlaps(&events), add)
+                    .await?;
             }
             for located in upcoming.snapshots.into_iter().flatten() {
                 if left > 0 {
@@ -109,7 +115,7 @@ impl Prefetch {
                 break;
             }
         }
-        plan
+        Ok(plan)
     }
 
     /// Plans about `bytes` of these entries, each of which has about `length` bytes.
@@ -137,6 +143,7 @@ impl Prefetch {
             *left = left.saturating_sub((end - first) as usize * each);
             match &run.entries {
                 Entries::Here(offsets) => self.add_entries(run, offsets, first..end),
+                Entries::Group(_) => unreachable!("the groups of these events are resolved"),
                 Entries::InTable(at) => {
                     self.tabled
                         .push(((run.segment, *at), run.clone(), first..end))

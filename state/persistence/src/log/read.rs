@@ -3,7 +3,7 @@
 use super::format::ChecksumSeed;
 use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
 use super::format::table;
-use super::index::{Entries, Located};
+use super::index::{Entries, Journal, Located, Run};
 use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_length};
 use super::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
@@ -158,6 +158,11 @@ impl Cursor {
                 Ok(false) => break,
                 Err(error) if may_have_moved(&error, self.segment, &mut missing) => self.run = None,
                 Err(error) => {
+                    if let ReadError::Damaged(_) = error
+                        && let Some(error) = Box::pin(shared.table_damage(self.segment)).await
+                    {
+                        return Err(error.into());
+                    }
                     shared.failed_to_read(&error);
                     return Err(error);
                 }
@@ -203,10 +208,13 @@ impl Cursor {
     }
 
     /// Looks up the run with the next event in the index. `None`: there is none yet.
-    fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
-        let index = shared.index();
-        let journal = index.journal(self.journal);
-        let journal = journal.ok_or(ReadError::JournalDeleted)?;
+    async fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
+        let has_next = |run: &Run| (run.first..run.end).contains(&self.next);
+        let found = shared.with_journal(self.journal, &has_next, |it| self.run_in(it));
+        found.await?.ok_or(ReadError::JournalDeleted)?
+    }
+
+    fn run_in(&self, journal: &Journal) -> Result<Option<FoundRun>, ReadError> {
         if self.next <= journal.deleted {
             return Err(ReadError::Gone {
                 first: journal.deleted + 1,
@@ -236,7 +244,7 @@ impl Cursor {
             Entries::Here(offsets) => {
                 Entries::Here(offsets.get(passed..).unwrap_or_default().to_vec())
             }
-            Entries::InTable(at) => Entries::InTable(*at),
+            elsewhere => elsewhere.clone(),
         };
         Ok(Some(FoundRun {
             first,
@@ -266,7 +274,7 @@ impl Cursor {
             is_cut,
             passed,
             entries,
-        }) = self.look_up(shared)?
+        }) = self.look_up(shared).await?
         else {
             return Ok(false);
         };
@@ -276,6 +284,7 @@ impl Cursor {
         let first_read = match &entries {
             Entries::Here(offsets) => offsets.get(likely(offsets, self.next)),
             Entries::InTable(at) => Some(at),
+            Entries::Group(_) => None,
         };
         if is_new && first_read.is_some_and(|&at| self.should_prefetch(shared, segment, at)) {
             let upcoming = Upcoming {
@@ -283,11 +292,12 @@ impl Cursor {
                 events: self.next..self.next.saturating_add(events_max as u64),
                 ..Upcoming::default()
             };
-            let prefetch = Prefetch::new(shared, [upcoming].into_iter(), bytes_max);
+            let prefetch = Prefetch::new(shared, &[upcoming], bytes_max).await?;
             self.prefetched = prefetch.run(shared).await?;
         }
         let offsets = match entries {
             Entries::Here(offsets) => offsets,
+            Entries::Group(_) => unreachable!("the group of this event is resolved"),
             Entries::InTable(at) => {
                 let mut offsets = match self.prefetched.offsets(segment, at) {
                     Some(offsets) => offsets,

@@ -49,6 +49,15 @@ pub(crate) struct Found {
 }
 
 impl Found {
+    /// Returns how the segment ends whose table this is.
+    pub(crate) fn end_of_table(&self) -> End {
+        End::given_up(Expected {
+            offset: self.offset,
+            position: self.head.position,
+            previous: self.head.previous,
+        })
+    }
+
     /// The entries, or the table.
     pub(crate) fn body(&self) -> &[u8] {
         &self.bytes[HEADER..]

@@ -85,6 +85,9 @@ pub(crate) fn start(
             pool::sleep(pacer.reserve_shared(START_COST)).await;
             // Boxed, so that the task is small between passes.
             Box::pin(pass(&shared, &mut pacer)).await;
+            if let Err(error) = Box::pin(shared.scrub_index(&mut pacer)).await {
+                crate::log_limited!(warn, %error, "failed to verify the index of a store");
+            }
             pool::sleep(EVERY).await;
         }
     }))
@@ -130,7 +133,10 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
                 0,
                 &format!("it cannot be read: {error}"),
             )),
-            Err(VerifyError::Damaged(damage)) => report(&damage),
+            Err(VerifyError::Damaged(damage)) => {
+                shared.distrust_index();
+                report(&damage);
+            }
         }
     }
 }

@@ -150,12 +150,14 @@ impl Log {
         self.storage.io().sync().await?;
         self.finish_segment().await?;
         let finished = std::mem::replace(&mut self.segment, next);
-        let mut index = self.shared.index();
-        index.finish(finished.number as u32, finished.end - header::LENGTH);
-        index.format = format;
-        index.begin(self.segment.number as u32, self.position);
+        {
+            let mut index = self.shared.index();
+            index.finish(finished.number as u32, finished.end - header::LENGTH);
+            index.format = format;
+            index.begin(self.segment.number as u32, self.position);
+        }
         self.has_finished = true;
-        Ok(())
+        Box::pin(self.checkpoint()).await
     }
 
     /// Removes segments that nobody needs.

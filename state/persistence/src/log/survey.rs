@@ -1,4 +1,4 @@
-//! Finds out what is in the files of a log: its segments, and where the entries of each journal are. Changes nothing.
+//! Finds out what is in the files of a log: its segments, and where the entries of each journal are. Changes nothing in the log.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -10,7 +10,7 @@ use super::format::entry::{Entry, Kind};
 use super::format::frame::{HEADER, Holds};
 use super::format::header::{self, Header, Unreadable};
 use super::format::{ChecksumSeed, VERSION, table};
-use super::index::{Index, Touched};
+use super::index::{Deferred, Index, Mark, Spill, Touched};
 use super::scan::{End, Expected, Found, ScanError, frame_at, scan, scan_untorn};
 use super::source::{Buffered, Source};
 use super::types::Types;
@@ -84,7 +84,7 @@ pub(crate) struct Members {
     pub(crate) headers: Vec<Header>,
     strays: Vec<u64>,
     /// The one before the first, if there was one.
-    missing: Option<u64>,
+    pub(super) missing: Option<u64>,
     highest: u64,
 }
 
@@ -134,15 +134,43 @@ impl Survey {
         })
     }
 
+    /// Returns a survey with the same settings that has not found anything yet.
+    pub(super) fn unused(&self) -> Self {
+        Self {
+            reads_all: self.reads_all,
+            is_replicated: self.is_replicated,
+            mark: self.mark.clone(),
+            expects_log: self.expects_log,
+            cancellation: self.cancellation.clone(),
+            ..Self::new(self.reader.clone(), self.on_damage)
+        }
+    }
+
     /// Finds the segments, and fills the index.
     pub(crate) async fn run(&mut self, files: &[FileInfo]) -> Result<Segments, OpenError> {
+        let members = self.members(files).await?;
+        self.run_from(files, members, None, None).await
+    }
+
+    /// Fills the index. `covered` is the last segment that the index already has, with its end if
+    /// no other segment follows.
+    pub(super) async fn run_from(
+        &mut self,
+        files: &[FileInfo],
+        members: Members,
+        covered: Option<(u64, Option<End>)>,
+        spill: Option<Spill<'_>>,
+    ) -> Result<Segments, OpenError> {
         let Members {
             mut headers,
             strays,
             missing,
             highest,
-        } = self.members(files).await?;
-        let (end, used) = self.take_over(&headers).await?;
+        } = members;
+        let (end, used) = self.take_over(&headers, covered, spill).await?;
+        if let Some(unproven) = end.as_ref().and_then(|end| end.unproven.as_ref()) {
+            self.prepare_frame(unproven.body()).await?;
+        }
         let given_up = headers.split_off(used);
         self.take_over_retired(end.as_ref().and_then(|end| end.unproven.as_ref()));
         let missing = missing.filter(|missing| *missing >= self.index.oldest);
@@ -314,18 +342,28 @@ impl Survey {
     }
 
     /// Fills the index from all segments. Returns how the last one ends, and how many there are before the log was given up.
-    async fn take_over(&mut self, headers: &[Header]) -> Result<(Option<End>, usize), OpenError> {
-        let mut end = None;
+    async fn take_over(
+        &mut self,
+        headers: &[Header],
+        covered: Option<(u64, Option<End>)>,
+        mut spill: Option<Spill<'_>>,
+    ) -> Result<(Option<End>, usize), OpenError> {
+        let (covered, mut end) = covered.unwrap_or_default();
         for (at, header) in headers.iter().enumerate() {
+            if header.segment == covered {
+                continue;
+            }
             self.cancellation.check()?;
+            if let Some(spill) = &mut spill {
+                Box::pin(self.spill(spill, headers.len() - at)).await?;
+            }
             self.index.oldest = self.index.oldest.max(header.oldest);
             self.index.format = header.format;
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);
-            let length = self.length(header.segment);
             let table = match self.is_found_damaged(header, bound).await? {
                 true => None,
-                false => self.read_table(header, length, bound).await?,
+                false => self.read_table(header, bound).await?,
             };
             let here = match table {
                 Some(end) => end,
@@ -370,13 +408,13 @@ impl Survey {
         }
     }
 
-    async fn read_table(
-        &mut self,
+    /// Returns the table of a segment, if it is intact and ends at `bound`.
+    pub(super) async fn find_table(
+        &self,
         header: &Header,
-        length: u64,
         bound: Option<u64>,
-    ) -> Result<Option<End>, OpenError> {
-        let place = header.place();
+    ) -> Result<Option<Found>, OpenError> {
+        let (place, length) = (header.place(), self.length(header.segment));
         let Some(at) = length.checked_sub(table::TRAILER as u64) else {
             return Ok(None);
         };
@@ -390,9 +428,19 @@ impl Survey {
             found.head.holds == Holds::Table
                 && bound.is_none_or(|bound| bound == found.head.position)
         };
-        let Some(found) = frame_at(place, &mut source, offset).await?.filter(is_good) else {
+        Ok(frame_at(place, &mut source, offset).await?.filter(is_good))
+    }
+
+    async fn read_table(
+        &mut self,
+        header: &Header,
+        bound: Option<u64>,
+    ) -> Result<Option<End>, OpenError> {
+        let Some(found) = self.find_table(header, bound).await? else {
             return Ok(None);
         };
+        self.prepare_table(found.body()).await?;
+        let offset = found.offset;
         let start = offset + HEADER as u64;
         let segment = header.segment as u32;
         let (index, types) = (&mut self.index, &mut self.types);
@@ -400,16 +448,7 @@ impl Survey {
             let what = "its index table has a valid checksum, but is malformed";
             return Err(self.refusal(Damage::new(header.segment, offset, what)));
         }
-        Ok(Some(End {
-            expected: Expected {
-                offset,
-                position: found.head.position,
-                previous: found.head.previous,
-            },
-            unproven: None,
-            has_frames: true,
-            torn: 0,
-        }))
+        Ok(Some(found.end_of_table()))
     }
 
     async fn read_entries(
@@ -419,19 +458,23 @@ impl Survey {
     ) -> Result<End, OpenError> {
         let number = header.segment;
         let (mut index, mut types) = (take(&mut self.index), take(&mut self.types));
-        let mut nonsense = None;
+        let (mut nonsense, mut deferred) = (None, Deferred::default());
         let scanned = self
             .scan(header, start_of(header), bound, |found| {
                 let mut offset = found.offset + HEADER as u64;
                 let mut body = found.body();
                 for _ in 0..found.head.count {
                     let taken = Entry::take(&mut body).and_then(|(entry, length)| {
-                        take_over(&mut index, &mut types, &entry, number as u32, offset)?;
+                        if index.has_files() && entry.kind != Kind::Type {
+                            deferred.push(&entry, number as u32, offset);
+                        } else {
+                            take_over(&mut index, &mut types, &entry, number as u32, offset)?;
+                        }
                         offset += length as u64;
                         Some(())
                     });
                     if taken.is_none() {
-                        nonsense.get_or_insert((offset, found.head.position));
+                        nonsense.get_or_insert((offset, Some(found.head.position)));
                         return;
                     }
                 }
@@ -462,9 +505,10 @@ impl Survey {
                 End::given_up(expected)
             }
         };
-        if let Some((offset, position)) = nonsense {
+        let malformed = self.apply(deferred).await?.map(|offset| (offset, None));
+        if let Some((offset, position)) = nonsense.or(malformed) {
             let what = "an entry has a valid checksum, but is malformed";
-            let damage = Damage::new(number, offset, what).at_position(Some(position));
+            let damage = Damage::new(number, offset, what).at_position(position);
             return Err(self.refusal(damage));
         }
         self.opened.scanned += 1;
@@ -535,5 +579,5 @@ pub(crate) fn take_over(
         types.define(entry.subject.try_into().ok()?, name.into(), segment);
         return Some(());
     }
-    index.read(entry, segment, offset)
+    index.read(Mark::new(entry, segment, offset), entry.records)
 }

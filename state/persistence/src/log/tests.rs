@@ -40,6 +40,7 @@ fn open(disk: &SimulatedDisk) -> Log {
         is_restoring: false,
         is_internal: false,
         token: None,
+        index_cache: None,
     };
     Log::open(Box::new(disk.storage()), opening).unwrap().0
 }

@@ -6,11 +6,12 @@
 use std::sync::Arc;
 
 use super::format::entry::{Kind, Record};
-use super::index::{Journal, Located};
+use super::index::{Journal, Located, Run, merge};
 use super::prefetch::{Prefetch, Prefetched, Upcoming};
 use super::read::{Batch, Cursor, read_snapshot_with};
 use super::retention::{Census, next_to_go};
 use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write};
+use crate::storage::StorageError;
 
 /// So many bytes are written again at a time.
 pub(crate) const PIECE: usize = 256 << 10;
@@ -46,6 +47,12 @@ impl From<AppendError> for Stopped {
 impl From<ReadError> for Stopped {
     fn from(error: ReadError) -> Self {
         Self::Read(error)
+    }
+}
+
+impl From<StorageError> for Stopped {
+    fn from(error: StorageError) -> Self {
+        Self::Read(error.into())
     }
 }
 
@@ -94,6 +101,8 @@ pub(super) async fn tidy_in_pieces(
     piece: usize,
     submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
+    // If the disk is too full for a merge, compaction is still needed.
+    let merged = Box::pin(merge(shared, false, submit)).await;
     // What is written again may fill segments in turn; those are for the next time.
     let finished = shared.index().finished().count();
     for _ in 0..finished {
@@ -107,7 +116,7 @@ pub(super) async fn tidy_in_pieces(
             retired => retired?,
         }
     }
-    Ok(())
+    merged
 }
 
 /// Returns by how many bytes the log is longer than twice its live data.
@@ -121,16 +130,9 @@ pub(crate) fn excess(shared: &Shared) -> u64 {
         .iter()
         .map(|name| name.len() as u64 + ENTRY_OVERHEAD)
         .sum();
-    for_each_journal(shared, |_, journal| {
-        let runs = journal.runs.iter().map(|run| journal.needed_of(run));
-        let snapshots = journal
-            .snapshots
-            .iter()
-            .flatten()
-            .map(|it| it.length.into());
-        let entries = runs.chain(snapshots).chain([journal.name.len() as u64]);
-        live += entries.map(|bytes| bytes + ENTRY_OVERHEAD).sum::<u64>();
-    });
+    for needed in shared.usage().0.values() {
+        live += needed.bytes + needed.name_bytes + needed.entries * ENTRY_OVERHEAD;
+    }
     bytes.saturating_sub(2 * live)
 }
 
@@ -181,80 +183,106 @@ pub(crate) async fn retire(
     }
     let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
     match submit.submit(Transaction::One(retire)).await {
-        Err(AppendError::Conflict { journal, .. }) => Err(Stopped::Needed(journal)),
-        retired => Ok(retired.map(drop)?),
+        Err(AppendError::Conflict { journal, .. }) => return Err(Stopped::Needed(journal)),
+        retired => retired?,
+    };
+    // Index files must not pile up during a long compaction. The next `tidy` reports a failure.
+    if let Err(error) = Box::pin(merge(shared, false, submit)).await {
+        tracing::debug!(%error, "failed to merge index files");
     }
+    Ok(())
 }
 
 /// The finished segments, and how much of them is needed.
 fn census(shared: &Shared) -> Vec<Census> {
-    let mut finished: Vec<Census> = {
-        let index = shared.index();
-        let segments = index.finished();
-        segments
-            .map(|(segment, bytes)| Census {
-                segment,
-                bytes,
-                needed: 0,
-            })
-            .collect()
-    };
-    let mut overheads = vec![0; finished.len()];
-    for_each_journal(shared, |_, journal| {
-        let mut add = |segment, bytes, overhead| {
-            if let Ok(at) = finished.binary_search_by_key(&segment, |census| census.segment) {
-                finished[at].needed += bytes;
-                overheads[at] += ENTRY_OVERHEAD + overhead;
-            }
-        };
-        for run in &journal.runs {
-            add(run.segment, journal.needed_of(run), 0);
+    let finished = Vec::from_iter(shared.index().finished());
+    let usage = shared.usage();
+    let census = finished.into_iter().map(|(segment, bytes)| {
+        let needed = usage.0.get(&segment).copied().unwrap_or_default();
+        // Without its overhead, a segment of many small journals would look like garbage again after
+        // each compaction. A few names alone do not keep a segment. A name is also in the table.
+        let overhead = needed.entries * ENTRY_OVERHEAD + 2 * needed.name_bytes;
+        let needed = needed.bytes + if overhead > bytes / 8 { overhead } else { 0 };
+        Census {
+            segment,
+            bytes,
+            needed,
         }
-        for snapshot in journal.snapshots.iter().flatten() {
-            add(snapshot.segment, snapshot.length.into(), 0);
-        }
-        // The name is in its entry and in the table.
-        add(journal.home, 0, 2 * journal.name.len() as u64);
     });
-    // Without its overhead, a segment of many small journals would look like garbage again after
-    // each compaction. A few names alone do not keep a segment.
-    for (census, overhead) in finished.iter_mut().zip(overheads) {
-        if overhead > census.bytes / 8 {
-            census.needed += overhead;
-        }
-    }
-    finished
+    census.collect()
 }
 
-fn for_each_journal(shared: &Shared, mut visit: impl FnMut(u64, &Journal)) {
-    shared.for_each_journal(0, |number, journal| {
-        visit(number, journal);
-        true
-    });
+fn has_name_in(journal: &Journal, segment: u32) -> bool {
+    journal.needs_name() && [segment, 0].contains(&journal.home)
 }
 
+/// Copies the live data of the oldest segment.
 async fn write_again(
     shared: &Shared,
     segment: u32,
     piece: usize,
     submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
-    let mut needs = Vec::new();
-    for_each_journal(shared, |number, journal| {
-        let runs = journal.runs.iter().filter(|run| run.segment == segment);
-        needs.extend(runs.map(|run| {
-            let first = run.first.max(journal.deleted + 1);
-            Need::Events(number, first, run.end)
-        }));
-        let snapshots = journal.snapshots.iter().flatten();
-        let snapshots = snapshots.filter(|snapshot| snapshot.segment == segment);
-        needs.extend(snapshots.map(|snapshot| Need::Snapshot(number, *snapshot)));
-        // 0: its name was to be written again, and was not.
-        let is_written = journal.last > 0;
-        if journal.home == segment || journal.home == 0 && is_written {
-            needs.push(Need::Name(number));
+    let (mut journals, next) = (Vec::new(), u64::from(segment) + 1);
+    // The table is a shortcut that avoids reading all index files. It can be missing.
+    if shared.index().has_files() {
+        if shared.index().usage().needs_before(next) {
+            shared
+                .mentions(segment, &mut |it| journals.push(it.journal))
+                .await?;
+            journals.dedup();
         }
-    });
+        copy(
+            shared,
+            std::mem::take(&mut journals),
+            segment,
+            piece,
+            submit,
+        )
+        .await?;
+        if !shared.index().usage().needs_before(next) {
+            return Ok(());
+        }
+    }
+    let mut add = |number, journal: &Journal| {
+        if journal.needs_before(next) || has_name_in(journal, segment) {
+            journals.push(number);
+        }
+        true
+    };
+    shared.for_each_journal(0, &mut add).await?;
+    copy(shared, journals, segment, piece, submit).await
+}
+
+/// Returns what these journals need of the oldest segment.
+async fn needs_of(shared: &Shared, journals: &[u64], segment: u32) -> Result<Vec<Need>, Stopped> {
+    let (mut needs, is_wanted) = (Vec::new(), |run: &Run| run.segment <= segment);
+    for &number in journals {
+        let add = |journal: &Journal| {
+            let runs = journal.runs.iter().filter(|run| run.segment == segment);
+            needs.extend(runs.map(|run| {
+                let first = run.first.max(journal.deleted + 1);
+                Need::Events(number, first, run.end)
+            }));
+            let snapshots = journal.snapshots.iter().flatten();
+            let snapshots = snapshots.filter(|snapshot| snapshot.segment == segment);
+            needs.extend(snapshots.map(|snapshot| Need::Snapshot(number, *snapshot)));
+            if has_name_in(journal, segment) {
+                needs.push(Need::Name(number));
+            }
+        };
+        shared.with_journal(number, &is_wanted, add).await?;
+    }
+    Ok(needs)
+}
+
+async fn copy(
+    shared: &Shared,
+    journals: Vec<u64>,
+    segment: u32,
+    piece: usize,
+    submit: &mut impl Submit,
+) -> Result<(), Stopped> {
     shared.types_mut().write_again(segment);
     let mut copies = Copies {
         segment,
@@ -264,10 +292,22 @@ async fn write_again(
         prefetched: Prefetched::default(),
         submit,
     };
-    let mut covered = 0;
+    for journals in journals.chunks(shared.page_size()) {
+        let needs = needs_of(shared, journals, segment).await?;
+        copy_needs(shared, &needs, &mut copies).await?;
+    }
+    copies.flush().await
+}
+
+async fn copy_needs(
+    shared: &Shared,
+    needs: &[Need],
+    copies: &mut Copies<'_, impl Submit>,
+) -> Result<(), Stopped> {
+    let (upcoming, mut covered) = (Vec::from_iter(needs.iter().map(Need::upcoming)), 0);
     for (at, need) in needs.iter().enumerate() {
         if at == covered {
-            let prefetch = Prefetch::new(shared, needs[at..].iter().map(Need::upcoming), piece);
+            let prefetch = Prefetch::new(shared, &upcoming[at..], copies.piece).await?;
             covered += prefetch.covered;
             copies.prefetched = prefetch.run(shared).await?;
         }
@@ -294,7 +334,7 @@ async fn write_again(
             Need::Name(journal) => copies.add(journal, Kind::Journal, 0, 0, Vec::new()).await?,
         }
     }
-    copies.flush().await
+    Ok(())
 }
 
 /// Writes that are handed over together.

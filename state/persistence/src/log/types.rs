@@ -58,6 +58,12 @@ impl Types {
         self.unwritten.iter().map(name).collect()
     }
 
+    /// Returns the number, the name and the segment of each type that is in the log.
+    pub(crate) fn durable(&self) -> Vec<(u32, Arc<str>, u32)> {
+        let written = (0..).zip(&self.names).filter(|(_, it)| it.home != 0);
+        Vec::from_iter(written.map(|(number, it)| (number, it.name.clone(), it.home)))
+    }
+
     /// Those that this segment has.
     pub(crate) fn in_segment(&self, segment: u32) -> Vec<(u32, Arc<str>)> {
         let types = self.names.iter().zip(0..);
@@ -69,8 +75,9 @@ impl Types {
     /// The segment will go: its names are written again.
     pub(crate) fn write_again(&mut self, segment: u32) {
         for (number, _) in self.in_segment(segment) {
-            self.names[number as usize].home = 0;
-            self.unwritten.push(number);
+            if !self.unwritten.contains(&number) {
+                self.unwritten.push(number);
+            }
         }
     }
 

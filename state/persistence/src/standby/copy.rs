@@ -112,6 +112,10 @@ impl StoreReplica {
             storage.create(&marker)?;
             storage.truncate(&marker, 0)?;
         }
+        // A replica does not update them, so they would keep the names of purged journals.
+        for file in files.iter().filter(|file| file.name.is_index()) {
+            storage.remove(&file.name)?;
+        }
         let whole = if is_incomplete { &[] } else { &files[..] };
         let mut survey = block_on(Survey::of(&mut *storage, OnDamage::Refuse))?;
         let members = block_on(survey.members(whole))?;

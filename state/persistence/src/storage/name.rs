@@ -22,6 +22,13 @@ impl FileName {
         is_good.then(|| Self(name.into()))
     }
 
+    /// Returns whether this is the name of a file of a store's index.
+    pub(crate) fn is_index(&self) -> bool {
+        let name = self.0.strip_suffix(".head").unwrap_or(&self.0);
+        let digits = name.strip_prefix("index-").unwrap_or_default();
+        digits.len() == 16 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+    }
+
     /// Returns the name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {

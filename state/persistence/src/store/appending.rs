@@ -51,7 +51,7 @@ struct Waiting {
 }
 
 impl Appending {
-    pub(super) fn new(store: &Store, transaction: Transaction) -> Self {
+    pub(crate) fn new(store: &Store, transaction: Transaction) -> Self {
         let queue = &store.inner.queue;
         let writer = store.writer_on_runtime();
         let weight = queue.weight(&transaction);

@@ -34,6 +34,7 @@ impl Member for Registered {
         totals.appends += counters.appends.load(Ordering::Relaxed);
         totals.refused += counters.refused.load(Ordering::Relaxed);
         totals.commits += counters.commits.load(Ordering::Relaxed);
+        totals.index_rebuilds += counters.index_rebuilds;
         totals.commit_time += Duration::from_nanos(counters.commit_ns.load(Ordering::Relaxed));
     }
 }
@@ -108,6 +109,8 @@ impl Store {
             let own = store.stats();
             stats.queued_bytes += own.queued_bytes;
             stats.log_bytes += own.log_bytes;
+            stats.index_bytes += own.index_bytes;
+            stats.loaded_journals += own.loaded_journals;
             stats.damaged_files += own.damaged_files;
             stats.is_alone |= own.is_alone;
             is_writable &= !store.has_failed() && !own.is_full;
@@ -155,6 +158,21 @@ impl Store {
                 "store_log_bytes",
                 "Bytes in finished files of the log.",
                 stats.log_bytes as f64,
+            ),
+            gauge(
+                "store_index_bytes",
+                "Size of the index files.",
+                stats.index_bytes as f64,
+            ),
+            gauge(
+                "store_loaded_journals",
+                "Journals whose index entries are in memory.",
+                stats.loaded_journals as f64,
+            ),
+            counter(
+                "store_index_rebuilds_total",
+                "Indexes that were unusable and have been rebuilt from the log.",
+                stats.index_rebuilds as f64,
             ),
             writable,
             damaged,

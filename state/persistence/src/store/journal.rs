@@ -2,20 +2,22 @@
 
 use std::fmt;
 use std::ops::{Bound, RangeBounds};
-use std::sync::Arc;
+use std::sync::{Arc, MutexGuard};
 
 use treewarden_base::sync::MutexExt;
 
 use super::appending::Appending;
 use super::replay::{Event, Replay};
 use super::transaction::{self, Expected, NewEvent};
-use super::{NAME_MAX, Store};
+use super::{NAME_MAX, Store, read_index};
 use crate::abbreviated::Abbreviated;
 use crate::log::format::entry::{Kind, Record};
-use crate::log::index::Located;
-use crate::log::read::{may_have_moved, read_snapshot};
+use crate::log::index::{Index, Located, OnMiss};
+use crate::log::prefetch::Prefetched;
+use crate::log::read::{may_have_moved, read_snapshot_with};
 use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
 use crate::pool::block_on;
+use crate::storage::StorageError;
 
 /// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
 /// journal.
@@ -67,14 +69,53 @@ impl Journal {
     /// public API.
     #[doc(hidden)]
     pub async fn load(&self) -> Result<u64, ReadError> {
+        self.ensure_loaded().await?;
         Ok(self.last_sequence())
+    }
+
+    pub(super) async fn ensure_loaded(&self) -> Result<(), StorageError> {
+        match self.try_load() {
+            true => Ok(()),
+            false => self.load_as_read().await,
+        }
+    }
+
+    /// The future is boxed, so that it does not add to the size of every actor.
+    fn load_as_read(&self) -> crate::storage::StorageFuture<'_, ()> {
+        let journal = self.clone();
+        Box::pin(
+            self.store
+                .run_read(async move { journal.load_here().await }),
+        )
+    }
+
+    /// Loads the journal if that needs no I/O, as when another handle has loaded it.
+    pub(crate) fn try_load(&self) -> bool {
+        self.store.inner.shared.try_load(&self.binding)
+    }
+
+    /// Loads the journal on the thread that polls the future, which a blocking storage blocks.
+    pub(super) async fn load_here(&self) -> Result<(), StorageError> {
+        self.store
+            .inner
+            .shared
+            .load(&self.binding, OnMiss::Read)
+            .await
+    }
+
+    /// Locks the index, which has this journal if it exists.
+    pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
+        if !self.try_load() {
+            read_index(self.load_here());
+        }
+        self.store.inner.shared.index()
     }
 
     /// Returns the sequence number of the last durable event, or 0 if the journal has never had
     /// one. [`delete_to`](Self::delete_to) does not change it.
     #[must_use]
     pub fn last_sequence(&self) -> u64 {
-        let index = self.store.inner.shared.index();
+        let index = self.index();
         let number = index.find(self.name());
         let number = number.inspect(|number| self.binding.see(*number));
         let journal = number.and_then(|number| index.journal(number));
@@ -85,7 +126,7 @@ impl Journal {
     /// returns the number that the next event will get.
     #[must_use]
     pub fn first_sequence(&self) -> u64 {
-        let index = self.store.inner.shared.index();
+        let index = self.index();
         let journal = index
             .find(self.name())
             .and_then(|number| index.journal(number));
@@ -184,7 +225,7 @@ impl Journal {
     /// Fails if the snapshot cannot be read. An older one may be intact: call this again with the
     /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
-        if self.locate_snapshot(sequence).is_none() {
+        if self.try_load() && self.locate_snapshot(sequence).is_none() {
             return Ok(None);
         }
         let journal = self.clone();
@@ -195,7 +236,7 @@ impl Journal {
     /// Returns the sequence number of the older snapshot, if the journal has two.
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {
-        let index = self.store.inner.shared.index();
+        let index = self.index();
         let journal = index.journal(index.find(self.name())?)?;
         journal.snapshots[1].map(|older| older.sequence)
     }
@@ -214,11 +255,25 @@ impl Journal {
         &self,
         sequence: u64,
     ) -> Result<Option<Snapshot>, SnapshotError> {
+        self.load_snapshot_with(&Prefetched::default(), sequence)
+            .await
+    }
+
+    pub(super) async fn load_snapshot_with(
+        &self,
+        prefetched: &Prefetched,
+        sequence: u64,
+    ) -> Result<Option<Snapshot>, SnapshotError> {
+        if let Err(error) = self.load_here().await {
+            // No older snapshot can be read either.
+            let (sequence, error) = (1, error.into());
+            return Err(SnapshotError { sequence, error });
+        }
         let shared = &self.store.inner.shared;
         let mut missing = None;
         while let Some(located) = self.locate_snapshot(sequence) {
             let sequence = located.sequence;
-            match read_snapshot(shared, located).await {
+            match read_snapshot_with(shared, prefetched, located).await {
                 Ok((kind, version, payload)) => {
                     return Ok(Some(Snapshot {
                         sequence,
@@ -235,8 +290,8 @@ impl Journal {
     }
 
     /// Where the newest snapshot up to this sequence is now.
-    fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
-        let index = self.store.inner.shared.index();
+    pub(super) fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
+        let index = self.index();
         let journal = index.journal(index.find(self.name())?)?;
         let mut snapshots = journal.snapshots.iter().flatten();
         snapshots
@@ -246,7 +301,7 @@ impl Journal {
 
     /// Whether it has this event, or had it.
     pub(super) fn has_event(&self, sequence: u64) -> bool {
-        let index = self.store.inner.shared.index();
+        let index = self.index();
         let journal = index
             .find(self.name())
             .and_then(|number| index.journal(number));
@@ -258,7 +313,7 @@ impl Journal {
 
     /// The number that stands for it in the log, if it has one.
     pub(super) fn find(&self) -> Option<u64> {
-        self.store.inner.shared.index().find(self.name())
+        self.index().find(self.name())
     }
 
     /// Fails if the name is too long for the journal to be written.

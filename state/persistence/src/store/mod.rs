@@ -172,6 +172,12 @@ pub struct Stats {
     pub scrubbed_bytes: u64,
     /// The number of files that are known to be damaged. [`Store::damages`] lists them.
     pub damaged_files: u64,
+    /// The size of the index files, in bytes. Only the stores of an app have such files.
+    pub index_bytes: u64,
+    /// The number of journals whose index entries are in memory.
+    pub loaded_journals: usize,
+    /// 1 if the index files were unusable when the store was opened, so that it has rebuilt them.
+    pub index_rebuilds: u64,
 }
 
 impl Store {
@@ -204,6 +210,10 @@ impl Store {
     #[must_use]
     pub fn journals(&self, prefix: &str) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
+        if index.has_files() {
+            drop(index);
+            return self.journals_in_files(prefix);
+        }
         let listed = index.named(prefix, None);
         let listed = listed.filter(|(_, journal)| is_listed(journal, prefix));
         let mut listed: Vec<_> = listed.map(|(at, found)| (at, found.name.clone())).collect();
@@ -219,6 +229,10 @@ impl Store {
     #[must_use]
     pub fn journals_after(&self, prefix: &str, after: Option<&str>, limit: usize) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
+        if index.has_files() {
+            drop(index);
+            return self.page_in_files(prefix, after, limit);
+        }
         let journals = index.named(prefix, after).map(|(_, journal)| journal);
         let listed = journals.filter(|journal| is_listed(journal, prefix));
         listed.take(limit).map(|found| found.name.clone()).collect()
@@ -251,7 +265,9 @@ impl Store {
     /// again.
     #[must_use]
     pub fn has_failed(&self) -> bool {
-        self.inner.counters.has_failed.load(Ordering::Relaxed) || self.revocation().is_some()
+        self.inner.counters.has_failed.load(Ordering::Relaxed)
+            || self.revocation().is_some()
+            || self.inner.shared.index_damage().is_some()
     }
 
     /// Returns a receiver of the position after the last acknowledged entry.
@@ -359,6 +375,9 @@ impl Store {
             commit_time: Duration::from_nanos(counters.commit_ns.load(Ordering::Relaxed)),
             queued_bytes: self.inner.queue.used(),
             journals: index.len(),
+            index_bytes: index.file_bytes(),
+            loaded_journals: index.loaded(),
+            index_rebuilds: counters.index_rebuilds,
             log_bytes: index.finished().map(|(_, bytes)| bytes).sum(),
             scrubbed_bytes: self.inner.scrubbed.bytes.load(Ordering::Relaxed),
             damaged_files,
@@ -452,7 +471,22 @@ impl Drop for Inner {
 }
 
 fn is_listed(journal: &crate::log::index::Journal, prefix: &str) -> bool {
-    journal.last > 0 && (!prefix.is_empty() || !journal.name.starts_with("$entity-type/"))
+    journal.last > 0 && !is_hidden(&journal.name, prefix)
+}
+
+fn is_hidden(name: &str, prefix: &str) -> bool {
+    prefix.is_empty() && name.starts_with("$entity-type/")
+}
+
+/// Reads the index files for a method that can neither wait nor fail, and must not return a wrong
+/// result. See [`StoreOptions::index_cache`].
+fn read_index<T>(read: impl Future<Output = Result<T, StorageError>>) -> T {
+    // On a node's runtime, this could wait for itself. The simulation finds such callers.
+    assert!(
+        !treewarden_base::env::is_simulated(),
+        "an app must use Journal::load and Store::scan"
+    );
+    block_on(read).unwrap_or_else(|error| panic!("failed to look up a journal: {error}"))
 }
 
 fn lock(writer: &Mutex<Writer>) -> std::sync::MutexGuard<'_, Writer> {

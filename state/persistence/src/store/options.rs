@@ -15,6 +15,7 @@ use super::queue::Queue;
 use super::reads::Reads;
 use super::writer::{Counters, Gather, Tidier, Writer};
 use super::{CompactionBudget, Inner, Mode, Store};
+use crate::log::index::IndexCache;
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
 use crate::pool::{Lane, Task, block_on};
@@ -40,6 +41,7 @@ pub struct StoreOptions {
     copies: Waiting,
     token: Option<Token>,
     budget: Option<CompactionBudget>,
+    index_cache: Option<IndexCache>,
 }
 
 impl Default for StoreOptions {
@@ -56,6 +58,7 @@ impl Default for StoreOptions {
             copies: Waiting::No,
             token: None,
             budget: None,
+            index_cache: None,
         }
     }
 }
@@ -171,6 +174,17 @@ impl StoreOptions {
         self
     }
 
+    /// Keeps the index of the journals in the storage, behind this cache. Not part of the public API.
+    ///
+    /// The synchronous methods that list journals, or inspect one that has not been
+    /// [loaded](crate::Journal::load), may then block, and panic if the storage fails. After damage
+    /// to the index, the store [has failed](Store::has_failed) until it is closed and opened again.
+    #[doc(hidden)]
+    pub fn index_cache(mut self, cache: IndexCache) -> Self {
+        self.index_cache = Some(cache);
+        self
+    }
+
     /// Performs all reads and writes on the caller's thread instead of on the shared pool.
     ///
     /// This blocks the caller. It is meant for simulations and for tests with a paused clock. The
@@ -257,6 +271,7 @@ impl StoreOptions {
             is_restoring: false,
             is_internal: self.is_internal,
             token: self.token,
+            index_cache: self.index_cache.clone(),
         };
         let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
         let (shared, epoch) = (log.shared().clone(), log.epoch());
@@ -267,7 +282,10 @@ impl StoreOptions {
             false => tracing::info!(%store, position, scanned, "opened a store"),
         }
         let queue = Arc::new(Queue::new(self.queue_bytes));
-        let counters = Arc::new(Counters::default());
+        let counters = Arc::new(Counters {
+            index_rebuilds: shared.disk.as_ref().map_or(0, |it| it.was_rebuilt.into()),
+            ..Counters::default()
+        });
         let (durable, watching) = watch::channel(log.position());
         let written = watch::Sender::new(log.position());
         let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));

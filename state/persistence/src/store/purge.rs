@@ -4,7 +4,8 @@
 //!    data from a deleted journal, which they remove when they read the deletion.
 //! 2. Start another file, so that all deleted data is in finished files.
 //! 3. Copy the live data of each finished file to the end of the log, and retire the file.
-//! 4. Start another file. Its header tells standby replicas to remove the retired files, and its
+//! 4. Merge all index files, which removes the names of deleted journals.
+//! 5. Start another file. Its header tells standby replicas to remove the retired files, and its
 //!    sync makes the removals durable.
 //!
 //! Every step is an ordinary commit, so a crash at any point leaves a complete log.
@@ -15,6 +16,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{Appending, Store};
+use crate::log::index;
 use crate::log::tidy::{self, PIECE, Stopped, Submit};
 use crate::log::{AppendError, Committed, Outcome, ReadError, Transaction};
 
@@ -93,7 +95,40 @@ impl Store {
                 }
             }
         }
+        if self.inner.shared.disk.is_some() {
+            // The last checkpoint may have lacked the space that has been freed since.
+            if self.sweep_index().await.is_err() {
+                self.finish_segment().await?;
+            }
+            self.run_compaction(self.clone().merge_index()).await?;
+            waiting_since = Instant::now();
+            while self.sweep_index().await? > 0 {
+                self.wait_for_readers(0, waiting_since, timeout).await?;
+            }
+        }
         self.finish_segment().await.map(drop)
+    }
+
+    async fn merge_index(self) -> Result<(), PurgeError> {
+        let shared = &self.inner.shared;
+        let _compacting = shared.compacting.lock().await;
+        // This fails unless the index files have the deletions.
+        (&self)
+            .submit(Transaction::Index(Box::new(index::Step::Sweep)))
+            .await?;
+        match index::merge(shared, true, &mut &self).await {
+            Ok(()) => Ok(()),
+            Err(Stopped::Append(error)) => Err(error.into()),
+            Err(Stopped::Read(error)) => Err(error.into()),
+            Err(Stopped::Held | Stopped::Needed(_)) => unreachable!("a merge retires no segment"),
+        }
+    }
+
+    /// Removes obsolete index files, and returns the number of those that still have readers.
+    async fn sweep_index(&self) -> Result<u64, PurgeError> {
+        let _compacting = self.inner.shared.compacting.lock().await;
+        let sweep = Transaction::Index(Box::new(index::Step::Sweep));
+        Ok(Appending::new(self, sweep).await?.sequence)
     }
 
     /// Starts a new segment, and returns the highest number that an earlier one can have.

@@ -104,6 +104,10 @@ impl Replay {
     ///
     /// It also returns `true` if the journal was deleted, which [`next`](Self::next) then reports.
     pub async fn wait(&self) -> bool {
+        if self.journal.ensure_loaded().await.is_err() {
+            // `next` returns the error.
+            return true;
+        }
         let mut durable = self.journal.store().durable();
         loop {
             durable.mark_unchanged();
@@ -129,6 +133,7 @@ impl Replay {
     ///
     /// If the future is dropped, the next call starts at the same event.
     pub async fn next(&mut self) -> Result<Option<&Events>, ReadError> {
+        self.journal.ensure_loaded().await?;
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
         };
@@ -149,6 +154,7 @@ impl Replay {
     ///
     /// See [`next`](Self::next).
     pub fn next_blocking(&mut self) -> Result<Option<&Events>, ReadError> {
+        block_on(self.journal.load_here())?;
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
         };

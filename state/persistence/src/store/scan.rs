@@ -3,9 +3,10 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::{Snapshot, Store};
+use super::{Snapshot, Store, is_hidden, is_listed, read_index};
 use crate::log::ReadError;
-use crate::log::index::is_resident;
+use crate::log::index::{OnMiss, is_resident};
+use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 
 /// A range of journal names, a direction and a page size. Not part of the public API.
 ///
@@ -80,7 +81,12 @@ impl Store {
     ///
     /// The page reflects every write that was acknowledged before the call.
     pub async fn scan(&self, scan: Scan) -> Result<Vec<Arc<str>>, ReadError> {
-        Ok(self.inner.shared.index().scan(&scan))
+        let shared = self.inner.shared.clone();
+        if let Ok(names) = Box::pin(shared.scan(scan.clone(), OnMiss::Fail)).await {
+            return Ok(names);
+        }
+        self.run_read(async move { Ok(shared.scan(scan, OnMiss::Read).await?) })
+            .await
     }
 
     /// Like [`scan`](Self::scan), but also reads the state of each journal. It is `None` if the
@@ -94,10 +100,26 @@ impl Store {
             return Ok(Vec::new());
         }
         let read = async move {
-            let mut states = Vec::with_capacity(names.len());
+            let (shared, mut journals, mut upcoming) =
+                (&store.inner.shared, Vec::new(), Vec::new());
             for name in names {
-                let state = store.journal(name.clone()).load_snapshot(u64::MAX).await;
-                states.push((name, state.map_err(|failed| failed.error)?));
+                let journal = store.journal(name);
+                journal.load_here().await?;
+                upcoming.push(Upcoming {
+                    snapshots: [journal.locate_snapshot(u64::MAX), None],
+                    ..Upcoming::default()
+                });
+                journals.push(journal);
+            }
+            let (mut states, mut prefetched, mut covered) = (Vec::new(), Prefetched::default(), 0);
+            for journal in journals {
+                if states.len() == covered {
+                    let prefetch = Prefetch::new(shared, &upcoming[covered..], usize::MAX).await?;
+                    covered += prefetch.covered;
+                    prefetched = prefetch.run(shared).await?;
+                }
+                let state = journal.load_snapshot_with(&prefetched, u64::MAX).await;
+                states.push((journal.name().clone(), state.map_err(|it| it.error)?));
             }
             Ok(states)
         };
@@ -114,6 +136,35 @@ impl Store {
         let journals = index.named(prefix, None).map(|(_, journal)| journal);
         let resident = journals.filter(|journal| journal.last > 0 && is_resident(&journal.name));
         resident.map(|journal| journal.name.clone()).collect()
+    }
+}
+
+impl Store {
+    pub(super) fn journals_in_files(&self, prefix: &str) -> Vec<Arc<str>> {
+        let mut names = Vec::new();
+        read_index(self.inner.shared.for_each_journal(0, &mut |_, journal| {
+            if journal.name.starts_with(prefix) && is_listed(journal, prefix) {
+                names.push(journal.name.clone());
+            }
+            true
+        }));
+        names
+    }
+
+    pub(super) fn page_in_files(
+        &self,
+        prefix: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Vec<Arc<str>> {
+        let hidden = self.resident_journals("$entity-type/").len();
+        let scan = Scan::prefix(prefix, limit.saturating_add(hidden));
+        let scan = after.into_iter().fold(scan, Scan::after);
+        let names = read_index(self.inner.shared.scan(scan, OnMiss::Read)).into_iter();
+        names
+            .filter(|name| !is_hidden(name, prefix))
+            .take(limit)
+            .collect()
     }
 }
 

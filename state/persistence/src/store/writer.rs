@@ -37,6 +37,7 @@ pub(crate) struct Counters {
     pub(crate) commits: AtomicU64,
     pub(crate) bytes: AtomicU64,
     pub(crate) commit_ns: AtomicU64,
+    pub(crate) index_rebuilds: u64,
     /// Set before the first writer hears of it.
     pub(crate) has_failed: AtomicBool,
     /// From an append that found no room to the next one that is written.

@@ -73,11 +73,11 @@ fn a_lost_newest_file_is_detected_after_any_power_cuts() {
     for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let (disk, mut callers) = written(seed, false);
-        let store = open_at_last(&disk, &mut random);
+        let store = open_at_last(&disk, &mut random, open);
         callers.work(&store, &mut random, 10);
         disk.cut_power();
         // The power cut may have torn the mark. The next start records it again.
-        let store = open_at_last(&disk, &mut random);
+        let store = open_at_last(&disk, &mut random, open);
         callers.check(&store);
         disk.cut_power();
         let (file, _) = newest(&disk);

@@ -6,21 +6,20 @@
 //! not prove equal events. A journal is known to continue an earlier backup if some of its data is
 //! in a segment that was finished before that backup. Otherwise its checksum decides.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use treewarden_base::env::HashMap;
 
 use super::cut::Placement;
 use super::format::{self, Body, Change, Mark, Summary, Value};
-use super::restoring::MARKER;
+use super::listing::Listings;
+use crate::Store;
 use crate::log::index::Journal;
-use crate::log::pinned::Pinned;
+use crate::log::index::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
 use crate::log::{Hold, ReadError, Shared};
-use crate::{Store, store};
 
 /// The number of journals in one page of a listing.
 pub(super) const PAGE: usize = 1024;
@@ -68,17 +67,11 @@ pub(super) struct Piece {
     pub(super) block: Option<(Bytes, Bytes)>,
 }
 
-/// The names and the numbers of journals, sorted by name.
-type Names = Vec<(Arc<str>, u64)>;
-
 pub(super) struct Frozen {
     store: Store,
-    pinned: Pinned,
+    pinned: Arc<Pinned>,
     pub(super) mark: Mark,
-    /// The store's range, unless it has all of them.
-    range: Option<u16>,
-    placement: Placement,
-    journals: OnceLock<HashMap<u16, Names>>,
+    listings: Listings,
     _hold: Hold,
 }
 
@@ -87,7 +80,7 @@ impl Frozen {
         let live = &store.inner.shared;
         let bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
         let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
-        let pinned = Pinned::new(live);
+        let pinned = Arc::new(Pinned::new(live));
         let mark = Mark {
             store: live.store.0,
             history: store.history(),
@@ -96,11 +89,9 @@ impl Frozen {
         };
         Self {
             store: store.clone(),
+            listings: Listings::new(store, &pinned, range, placement),
             pinned,
             mark,
-            range,
-            placement,
-            journals: OnceLock::new(),
             _hold: hold,
         }
     }
@@ -116,75 +107,39 @@ impl Frozen {
         range: u16,
         request: Request,
     ) -> Result<Bytes, String> {
-        let store = self.store.clone();
+        let failed = |error| format!("failed to list the journals: {error}");
         match request {
             Request::List(offset) => {
-                let list = move || format::encode(&self.list(range, offset));
-                Ok(store::blocking(&store, list).await)
+                let page = self.listings.page(range, offset).await.map_err(failed)?;
+                let page = Vec::from_iter(page.iter().map(|(_, journal)| Listed::of(journal)));
+                Ok(format::encode(&page))
             }
             Request::Read(wants) => {
-                let read = async move {
-                    let excerpt = self.excerpt(range, &wants);
-                    Ok(format::encode(&excerpt.read(wants).await?))
-                };
-                store.run_read(read).await
+                let journals = self.listings.find(range, &wants).await.map_err(failed)?;
+                let shared = self.pinned.excerpt(journals.into_iter());
+                let read =
+                    async move { Ok(format::encode(&Excerpt { shared }.read(wants).await?)) };
+                self.store.run_read(read).await
             }
         }
     }
+}
 
-    fn names(&self, range: u16) -> &[(Arc<str>, u64)] {
-        let by_range = self.journals.get_or_init(|| self.place_journals());
-        by_range.get(&range).map_or(&[], Vec::as_slice)
-    }
-
-    fn list(&self, range: u16, offset: usize) -> Vec<Listed> {
-        let names = self.names(range).iter().skip(offset).take(PAGE);
-        let listed = |journal: &Journal| {
-            let located = journal.snapshots.iter().flatten();
-            let (deleted, last, _) = span(journal);
-            let runs = journal.runs.iter().map(|run| run.segment);
-            Listed {
-                journal: journal.name.to_string(),
-                deleted,
-                last,
-                snapshots: located
-                    .clone()
-                    .map(|it| (it.sequence, it.segment))
-                    .collect(),
-                oldest_segment: runs.chain(located.map(|it| it.segment)).min(),
-            }
-        };
-        let listed = names.map(|(_, number)| self.pinned.with_journal(*number, listed));
-        listed
-            .map(|it| it.expect("the number is from this index"))
-            .collect()
-    }
-
-    fn place_journals(&self) -> HashMap<u16, Names> {
-        let mut by_range = HashMap::<_, Names>::default();
-        self.pinned.for_each_name(|number, name| {
-            // These describe the store itself, and mean nothing in another one.
-            let is_local = *name == *MARKER || name.starts_with("$follower/");
-            if let Some(range) = (self.placement)(&name).filter(|_| !is_local) {
-                let range = self.range.unwrap_or(range);
-                by_range.entry(range).or_default().push((name, number));
-            }
-        });
-        for names in by_range.values_mut() {
-            names.sort_unstable();
-            names.shrink_to_fit();
+impl Listed {
+    fn of(journal: &Journal) -> Self {
+        let located = journal.snapshots.iter().flatten();
+        let (deleted, last, _) = span(journal);
+        let runs = journal.runs.iter().map(|run| run.segment);
+        Self {
+            journal: journal.name.to_string(),
+            deleted,
+            last,
+            snapshots: located
+                .clone()
+                .map(|it| (it.sequence, it.segment))
+                .collect(),
+            oldest_segment: runs.chain(located.map(|it| it.segment)).min(),
         }
-        by_range
-    }
-
-    fn excerpt(&self, range: u16, wants: &[Want]) -> Excerpt {
-        let names = self.names(range);
-        let numbers = wants.iter().filter_map(|want| {
-            let at = names.binary_search_by_key(&&*want.journal, |(name, _)| name);
-            Some(names[at.ok()?].1)
-        });
-        let shared = self.pinned.excerpt(numbers);
-        Excerpt { shared }
     }
 }
 
@@ -198,12 +153,13 @@ impl Excerpt {
         let (mut changes, mut bodies) = (Vec::new(), Vec::new());
         let (mut served, mut partial, mut spent) = (0, None, 0);
         let (mut prefetched, mut covered) = (Prefetched::default(), 0);
+        let upcoming = Vec::from_iter(wants.iter().map(|it| self.upcoming(it).unwrap_or_default()));
         for want in &wants {
             let failed = |error| format!("failed to read {:?}: {error}", want.journal);
             if served == covered {
-                let upcoming = wants[served..].iter();
-                let upcoming = upcoming.map(|want| self.upcoming(want).unwrap_or_default());
-                let prefetch = Prefetch::new(&self.shared, upcoming, BLOCK_BYTES - spent);
+                let prefetch =
+                    Prefetch::new(&self.shared, &upcoming[served..], BLOCK_BYTES - spent);
+                let prefetch = prefetch.await.map_err(failed)?;
                 covered += prefetch.covered;
                 prefetched = prefetch.run(&self.shared).await.map_err(failed)?;
             }

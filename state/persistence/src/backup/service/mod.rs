@@ -27,6 +27,7 @@ mod drill;
 mod error;
 mod format;
 mod frozen;
+mod listing;
 mod location;
 mod monitor;
 mod names;

@@ -19,7 +19,7 @@ use super::error::{Result, ServiceBackupError};
 use super::format::{Body, Value};
 use super::location::directory::{entries, write_atomically};
 use super::names::Id;
-use crate::{AppendError, Expected, Journal, NewEvent, Store};
+use crate::{AppendError, Expected, Journal, NewEvent, Scan, Store};
 
 /// The journal whose state is the [`RestoreSource`]. Its revision is 1 during the restore.
 pub(super) const MARKER: &str = "$restore";
@@ -231,7 +231,8 @@ impl ServiceBackup {
             source.continuing(&state.source).await?;
             return Ok(state);
         }
-        if !crate::backup::files::journals_of(&store.inner.shared).is_empty() {
+        let any = store.scan(Scan::prefix("", 1)).await;
+        if !any.map_err(ServiceBackupError::unavailable)?.is_empty() {
             return Err(source.refusal("already has data"));
         }
         self.mark(store, 0).await?;
@@ -286,17 +287,25 @@ impl ServiceBackup {
                     if folded.snapshots_in != Some(number) {
                         body.snapshots.clear();
                     }
-                    writes.push(write(store.journal(change.journal), folded, body));
+                    let journal = store.journal(change.journal);
+                    journal
+                        .load()
+                        .await
+                        .map_err(ServiceBackupError::unavailable)?;
+                    writes.push(write(journal, folded, body));
                 }
             }
             try_join_all(writes).await.map_err(unwritten)?;
         }
         let (name, manifest) = self.newest();
-        let is_whole = |(name, folded): (&String, &Folded)| {
-            store.journal(name.as_str()).last_sequence() == folded.summary.end()
-        };
         let part = &manifest.parts[part];
-        if journals.len() as u64 != part.journals || !journals.iter().all(is_whole) {
+        let mut is_whole = journals.len() as u64 == part.journals;
+        for (name, folded) in &journals {
+            let last = store.journal(name.as_str()).load().await;
+            is_whole &= last.map_err(ServiceBackupError::unavailable)? == folded.summary.end();
+            tokio::task::coop::consume_budget().await;
+        }
+        if !is_whole {
             let problem = format!("does not match the data of {}", part.id);
             return Err(ServiceBackupError::damaged(
                 self.archive.path(*name),

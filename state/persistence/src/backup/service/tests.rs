@@ -29,11 +29,17 @@ struct Service {
     system: System,
 }
 
+/// Opens a store that keeps only a few journals in memory.
+async fn open(disk: &SimulatedDisk) -> Store {
+    let options = crate::StoreOptions::new().index_cache(crate::IndexCache::new(4000));
+    options.open(disk.storage()).await.unwrap()
+}
+
 impl Service {
     async fn start(file_length: u64) -> Self {
         let disk = SimulatedDisk::seeded(1).file_length(file_length);
         Self {
-            store: Arc::new(Mutex::new(Store::open(disk.storage()).await.unwrap())),
+            store: Arc::new(Mutex::new(open(&disk).await)),
             disk,
             dir: temp_dir(),
             system: System::new("test"),
@@ -46,7 +52,7 @@ impl Service {
 
     async fn reopen(&self) {
         self.store().close().await.unwrap();
-        *self.store.lock().unwrap() = Store::open(self.disk.storage()).await.unwrap();
+        *self.store.lock().unwrap() = open(&self.disk).await;
     }
 
     fn source(&self) -> OneStore {

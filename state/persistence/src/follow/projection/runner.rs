@@ -262,7 +262,8 @@ impl Runner {
     ) -> Result<Follower, Interruption> {
         let reason = why.to_string();
         // The read model may be the only remaining record of those events.
-        if let Some(deleted) = find_deleted(&self.store.inner.shared, &self.follow) {
+        let deleted = find_deleted(&self.store, &self.follow).await;
+        if let Some(deleted) = deleted.map_err(Failure::from)? {
             let error = ProjectionError::Incomplete(deleted);
             return Err(Failure::msg(format!("{reason}; {error}")).into());
         }
@@ -515,7 +516,8 @@ impl Runner {
         factory: &mut impl FnMut() -> P,
     ) -> Result<Result<(), ProjectionError>, Interruption> {
         // The read model may be the only remaining record of those events.
-        if let Some(deleted) = find_deleted(&self.store.inner.shared, &self.follow) {
+        let deleted = find_deleted(&self.store, &self.follow).await;
+        if let Some(deleted) = deleted.map_err(Failure::from)? {
             return Ok(Err(ProjectionError::Incomplete(deleted)));
         }
         let mut projection = factory();

@@ -6,6 +6,8 @@
 //!
 //! The last 16 bytes of the file are the trailer, by which the table is found: offset of its frame u64, magic u32, checksum u32.
 
+use std::ops::Range;
+
 use super::varint::{put, put_bytes, take, take_bytes, take_u32};
 use super::{ChecksumSeed, u32_at, u64_at};
 use crate::log::index::{Entries, Index, Located, Run, Touched};
@@ -170,6 +172,61 @@ pub(crate) fn decode(
         for _ in 0..take(bytes)? {
             number = number.checked_add(take(bytes)?)?;
             index.remove(number);
+        }
+    }
+    Some(())
+}
+
+/// A journal that a table changes, with events that it adds, moves or deletes.
+pub(crate) struct Mention {
+    pub(crate) journal: u64,
+    pub(crate) events: Range<u64>,
+    /// For a run: the place of its offsets in the segment.
+    pub(crate) offsets_at: Option<u32>,
+}
+
+/// Visits everything that [`decode`] would change. Both stop at the same malformed byte.
+pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention)) -> Option<()> {
+    let bytes = &mut &*table;
+    let skip = |bytes: &mut &[u8], count| (0..count).try_for_each(|_| take(bytes).map(drop));
+    let mut visit = |journal, events, offsets_at| {
+        visit(Mention {
+            journal,
+            events,
+            offsets_at,
+        })
+    };
+    skip(bytes, 1)?;
+    for _ in 0..take(bytes)? {
+        skip(bytes, 1)?;
+        take_bytes(bytes)?;
+    }
+    for _ in 0..take(bytes)? {
+        let number = take(bytes)?;
+        if take(bytes)? == 1 {
+            take_bytes(bytes)?;
+        }
+        skip(bytes, 1)?;
+        visit(number, 0..take(bytes)?.saturating_add(1), None);
+        for _ in 0..take(bytes)? {
+            skip(bytes, 4)?;
+        }
+        for _ in 0..take(bytes)? {
+            let first = take(bytes)?;
+            let end = first.saturating_add(take(bytes)?);
+            skip(bytes, 2)?;
+            let at = start + (table.len() - bytes.len()) as u64;
+            visit(number, first..end, Some(at as u32));
+            skip(bytes, 1)?;
+            take_bytes(bytes)?;
+        }
+    }
+    if !bytes.is_empty() {
+        skip(bytes, 1)?;
+        let mut number = 0u64;
+        for _ in 0..take(bytes)? {
+            number = number.checked_add(take(bytes)?)?;
+            visit(number, 0..u64::MAX, None);
         }
     }
     Some(())

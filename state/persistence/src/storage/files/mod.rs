@@ -259,7 +259,8 @@ impl Storage for Files {
             let attempt = format!("create {}, which exists already", path.display());
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
-        let Some(ahead) = &mut self.ahead else {
+        // The preallocated file is for the log, which is synced far more often.
+        let Some(ahead) = self.ahead.as_mut().filter(|_| !file.is_index()) else {
             let created = self
                 .mode
                 .writing()
@@ -319,7 +320,7 @@ impl Storage for Files {
             );
             StorageError::io(attempt, error)
         })?;
-        if let Some(ahead) = &mut self.ahead {
+        if let Some(ahead) = self.ahead.as_mut().filter(|_| !file.is_index()) {
             ahead.filled(filled);
         }
         Ok(())

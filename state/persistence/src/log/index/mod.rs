@@ -1,25 +1,73 @@
-//! Where the entries of each journal are: in memory, and much smaller than the log.
+//! Where the entries of each journal are: much smaller than the log.
 //!
 //! For each journal there are a few numbers, and for each segment with events of it one *run*. The offsets of the single entries are
 //! in memory only for the segment that is being written; afterwards its table has them.
 //!
 //! A deleted journal leaves nothing behind. Segments are retired oldest first, so the entry that
 //! deletes a journal outlives all its other entries.
+//!
+//! A store without an [`IndexCache`] has its whole index in memory. With one, the index is a
+//! log-structured merge tree in the store's storage, and [`Index`] has only a part of the journals.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `cache` | the memory limit, and the cache of blocks |
+//! | `paging` | which journals are in memory (pure) |
+//! | `groups` | moves old runs out of their journal (pure) |
+//! | `usage` | what the journals need of each segment (pure) |
+//! | `tree`, `record`, `manifest` | the formats |
+//! | `files` | reads several files as one map |
+//! | `lookup` | reads journals, wherever they are |
+//! | `tables` | reads the tables of finished segments |
+//! | `pinned` | the index as it was at one moment |
+//! | `checkpoint` | when the log's writer loads and saves journals |
+//! | `writing` | creates and removes files |
+//! | `merge` | merges files |
+//! | `resume` | opens a log from a checkpoint, or rebuilds the index |
+
+mod cache;
+mod checkpoint;
+mod files;
+mod groups;
+mod lookup;
+mod manifest;
+mod merge;
+mod paging;
+#[cfg_attr(not(feature = "service-backup"), allow(dead_code))]
+pub(crate) mod pinned;
+mod record;
+mod resume;
+mod tables;
+#[cfg(test)]
+mod tests;
+mod tree;
+mod usage;
+mod writing;
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 
+pub use self::cache::IndexCache;
+pub(crate) use self::files::{Disk, OnMiss};
+pub(crate) use self::merge::merge;
+use self::paging::{Change, Filed, Paging};
+use self::pinned::Pins;
+pub(crate) use self::resume::{Deferred, Spill};
+pub(crate) use self::writing::{IndexWriter, Step};
 use super::format::entry::{Entry, Kind};
 use super::format::{ERASING_VERSION, header, varint};
-use super::pinned::Pins;
 use super::sparse::Sparse;
 use crate::Scan;
 
 /// The index records the start of one frame in this many bytes.
 const FRAME_SPACING: u64 = 64 << 10;
+/// The number of journals that are visited each time the index is locked.
+const PAGE: usize = 1024;
 
 /// Returns whether a journal always stays in memory: all internal ones, except the rows of an app.
+///
+/// This rule is a part of the format of the index files.
 pub(crate) fn is_resident(name: &str) -> bool {
     match name.strip_prefix("$range/") {
         Some(rest) => rest.matches('/').nth(2).is_none(),
@@ -27,12 +75,14 @@ pub(crate) fn is_resident(name: &str) -> bool {
     }
 }
 
-/// All journals of a store, by number.
+/// The journals of a store that are in memory, by number. If the index has files, a journal that is
+/// missing here may still exist, unless its name is resident or has been loaded.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     /// A journal must be saved in `pins` before its content changes.
     journals: Sparse<Journal>,
-    pub(super) pins: Pins,
+    pins: Pins,
+    pub(crate) paging: Paging,
     /// The journals whose names are durable.
     numbers: BTreeMap<Arc<str>, u64>,
     /// The number of the next new journal.
@@ -85,6 +135,8 @@ pub(crate) struct Journal {
     since: u32,
     /// Whether the frame that is being written deletes it.
     pub(crate) is_erasing: bool,
+    change: Change,
+    filed: Filed,
     /// The newest snapshot or state, and the snapshot before it.
     pub(crate) snapshots: [Option<Located>; 2],
     /// In the order of their events.
@@ -122,6 +174,8 @@ pub(crate) enum Entries {
     Here(Vec<u32>),
     /// At this offset of the segment.
     InTable(u32),
+    /// The run stands for a [group](groups) of this level.
+    Group(u8),
 }
 
 /// What an entry does to the index.
@@ -161,7 +215,12 @@ impl Index {
     /// Adds a journal to the frame that is being written. Readers find it once that is durable.
     pub(crate) fn create(&mut self, name: Arc<str>, segment: u32) -> u64 {
         let number = self.next_number;
-        self.mention(number, segment).name = name;
+        self.journals.get_or_insert_with(number, || Journal {
+            name,
+            since: segment,
+            ..Journal::default()
+        });
+        self.mention(number, segment);
         number
     }
 
@@ -179,6 +238,7 @@ impl Index {
     pub(crate) fn journal_mut(&mut self, number: u64) -> Option<&mut Journal> {
         let journal = self.journals.get_mut(number)?;
         self.pins.save(number, journal);
+        self.paging.change(journal);
         Some(journal)
     }
 
@@ -200,6 +260,7 @@ impl Index {
             ..Journal::default()
         });
         self.pins.save(number, journal);
+        self.paging.change(journal);
         journal
     }
 
@@ -207,6 +268,7 @@ impl Index {
     pub(crate) fn remove(&mut self, number: u64) -> Option<Journal> {
         let journal = self.journals.remove(number)?;
         self.pins.save(number, &journal);
+        self.paging.erase(number, &journal);
         if self.find(&journal.name) == Some(number) {
             self.numbers.remove(&journal.name);
         }
@@ -218,9 +280,9 @@ impl Index {
         self.format >= ERASING_VERSION
     }
 
-    /// Returns the number of journals.
+    /// Returns the number of journals, including those that are not in memory.
     pub(crate) fn len(&self) -> usize {
-        self.numbers.len()
+        self.numbers.len() + self.paging.evicted
     }
 
     /// Returns the journals whose names start with `prefix` and sort after `after`, in the order
@@ -318,20 +380,19 @@ impl Index {
         self.journals.iter_from(first)
     }
 
-    /// Takes over an entry that was read from a segment.
-    pub(crate) fn read(&mut self, entry: &Entry<'_>, segment: u32, offset: u64) -> Option<()> {
+    /// Takes over an entry that was read from a segment. Only a name needs its records.
+    pub(crate) fn read(&mut self, entry: Mark, mut records: &[u8]) -> Option<()> {
         if entry.kind == Kind::Journal {
-            let mut records = entry.records;
             let deleted = varint::take(&mut records)?;
             let name = std::str::from_utf8(records).ok()?;
-            let journal = self.mention(entry.subject, segment);
+            let journal = self.mention(entry.subject, entry.segment);
             if *journal.name != *name {
                 journal.name = name.into();
             }
             journal.last = journal.last.max(entry.sequence);
             journal.deleted = journal.deleted.max(deleted);
         }
-        self.apply(Mark::new(entry, segment, offset));
+        self.apply(entry);
         let journal = self.journal_mut(entry.subject);
         if let Some(journal) = journal.filter(|_| entry.kind != Kind::Type) {
             journal.tail = journal.last;
@@ -465,6 +526,8 @@ impl Journal {
             self.runs.sort_unstable_by_key(|run| run.first);
         }
         let at = self.runs.partition_point(|other| other.first < run.first);
+        // Most journals have one run, and a vector would start with space for four.
+        self.runs.reserve_exact(self.runs.is_empty().into());
         self.runs.insert(at, run);
         self.delete(self.deleted);
     }
@@ -499,10 +562,16 @@ impl Journal {
             || snapshots.any(|snapshot| goes(snapshot.segment))
     }
 
+    /// Returns whether compaction must write its name again when it retires the segment `home`.
+    /// That is 0 if an earlier attempt has failed.
+    pub(crate) fn needs_name(&self) -> bool {
+        self.home != 0 || self.last > 0
+    }
+
     /// How many bytes of a run are still needed, roughly.
     pub(crate) fn needed_of(&self, run: &Run) -> u64 {
         let left = run.end - run.first.max(self.deleted + 1).min(run.end);
-        u64::from(run.bytes) * left / (run.end - run.first)
+        u64::from(run.bytes) * left / (run.end - run.first).max(1)
     }
 
     pub(crate) fn delete(&mut self, up_to: u64) {
@@ -510,54 +579,5 @@ impl Journal {
         let deleted = self.deleted;
         let gone = self.runs.partition_point(|run| run.end <= deleted + 1);
         self.runs.drain(..gone);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn run(first: u64, end: u64, segment: u32) -> Run {
-        Run {
-            first,
-            end,
-            segment,
-            bytes: 100,
-            is_cut: false,
-            entries: Entries::InTable(0),
-        }
-    }
-
-    fn check(runs: &[Run], deleted: u64, expected: &[(u64, u64, u32)]) {
-        let mut journal = Journal {
-            deleted,
-            ..Journal::default()
-        };
-        for run in runs {
-            journal.add_run(run.clone());
-        }
-        let found = journal
-            .runs
-            .iter()
-            .map(|run| (run.first, run.end, run.segment));
-        assert!(found.eq(expected.iter().copied()), "{:?}", journal.runs);
-    }
-
-    #[test]
-    fn a_copy_takes_the_place_of_what_it_copies() {
-        check(&[run(1, 5, 1), run(5, 9, 2)], 0, &[(1, 5, 1), (5, 9, 2)]);
-        check(
-            &[run(1, 5, 1), run(5, 9, 2), run(1, 5, 3)],
-            0,
-            &[(1, 5, 3), (5, 9, 2)],
-        );
-        check(&[run(1, 9, 1), run(1, 4, 2)], 0, &[(1, 4, 2), (4, 9, 1)]);
-    }
-
-    #[test]
-    fn a_copy_of_the_middle_leaves_both_sides_unless_they_are_deleted() {
-        let runs = [run(1, 9, 1), run(3, 6, 2)];
-        check(&runs, 0, &[(1, 3, 1), (3, 6, 2), (6, 9, 1)]);
-        check(&runs, 2, &[(3, 6, 2), (6, 9, 1)]);
     }
 }

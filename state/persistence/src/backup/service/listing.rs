@@ -1,0 +1,156 @@
+//! [`Listings`]: the journals of a pinned index, by range and sorted by name.
+//!
+//! The index is not ordered by range, so a listing takes a pass over all of it. One pass lists as
+//! many ranges as fit into a bounded amount of memory. A listing is dropped, except for its last
+//! page, once that page has been requested. Any request can be repeated, at the cost of a pass.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use tokio::sync::Mutex;
+
+use super::cut::Placement;
+use super::frozen::{PAGE, Want};
+use super::restoring::MARKER;
+use crate::log::index::Journal;
+use crate::log::index::pinned::{Packed, Pinned};
+use crate::storage::StorageError;
+use crate::{Store, store};
+
+/// A pass lists the journals of about this many pages of the index, if there are 256 ranges.
+const PASS_PAGES: usize = 1024;
+const RANGES: usize = 256;
+
+type Journals = Vec<(u64, Journal)>;
+
+pub(super) struct Listings {
+    store: Store,
+    pinned: Arc<Pinned>,
+    /// The store's range, unless it has all of them.
+    range: Option<u16>,
+    placement: Placement,
+    /// The number of ranges in one pass.
+    width: u16,
+    listed: Mutex<BTreeMap<u16, Listing>>,
+}
+
+#[derive(Default)]
+struct Listing {
+    /// The number of journals that have been dropped from the front.
+    dropped: usize,
+    journals: Packed,
+}
+
+impl Listings {
+    pub(super) fn new(
+        store: &Store,
+        pinned: &Arc<Pinned>,
+        range: Option<u16>,
+        placement: Placement,
+    ) -> Self {
+        let shared = &store.inner.shared;
+        let fitting = RANGES * PASS_PAGES * shared.page_size() / shared.index().len().max(1);
+        Self {
+            store: store.clone(),
+            pinned: pinned.clone(),
+            range,
+            placement,
+            width: range.map_or(fitting.clamp(1, RANGES) as u16, |_| 1),
+            listed: Mutex::default(),
+        }
+    }
+
+    /// Returns up to [`PAGE`] journals of a range, from `offset` on.
+    pub(super) async fn page(&self, range: u16, offset: usize) -> Result<Journals, StorageError> {
+        let mut listed = self.listed.lock().await;
+        if listed.get(&range).is_none_or(|it| it.dropped > offset) {
+            self.list(&mut listed, range).await?;
+        }
+        let listing = listed.get_mut(&range).expect("it was listed");
+        let places = offset - listing.dropped..listing.journals.len();
+        let page = Journals::from_iter(places.take(PAGE).filter_map(|at| listing.journals.get(at)));
+        if page.len() < PAGE {
+            (listing.dropped, listing.journals) = (offset, Packed::default());
+            for (number, journal) in &page {
+                listing.journals.push(*number, journal);
+            }
+        }
+        Ok(page)
+    }
+
+    /// Returns the wanted journals that the range has.
+    pub(super) async fn find(&self, range: u16, wants: &[Want]) -> Result<Journals, StorageError> {
+        let find = |listing: &Listing| {
+            Journals::from_iter(
+                wants
+                    .iter()
+                    .filter_map(|it| listing.journals.find(&it.journal)),
+            )
+        };
+        let mut listed = self.listed.lock().await;
+        if let Some(found) = listed
+            .get(&range)
+            .map(find)
+            .filter(|it| it.len() == wants.len())
+        {
+            return Ok(found);
+        }
+        self.list(&mut listed, range).await?;
+        Ok(find(&listed[&range]))
+    }
+
+    /// Lists a range. The first time, it also lists the neighbors.
+    async fn list(
+        &self,
+        listed: &mut BTreeMap<u16, Listing>,
+        range: u16,
+    ) -> Result<(), StorageError> {
+        let first = range - range % self.width;
+        let ranges = match listed.contains_key(&range) {
+            true => range..=range,
+            false => first..=first.saturating_add(self.width - 1),
+        };
+        listed.append(&mut self.pass(ranges).await?);
+        Ok(())
+    }
+
+    async fn pass(
+        &self,
+        ranges: RangeInclusive<u16>,
+    ) -> Result<BTreeMap<u16, Listing>, StorageError> {
+        let mut listed = BTreeMap::from_iter(ranges.map(|range| (range, Listing::default())));
+        let (own, placement, mut next) = (self.range, self.placement, Some(0));
+        // Each page is a separate read, so that the reads of callers do not wait for a whole pass.
+        while let Some(first) = next {
+            let pinned = self.pinned.clone();
+            let read = async move {
+                let mut page = Vec::new();
+                let next = pinned
+                    .page(first, &mut |at, it| page.push((at, it.clone())))
+                    .await?;
+                for (number, journal) in page {
+                    // These describe the store itself, and mean nothing in another one.
+                    let is_local =
+                        *journal.name == *MARKER || journal.name.starts_with("$follower/");
+                    if journal.last > 0
+                        && !is_local
+                        && let Some(range) = placement(&journal.name)
+                        && let Some(listing) = listed.get_mut(&own.unwrap_or(range))
+                    {
+                        listing.journals.push(number, &journal);
+                    }
+                }
+                Ok::<_, StorageError>((listed, next))
+            };
+            (listed, next) = self.store.run_read(read).await?;
+        }
+        let sort = move || {
+            listed
+                .values_mut()
+                .for_each(|it| it.journals.sort_by_name());
+            listed
+        };
+        Ok(store::blocking(&self.store, sort).await)
+    }
+}
