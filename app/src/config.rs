@@ -32,6 +32,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
+/// | `index_cache_kib` | 131,072 (128 MiB) | the memory for the index of the stored keys |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
@@ -77,6 +78,7 @@ pub(super) struct Settings {
     pub(super) call_timeout: Duration,
     pub(super) handler_timeout: Option<Time>,
     pub(super) entity_memory_mib: Option<u64>,
+    pub(super) index_cache_kib: u64,
     #[serde(with = "config::time")]
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
@@ -120,6 +122,7 @@ impl Default for Settings {
             call_timeout: Duration::from_secs(30),
             handler_timeout: None,
             entity_memory_mib: None,
+            index_cache_kib: 128 << 10,
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: isize::MAX as usize,
             backlog_max: 1_000_000,
@@ -275,6 +278,17 @@ impl AppConfig {
     pub fn entity_memory_mib(mut self, mebibytes: u64) -> Self {
         self.settings.entity_memory_mib = Some(mebibytes);
         self
+    }
+
+    /// Limits the memory for the index of the stored keys, which is otherwise on disk. The default
+    /// is 128 MiB. A smaller cache causes more reads, and more and smaller files.
+    pub fn index_cache_kib(mut self, kibibytes: u64) -> Self {
+        self.settings.index_cache_kib = kibibytes;
+        self
+    }
+
+    pub(super) fn index_cache(&self) -> treewarden_persistence::IndexCache {
+        treewarden_persistence::IndexCache::new(self.settings.index_cache_kib.saturating_mul(1024))
     }
 
     /// Sets how long an [idempotency key](super::Call::idempotency_key) is kept after its first
@@ -452,6 +466,7 @@ impl AppConfig {
                 "database_schema is set, but database_url is not; set both, or neither"
             }
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
+            _ if settings.index_cache_kib == 0 => "index_cache_kib is 0; it must be positive",
             _ if settings.entity_memory_mib == Some(0) => {
                 "entity_memory_mib is 0; it must be positive"
             }

@@ -86,9 +86,10 @@ pub(super) async fn events(
 }
 
 pub(super) fn serve(services: &mut RangeServices) {
-    services.add(KEYS, |_, store, (kind, after, limit): KeysRequest| {
-        std::future::ready(Ok(stored_keys(&store, &kind, after.as_deref(), limit)))
-    });
+    let list = |_, store, (kind, after, limit): KeysRequest| async move {
+        stored_keys(&store, &kind, after.as_deref(), limit).await
+    };
+    services.add(KEYS, list);
     let read = |_, store, (journal, from, limit): (String, u64, usize)| async move {
         stored_events(&store, &journal, from, limit).await
     };

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::Store;
 use treewarden_persistence::actor::cbor::internal::unknown_fields;
+use treewarden_persistence::{ReadError, Scan, Store};
 use treewarden_runtime::{HealthProblem, MetricFamily};
 
 use crate::App;
@@ -77,10 +77,12 @@ pub(super) fn install(app: &mut App) {
     claimed.extend(app.registry.entity_types.keys());
     app.deployment
         .for_each_store("entity types", move |_, store| {
-            let others = stored_types(&store).filter(|stored| !claimed.contains(&stored.as_str()));
-            let held: Vec<_> = others.map(|other| unclaimed.hold(&name, other)).collect();
-            let unclaimed = unclaimed.clone();
+            let (unclaimed, claimed, name) = (unclaimed.clone(), claimed.clone(), name.clone());
             async move {
+                let mut others = stored_types(&store).await?;
+                drop(store);
+                others.retain(|stored| !claimed.contains(&stored.as_str()));
+                let held = Vec::from_iter(others.into_iter().map(|it| unclaimed.hold(&name, it)));
                 let _reported = (unclaimed, held);
                 std::future::pending().await
             }
@@ -88,16 +90,16 @@ pub(super) fn install(app: &mut App) {
 }
 
 /// Returns the entity types in a store, with one lookup for each.
-fn stored_types(store: &Store) -> impl Iterator<Item = String> {
+async fn stored_types(store: &Store) -> Result<Vec<String>, ReadError> {
     // The name of a type starts with a lower-case letter, and those of other journals with `$`.
-    let mut after = "a".to_owned();
-    std::iter::from_fn(move || {
-        let journal = store.journals_after("", Some(&after), 1).pop()?;
-        let name = journal.split('/').next()?;
+    let (mut scan, mut types) = (Scan::prefix("", 1).after("a"), Vec::new());
+    while let Some(journal) = store.scan(scan.clone()).await?.pop() {
+        let name = journal.split('/').next().unwrap_or_default();
         // `0` is the character after `/`.
-        after = format!("{name}0");
-        Some(name.to_owned())
-    })
+        scan = scan.after(&format!("{name}0"));
+        types.push(name.to_owned());
+    }
+    Ok(types)
 }
 
 fn fields_metric(app: &str) -> MetricFamily {

@@ -118,7 +118,7 @@ impl Cluster {
             consensus,
             volumes,
             sharding,
-            stores: stores.of_app(),
+            stores: stores.of_app().index_cache(config.index_cache()),
             database_monitor,
         })
     }

@@ -18,7 +18,7 @@ use treewarden_persistence::backup::service::{
     RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
 };
 use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
-use treewarden_persistence::{AppendError, Store};
+use treewarden_persistence::{AppendError, IndexCache, Store, StoreOptions};
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
@@ -50,6 +50,7 @@ pub(crate) struct Single {
 struct SingleStore {
     dir: DataDir,
     database: Option<Database>,
+    index_cache: IndexCache,
     open: watch::Sender<Option<Store>>,
     failure_seen: Notify,
     name: String,
@@ -79,6 +80,7 @@ impl Single {
         let store = Arc::new(SingleStore {
             dir,
             database,
+            index_cache: config.index_cache(),
             open: watch::Sender::default(),
             failure_seen: Notify::new(),
             name: config.name.clone(),
@@ -211,13 +213,16 @@ impl SingleStore {
     }
 
     async fn open_or_create(&self) -> Result<Store, Failure> {
+        let options = StoreOptions::new().index_cache(self.index_cache.clone());
         let Some(database) = &self.database else {
             let files = Files::at(self.dir.path.join(data_dir::STORE));
-            let store = Store::open(files.file_length(disk::file_length(&self.dir.path))).await?;
+            let store = options
+                .open(files.file_length(disk::file_length(&self.dir.path)))
+                .await?;
             self.dir.record().await?;
             return Ok(store);
         };
-        let store = Store::open(database.single()).await?;
+        let store = options.open(database.single()).await?;
         // The record only guards against a later start without the URL. The file system of a
         // process on PostgreSQL may be read-only.
         if let Err(error) = self.dir.record().await {

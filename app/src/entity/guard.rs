@@ -83,7 +83,9 @@ impl Guard {
             if request.command != DELETE {
                 return refuse(request, refusal(&held, is_delivery));
             }
-            actor.start_unreadable(Failure::msg(held.to_string()))?;
+            actor
+                .start_unreadable(Failure::msg(held.to_string()))
+                .await?;
             self.has_started = true;
             // The deletion may still fail, so the next recovery is a trial.
             self.range

@@ -63,7 +63,7 @@ impl<M: Send + 'static> AnyPersistent<M> {
 /// The methods of [`Persistent`].
 trait Erased<M>: Send {
     fn start<'a>(&'a mut self, host: &'a mut dyn AnyHost) -> Work<'a>;
-    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure>;
+    fn start_unreadable(&mut self, failure: Failure) -> Work<'_>;
     fn handle<'a>(&'a mut self, msg: M, host: &'a mut dyn AnyHost) -> Work<'a>;
     fn settled(&mut self) -> BoxFuture<'_, ()>;
     fn check(&mut self) -> Result<(), Failure>;
@@ -79,8 +79,8 @@ impl<A: EventSourced> Erased<A::Msg> for Persistent<A> {
         Box::pin(async move { self.start_in(&mut WithoutContext(host)).await })
     }
 
-    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
-        Self::start_unreadable(self, failure)
+    fn start_unreadable(&mut self, failure: Failure) -> Work<'_> {
+        Box::pin(Self::start_unreadable(self, failure))
     }
 
     fn handle<'a>(&'a mut self, msg: A::Msg, host: &'a mut dyn AnyHost) -> Work<'a> {

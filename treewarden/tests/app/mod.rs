@@ -8,6 +8,7 @@ mod deletion;
 mod deployments;
 #[cfg(unix)]
 mod disks;
+mod growth;
 mod imports;
 mod large_values;
 mod macros;

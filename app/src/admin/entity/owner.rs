@@ -180,7 +180,7 @@ async fn stored(store: &Store, query: &Query) -> Result<Stored, Failure> {
         content: query.has_content.then(|| content(payload, bytes_max)),
     };
     let (journal, mut events) = (store.journal(query.entity()), Vec::new());
-    let last = journal.last_sequence();
+    let last = journal.load().await?;
     let first = journal
         .first_sequence()
         .max(last.saturating_sub(EVENTS_MAX) + 1);

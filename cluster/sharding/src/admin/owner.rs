@@ -118,8 +118,8 @@ pub(super) async fn execute(
     let mut response = Response::default();
     let done = match operation {
         Operation::Keys(after, limit) => {
-            response.keys = stored_keys(&store, name, after.as_deref(), limit);
-            Ok(())
+            let keys = stored_keys(&store, name, after.as_deref(), limit).await;
+            keys.map(|keys| response.keys = keys)
         }
         Operation::Events(key, from, limit) => {
             let page = stored_events(&store, &format!("{name}/{key}"), from, limit).await;

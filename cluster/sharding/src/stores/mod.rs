@@ -17,8 +17,8 @@ mod work;
 
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{Mutex, OwnedMutexGuard, watch};
@@ -28,7 +28,7 @@ use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::ShardId;
 use treewarden_persistence::storage::{Replicas, Storage, StorageError, StorageErrorKind};
-use treewarden_persistence::{CompactionBudget, OpenError, Store, StoreOptions};
+use treewarden_persistence::{CompactionBudget, IndexCache, OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
 use self::guard::{Guard, OnLoss};
@@ -80,6 +80,7 @@ struct Inner {
     works: std::sync::Mutex<Vec<Arc<Work>>>,
     is_of_app: AtomicBool,
     budget: CompactionBudget,
+    index_cache: OnceLock<IndexCache>,
     /// The counters of the stores that this node has closed.
     closed: std::sync::Mutex<treewarden_persistence::Stats>,
 }
@@ -150,6 +151,7 @@ impl Stores {
             closed: Default::default(),
             is_of_app: Default::default(),
             budget: CompactionBudget::new(COMPACTION_BUDGET),
+            index_cache: OnceLock::new(),
         }))
     }
 
@@ -159,6 +161,14 @@ impl Stores {
     #[must_use]
     pub fn of_app(self) -> Self {
         self.0.is_of_app.store(true, Ordering::Relaxed);
+        self
+    }
+
+    /// Keeps the indexes of the stores on disk. Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn index_cache(self, cache: IndexCache) -> Self {
+        self.0.index_cache.get_or_init(|| cache);
         self
     }
 
@@ -438,6 +448,9 @@ impl Stores {
             // Other programs may have unnamed followers, which rely on the current file to resume.
             if self.is_of_app() {
                 options = options.compaction_budget(self.0.budget.clone());
+            }
+            if let Some(cache) = self.0.index_cache.get() {
+                options = options.index_cache(cache.clone());
             }
             match (self.0.open)(range.0, options).await {
                 // A stale owner may have interfered. If its token is the higher one, the next

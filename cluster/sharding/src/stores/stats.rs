@@ -23,6 +23,8 @@ impl Stores {
                 add_counters(&mut total, &stats);
                 total.queued_bytes += stats.queued_bytes;
                 total.log_bytes += stats.log_bytes;
+                total.index_bytes += stats.index_bytes;
+                total.loaded_journals += stats.loaded_journals;
                 total.damaged_files += stats.damaged_files;
                 total.is_alone |= stats.is_alone;
             }
@@ -35,5 +37,6 @@ fn add_counters(total: &mut Stats, stats: &Stats) {
     total.appends += stats.appends;
     total.refused += stats.refused;
     total.commits += stats.commits;
+    total.index_rebuilds += stats.index_rebuilds;
     total.commit_time += stats.commit_time;
 }

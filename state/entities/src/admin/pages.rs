@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use treewarden_persistence::Store;
+use treewarden_persistence::{Scan, Store};
 use treewarden_runtime::Failure;
 
 use super::{AdminError, json};
@@ -86,13 +86,24 @@ pub fn check_limit(limit: usize) -> Result<(), AdminError> {
 }
 
 /// Returns the first keys of an entity type in a store that come after `after`.
-#[must_use]
-pub fn stored_keys(store: &Store, kind: &str, after: Option<&str>, limit: usize) -> Vec<String> {
+///
+/// # Errors
+///
+/// Fails if the store cannot be read.
+pub async fn stored_keys(
+    store: &Store,
+    kind: &str,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Vec<String>, Failure> {
     let prefix = format!("{kind}/");
-    let after = after.map(|key| format!("{prefix}{key}"));
-    let names = store.journals_after(&prefix, after.as_deref(), limit);
+    let mut scan = Scan::prefix(&prefix, limit);
+    if let Some(key) = after {
+        scan = scan.after(&format!("{prefix}{key}"));
+    }
+    let names = store.scan(scan).await?;
     let keys = names.iter().map(|name| name[prefix.len()..].to_owned());
-    keys.collect()
+    Ok(keys.collect())
 }
 
 /// Reads a page of a journal.
@@ -107,7 +118,7 @@ pub async fn stored_events(
     limit: usize,
 ) -> Result<EventPage, Failure> {
     let journal = store.journal(journal);
-    let (first, last) = (journal.first_sequence(), journal.last_sequence());
+    let (last, first) = (journal.load().await?, journal.first_sequence());
     let from = from.max(first);
     let mut replay = journal.replay(from..from.saturating_add(limit as u64));
     let mut events = Vec::new();

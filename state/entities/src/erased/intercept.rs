@@ -32,7 +32,7 @@ impl<'a, M> Intercepted<'a, M> {
     /// # Errors
     ///
     /// Fails if the actor cannot run without its state.
-    pub fn start_unreadable(&mut self, cause: Failure) -> Result<(), Failure> {
+    pub fn start_unreadable(&mut self, cause: Failure) -> Work<'_> {
         self.0.start_unreadable(cause)
     }
 
@@ -67,7 +67,7 @@ impl<M, I: Interceptor<M>> Erased<M> for Around<M, I> {
         self.1.handle(msg, Intercepted(&mut *self.0, host))
     }
 
-    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+    fn start_unreadable(&mut self, failure: Failure) -> Work<'_> {
         self.0.start_unreadable(failure)
     }
 

@@ -3,12 +3,13 @@
 use std::collections::HashMap;
 use std::fmt;
 use std::panic::catch_unwind;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::OnceCell;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::Stored;
-use treewarden_persistence::{Journal, Store};
+use treewarden_persistence::{Journal, Scan, Store};
 use treewarden_runtime::Failure;
 
 use super::KeyTypeError;
@@ -17,6 +18,8 @@ use crate::key::Key;
 
 /// How many unreachable journals are read to find out whether they belong to the entity type.
 const SAMPLES: usize = 16;
+/// The number of names that are listed at a time.
+const PAGE: usize = 4096;
 
 /// Checks each store of one entity type once per process.
 pub struct KeyCheck {
@@ -123,8 +126,12 @@ impl KeyCheck {
             return Ok(true);
         };
         // In a single store only the texts matter, so `u32` can become `u64`, for example.
-        let is_reachable = |text: &String| key_of::<K>(text).is_some();
-        match !self.by_shard && self.key_texts(store).iter().all(is_reachable) {
+        let mut is_reachable = !self.by_shard;
+        if is_reachable {
+            let mut check = |text: &str| is_reachable &= key_of::<K>(text).is_some();
+            self.for_each_key(store, &mut check).await?;
+        }
+        match is_reachable {
             true => Ok(false),
             false => Err(Failure::permanent(error)),
         }
@@ -135,19 +142,23 @@ impl KeyCheck {
     /// Programs can keep other journals under the same prefix. So the key type is rejected only if
     /// at least half of the names are unreachable, and one of those holds data of this entity type.
     async fn infer<K: Key, E: Stored>(&self, store: &Store) -> Result<(), Failure> {
-        let texts = self
-            .key_texts(store)
-            .into_iter()
-            .filter(|text| !text.contains('/'));
-        let (reachable, unreachable): (Vec<_>, Vec<_>) =
-            texts.partition(|text| key_of::<K>(text).is_some());
-        for text in unreachable.iter().take(SAMPLES) {
+        let (mut reachable, mut unreachable, mut samples) = (0_u64, 0_u64, Vec::new());
+        let mut count = |text: &str| match text.contains('/') {
+            true => {}
+            false if key_of::<K>(text).is_some() => reachable += 1,
+            false => {
+                unreachable += 1;
+                samples.extend((samples.len() < SAMPLES).then(|| text.to_owned()));
+            }
+        };
+        self.for_each_key(store, &mut count).await?;
+        for text in samples {
             let journal = store.journal(format!("{}/{text}", self.kind));
             if !holds::<E>(&journal).await? {
                 continue;
             }
             let evidence = format!("no such key selects the journal {:?}", journal.name());
-            if unreachable.len() >= reachable.len() {
+            if unreachable >= reachable {
                 return Err(Failure::permanent(KeyTypeError::hidden::<K>(
                     &self.kind, evidence,
                 )));
@@ -158,10 +169,21 @@ impl KeyCheck {
         Ok(())
     }
 
-    fn key_texts(&self, store: &Store) -> Vec<String> {
-        let prefix = format!("{}/", self.kind);
-        let names = store.journals(&prefix).into_iter();
-        names.map(|name| name[prefix.len()..].to_owned()).collect()
+    fn for_each_key<'a>(
+        &'a self,
+        store: &'a Store,
+        visit: &'a mut (dyn FnMut(&str) + Send),
+    ) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + 'a>> {
+        Box::pin(async move {
+            let prefix = format!("{}/", self.kind);
+            let mut next = Some(Scan::prefix(&prefix, PAGE));
+            while let Some(scan) = next {
+                let names = store.scan(scan.clone()).await?;
+                names.iter().for_each(|name| visit(&name[prefix.len()..]));
+                next = names.get(PAGE - 1).map(|last| scan.after(last));
+            }
+            Ok(())
+        })
     }
 }
 
@@ -176,7 +198,7 @@ async fn holds<E: Stored>(journal: &Journal) -> Result<bool, Failure> {
     {
         return Ok(true);
     }
-    let last = journal.last_sequence().max(journal.first_sequence());
+    let last = journal.load().await?.max(journal.first_sequence());
     let mut replay = journal.replay(last..);
     let Some(events) = replay.next().await? else {
         return Ok(false);

@@ -231,9 +231,9 @@ impl<A: EventSourced> Persistent<A> {
 #[doc(hidden)]
 impl<A: EventSourced> Persistent<A> {
     /// Starts the actor as if its recovery had failed permanently, without reading its data.
-    pub fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+    pub async fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
         self.journal.reserve::<A>()?;
-        self.last = self.journal.last_sequence();
+        self.last = self.journal.load().await?;
         self.actor.start_unreadable(failure)
     }
 

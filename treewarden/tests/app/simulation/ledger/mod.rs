@@ -70,8 +70,13 @@ fn cluster_on_a_database_keeps_its_guarantees() {
 pub(super) async fn run(nodes: usize, storage: Storage) {
     let (deliveries, backups) = (Deliveries::default(), temp_dir());
     let (dir, every) = (backups.path().to_owned(), Duration::from_secs(60));
+    // With a tiny cache, nearly all journals are in index files, which are merged all the time.
+    let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
-        let config = config.backup_dir(&dir).backup_every(every);
+        let config = config
+            .backup_dir(&dir)
+            .backup_every(every)
+            .index_cache_kib(cache);
         match storage {
             Storage::Disks => config,
             Storage::Database => config.database_url("postgres://simulated"),
@@ -113,7 +118,8 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     let ids = Archive::at(backups.path()).list().await.unwrap();
     assert!(!ids.is_empty(), "no backup has been taken");
     Simulation::note("restoring the newest backup");
-    let restored = TestClusterBuilder::new(1).configure(move |it| it.restore_from(backups.path()));
+    let restored = TestClusterBuilder::new(1)
+        .configure(move |it| it.restore_from(backups.path()).index_cache_kib(cache));
     let restored = restored.start(bank(Deliveries::default())).await.unwrap();
     for (mut earlier, later) in settled(restored.node(0)).await.into_iter().zip(&accounts) {
         earlier.sent.retain(|it| !lost.contains(it));
