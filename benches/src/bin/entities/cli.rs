@@ -13,6 +13,7 @@ entities: what a small actor costs that is found by its key
 
 Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT]
        entities live [--nodes 1|3] [--subscribers COUNT] [--rows COUNT]
+       entities growth [KEYS [PHASE,...]]
 
   --quick          one round with a tenth of the keys; else five rounds, of which the median counts
   --system NAME    entities, persistent, app, actors, ractor, kameo, actix, file; default: all
@@ -33,6 +34,10 @@ Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT
   --nodes 1|3          a single process, or a cluster on volumes (default 1)
   --subscribers COUNT  the subscribers of one entity (default 10000)
   --rows COUNT         the rows of the view, which is also queried at a tenth of them (default 1000000)
+
+`growth` measures the start-up and the memory of an App with KEYS inactive keys (default 1000000). Its
+phases are fill, start, serve, recover, backup, restore, purge and rebuild. For PostgreSQL, set
+TREEWARDEN__DATABASE_URL to an empty database, and omit restore and rebuild.
 
 Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 the flags make no sense
 ";

@@ -9,6 +9,7 @@
 //! - `systems`, `persistent`: the systems
 //! - `cluster`, `regions`: the workloads with several nodes, which share one process and its two workers
 //! - `live`: the gates of subscriptions and indexed views
+//! - `growth`: an app with many inactive keys
 //! - `report`: the processes, the table and the gates
 
 use std::process::ExitCode;
@@ -18,8 +19,8 @@ mod app;
 mod cli;
 mod cluster;
 mod live;
+mod growth;
 mod measure;
-#[expect(dead_code, reason = "the peak is for other benchmarks")]
 #[path = "../../memory.rs"]
 mod memory;
 mod persistent;
@@ -39,6 +40,11 @@ fn exit_code(has_met_gates: Result<bool, impl std::fmt::Display>) -> ExitCode {
 }
 
 fn main() -> ExitCode {
+    if std::env::args().nth(1).as_deref() == Some("growth") {
+        let ran = growth::run(&Vec::from_iter(std::env::args().skip(2)));
+        let ran = ran.inspect_err(|error| eprintln!("entities: {error:#}"));
+        return ran.map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
+    }
     match cli::parse(std::env::args_os()) {
         Ok(cli::Command::Help) => {
             print!("{}", cli::HELP);
