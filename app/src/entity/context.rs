@@ -211,7 +211,7 @@ impl<E: DurableEntity> Context<E> {
     /// `delay`, the entity handles the command exactly once. It is activated for that if necessary.
     ///
     /// The call must be to [this entity](Self::myself). An entity can have 1,000 timers, with names
-    /// of up to 255 bytes.
+    /// of up to 255 bytes. Names that start with `$activity/` or `$schedule/` are reserved.
     pub fn timer(&mut self, name: impl Into<String>, delay: Duration, call: Call<E, ()>) {
         self.set_timer(name.into(), delay, None, call);
     }
@@ -229,7 +229,17 @@ impl<E: DurableEntity> Context<E> {
 
     /// Cancels a timer, if it exists. It no longer takes effect, even if it is already due.
     pub fn cancel_timer(&mut self, name: impl Into<String>) {
-        self.effects.push(Effect::Timer(name.into(), None));
+        let name = name.into();
+        self.check_name(&name);
+        self.effects.push(Effect::Timer(name, None));
+    }
+
+    fn check_name(&mut self, name: &str) {
+        if Timer::is_reserved(name) {
+            self.reject(format_args!(
+                "the name {name:?} is reserved; start it with another character"
+            ));
+        }
     }
 
     /// Queues a message for an outside system, in the [outbox](crate::App::outbox) of its type.
@@ -316,6 +326,7 @@ impl<E: DurableEntity> Context<E> {
         call: Call<E, ()>,
     ) -> Option<Bytes> {
         let (key, command) = self.stored(call)?;
+        self.check_name(name);
         if name.len() > TIMER_NAME_BYTES_MAX {
             self.reject(format_args!(
                 "the name of the {what} has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",

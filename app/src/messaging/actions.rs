@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_persistence::outbox::plumbing::{DONE, Letter, TRIED, count_dead, numbers};
@@ -296,7 +296,7 @@ impl Part {
 
     async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
         let (range, looping) = (self.state.range, parse_loop(wanted));
-        let ids: Vec<u64> = self.ledger.with(|ledger, _| {
+        let mut ids: Vec<u64> = self.ledger.with(|ledger, _| {
             let (pending, stuck) = (ledger.queue.ids(), ledger.stuck().map(|(id, _)| id));
             if let Some(looping) = looping {
                 shared
@@ -320,13 +320,20 @@ impl Part {
                     .collect()
             }
         });
+        let mut refusal = None;
         if self.ledger.with(|ledger, _| ledger.kind.is_activity()) {
-            for ids in ids.chunks(PAGE) {
-                try_join_all(
-                    ids.iter()
+            for page in std::mem::take(&mut ids).chunks(PAGE) {
+                let cancelled = join_all(
+                    page.iter()
                         .map(|&id| activities::discard(shared, &self.ledger, id)),
                 )
-                .await?;
+                .await;
+                for (&id, cancelled) in page.iter().zip(cancelled) {
+                    match cancelled {
+                        Ok(()) => ids.push(id),
+                        Err(error) => refusal = Some((id, error)),
+                    }
+                }
             }
         }
         // The oldest go last, because each of them lets the one behind it start.
@@ -337,6 +344,11 @@ impl Part {
         }
         if !ids.is_empty() {
             self.ledger.catch_up().await?;
+        }
+        if let Some((id, error)) = refusal {
+            return Err(Failure::msg(format!(
+                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"
+            )));
         }
         let dead = match wanted {
             ALL => self.take_all_dead(false).await?,

@@ -25,6 +25,7 @@ use super::quarantine::{Held, Subject, Suspicion, watched};
 use super::range::Departure;
 use super::receipts::Progress;
 use super::records::{self, Message, Record, TimerSet};
+use super::schedules::DECLARED;
 use super::senders::Sender;
 use super::session::{Origin, Sent, Tick};
 use super::trace::outbox_span;
@@ -37,6 +38,9 @@ use crate::{App, CallError};
 const TRIAL: &str = "deliveries/trial";
 /// How long the owner may take to admit and record a suspect.
 const TRIAL_MARGIN: Duration = Duration::from_secs(10);
+/// An activity without a recorded crash is cleared after this time. Otherwise it would be blamed for
+/// any failure of its node during the hours after a deploy.
+const ACTIVITY_TRIAL: Duration = Duration::from_secs(30);
 pub(super) const ERROR_BYTES_MAX: usize = 1024;
 
 /// The codes of refusals that only a message or a timer gets. Earlier releases retry them too.
@@ -200,6 +204,7 @@ impl Attempt {
                 None => Box::pin(self.call_outside(name)).await,
             },
             Kind::Messages | Kind::Timers => match self.request(progress) {
+                Ok(request) if self.is_orphaned(&request) => Attempted::Delivered,
                 Ok(request) if self.suspicion == Suspicion::None => {
                     ask(&self.shared, request).await
                 }
@@ -244,8 +249,18 @@ impl Attempt {
             target: target.to_string(),
             work: format!("delivery {key:032x}"),
         };
+        let run = self.activity.as_ref().map(|it| &*it.run);
+        let is_cleared_early = run.is_some()
+            && !holds.read(|state| {
+                state
+                    .stored
+                    .suspects
+                    .iter()
+                    .any(|it| it.subject == subject())
+            });
         let admission = async {
-            if let Some(outcome) = handover::outcome(&self.shared, holds, name, self.begin.id).await
+            if let Some(outcome) =
+                handover::outcome(&self.shared, holds, name, self.begin.id, run).await
             {
                 return Err(outcome);
             }
@@ -253,7 +268,7 @@ impl Attempt {
             let trial = holds.admit(&subject, self.suspicion).await;
             Ok((slot, trial.map_err(|held| Refusal::held(&held))?))
         };
-        let (slot, trial) = tokio::select! {
+        let (slot, mut trial) = tokio::select! {
             biased;
             () = messaging.drain.until(|phase| phase >= Phase::Draining) => return Attempted::NotStarted,
             () = self.departure.started() => return Attempted::NotStarted,
@@ -267,8 +282,14 @@ impl Attempt {
         }
         let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
         let call = AssertUnwindSafe(context.scope(call(slot)).instrument(span.clone()));
+        let clear = async {
+            tokio::time::sleep(ACTIVITY_TRIAL).await;
+            std::mem::take(&mut trial).survived();
+            std::future::pending().await
+        };
         let attempted = tokio::select! {
             biased;
+            never = clear, if is_cleared_early => never,
             outcome = watched(holds, subject, call.catch_unwind()) => match outcome {
                 Ok(attempted) => attempted,
                 Err(panic) => failure(Cause::Transient, format!("panic: {}", Panic::from_payload(panic))),
@@ -288,6 +309,16 @@ impl Attempt {
             _ => {}
         }
         attempted
+    }
+
+    /// Returns whether this is a schedule of an earlier release, whose entity cannot remove it.
+    fn is_orphaned(&self, (entity, _, origin): &Request) -> bool {
+        let is_of_app = matches!(origin, Origin::Tick(tick) if tick.name.starts_with(DECLARED));
+        let is_orphaned = is_of_app && !has_type_of(&self.shared, entity);
+        if is_orphaned {
+            tracing::warn!(target: "treewarden::app", entity, "removing a schedule that this release does not declare");
+        }
+        is_orphaned
     }
 
     fn request(&self, progress: Progress) -> Result<Request, CodecError> {
@@ -331,6 +362,14 @@ impl Attempt {
         };
         Ok((timer.entity, timer.command, origin))
     }
+}
+
+/// Returns whether this release has the type of the entity `type/key`.
+pub(super) fn has_type_of(shared: &Shared, entity: &str) -> bool {
+    entity
+        .split('/')
+        .next()
+        .is_some_and(|it| shared.entity_type(it).is_some())
 }
 
 async fn ask(shared: &Shared, (entity, command, origin): Request) -> Attempted {

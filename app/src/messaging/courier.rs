@@ -17,8 +17,8 @@ use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_resilience::Dice;
 use treewarden_runtime::Failure;
 
-use super::activities::{Link, MOVED_LEASE};
-use super::attempt::{Attempt, Attempted, Cause};
+use super::activities::{Link, MOVED_LEASE, without_input};
+use super::attempt::{Attempt, Attempted, Cause, failure};
 use super::backlog::sender_id;
 use super::drain::{Busy, Phase};
 use super::handover;
@@ -142,7 +142,10 @@ impl Courier<'_> {
                 self.begin().await?;
             }
             plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
-            self.compact().await?;
+            match self.compact().await {
+                Err(_) if self.has_long_attempts() => self.delete_at = Some(Instant::now() + PAUSE),
+                compacted => compacted?,
+            }
             if self.attempts.is_empty() && !self.unwritten.is_writing() {
                 self.busy = None;
             }
@@ -186,6 +189,13 @@ impl Courier<'_> {
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
+    }
+
+    /// Returns whether an error must not end this courier yet, because that would drop activities.
+    fn has_long_attempts(&self) -> bool {
+        self.kind.is_activity()
+            && !self.attempts.is_empty()
+            && !self.ledger.journal.store().has_failed()
     }
 
     /// Writes what the next owner needs in order not to repeat a call. The calls continue.
@@ -271,7 +281,15 @@ impl Courier<'_> {
                 tokio::task::coop::consume_budget().await;
                 continue;
             };
-            let Some(queued) = self.payload(begin.id).await? else {
+            let queued = match self.payload(begin.id).await {
+                Err(error) if self.has_long_attempts() => {
+                    self.ended(begin.id, failure(Cause::Waiting, error)).await?;
+                    continue;
+                }
+                Ok(queued) if run.is_some() => queued.map(without_input),
+                queued => queued?,
+            };
+            let Some(queued) = queued else {
                 if let Some((round, _)) = round {
                     self.continue_round((round, (begin.id, Attempted::Cancelled), None))
                         .await?;
@@ -413,10 +431,6 @@ impl Courier<'_> {
                 Attempted::BreakerOpen(wait) => {
                     ledger.put_back(id, now);
                     ledger.queue.pause(now + wait.unwrap_or(PAUSE));
-                    // The next success, which would admit more, can take hours.
-                    if kind.is_activity() {
-                        ledger.queue.skip_slow_start();
-                    }
                 }
                 Attempted::Failed(cause @ Cause::Probe, _, wait) => {
                     ledger.put_back(id, now);

@@ -12,9 +12,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
+use super::activities::Run;
 use super::attempt::Attempted;
 use super::drain::Busy;
 use super::holds::{Holds, State};
@@ -86,11 +88,10 @@ impl State {
         is_own
     }
 
-    /// Restarts the wait for a call. Returns `false` if that wait has ended.
-    pub(super) fn renew_handover(&mut self, outbox: &str, id: u64) -> bool {
-        let mut handovers = self.stored.handovers.iter_mut();
-        let awaited = handovers.find(|it| it.is_of(outbox, id) && it.outcome.is_none());
-        awaited.map(|it| it.at_ms = now_ms()).is_some()
+    /// Returns whether a call counts as running on an earlier owner.
+    pub(super) fn awaits_call(&self, outbox: &str, id: u64) -> bool {
+        self.handover(outbox, id)
+            .is_some_and(|it| it.outcome.is_none())
     }
 
     pub(super) fn leave_outcome(&mut self, outbox: &str, id: u64, outcome: Attempted) {
@@ -104,12 +105,20 @@ pub(super) async fn outcome(
     holds: &Holds,
     outbox: &str,
     id: u64,
+    activity: Option<&Run>,
 ) -> Option<Attempted> {
     let outcome = loop {
         let known = holds.read(|state| state.handover(outbox, id).cloned())?;
         let wait = known.remaining(now_ms(), shared.messaging().started.elapsed());
+        // The lease of an activity does not depend on the wall clock.
+        let lease = || {
+            let run = activity.filter(|_| known.outcome.is_none());
+            let since = run.map(|it| it.renewed.locked().unwrap_or(holds.opened));
+            since.map_or(Duration::ZERO, |it| known.wait.saturating_sub(it.elapsed()))
+        };
+        let wait = wait.max(lease());
         let changed = holds.until(|state| state.handover(outbox, id) != Some(&known));
-        if wait.is_zero() || timeout(wait, changed).await.is_err() {
+        if (wait.is_zero() || timeout(wait, changed).await.is_err()) && lease().is_zero() {
             break known.outcome.clone();
         }
     };

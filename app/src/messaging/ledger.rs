@@ -44,6 +44,8 @@ const STUCK_ACTIVITY_ATTEMPTS: u32 = 3;
 /// After this many attempts, a receiver that is only unavailable is retried at a steady interval
 /// in this range of milliseconds, so that deliveries resume soon after an outage.
 const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
+/// Only another release can run an unsupported activity, and that one starts without this delay.
+const UNSUPPORTED_RETRY: Duration = Duration::from_secs(3600);
 /// The most unfinished receivers that a message names. With more, the receiving range keeps one
 /// entry for each further receiver until the backlog has cleared.
 const EXCEPTIONS_MAX: usize = 128;
@@ -544,7 +546,11 @@ impl Ledger {
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.stuck += usize::from(has_become_stuck);
             }
-            if is_held || (attempts >= STEADY_RETRY.0 && !is_certain && !self.kind.is_outbox()) {
+            if cause == Cause::Unsupported {
+                self.queue.retry_at(id, now + UNSUPPORTED_RETRY);
+            } else if is_held
+                || (attempts >= STEADY_RETRY.0 && !is_certain && !self.kind.is_outbox())
+            {
                 self.retry_steadily(id, now, random);
             }
         }

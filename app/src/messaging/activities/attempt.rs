@@ -6,10 +6,12 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::FutureExt;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
 use treewarden_resilience::breaker::State;
 use treewarden_runtime::{Failure, Panic};
 
@@ -19,7 +21,7 @@ use super::slots::Slot;
 use super::{ActivityContext, ActivityError, Outcome, Run};
 use crate::App;
 use crate::entity::{ask_once, deadline};
-use crate::messaging::attempt::{Attempt, Attempted, Cause, ERROR_BYTES_MAX, failure};
+use crate::messaging::attempt::{Attempt, Attempted, Cause, ERROR_BYTES_MAX, failure, has_type_of};
 use crate::messaging::drain::Phase;
 use crate::messaging::ledger::Ledger;
 use crate::messaging::listing::{abbreviated, payload};
@@ -34,6 +36,10 @@ const RENEW: &str = "activities/renew";
 pub(crate) const MOVED_LEASE: Duration = Duration::from_secs(20);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 const RENEW_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long an attempt retries a refused outcome before it makes room for other activities.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The pause while the breaker is open, or the slots of the cluster are unavailable.
+const PAUSE: Duration = Duration::from_secs(1);
 const REPORT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(3));
 
 /// An attempt's access to its range. It can outlast the range, and must not keep it in memory.
@@ -54,10 +60,25 @@ pub(super) struct Reporter {
 impl Reporter {
     /// Returns once the entity has stored the report, or no longer has the activity.
     pub(super) async fn report(&self, report: &Report) {
+        self.report_unless(report, || None::<()>).await;
+    }
+
+    /// Like [`report`](Self::report), but ends after an error if `give_up` returns a value.
+    async fn report_unless<T>(
+        &self,
+        report: &Report,
+        give_up: impl Fn() -> Option<T>,
+    ) -> Option<(T, String)> {
         let mut failures = 0;
-        while let Err(error) = report_once(&self.shared, &self.started, report).await {
-            self.run
-                .note_error(format!("failed to report to the entity: {error}"));
+        loop {
+            let error = report_once(&self.shared, &self.started, report)
+                .await
+                .err()?;
+            let error = format!("failed to report to the entity: {error}");
+            if let Some(value) = give_up() {
+                return Some((value, error));
+            }
+            self.run.note_error(error);
             failures += 1;
             sleep(grown(REPORT_BACKOFF.0, REPORT_BACKOFF.1, 2.0, failures)).await;
         }
@@ -85,6 +106,20 @@ fn decode(queued: &[u8]) -> Result<(u128, Started), Failure> {
     ))
 }
 
+/// Returns what an attempt keeps of its letter while it waits for a slot.
+pub(crate) fn without_input(queued: Arc<[u8]>) -> Arc<[u8]> {
+    match decode(&queued) {
+        Ok((key, started)) => Started {
+            input: Bytes::new(),
+            ..started
+        }
+        .queued_with(key, "", 0)
+        .into(),
+        // The attempt reports the error.
+        Err(_) => queued,
+    }
+}
+
 fn timed_out() -> Report {
     Report::Outcome(Stage::TimedOut, Outcome::TimedOut.encoded())
 }
@@ -100,13 +135,7 @@ pub(in crate::messaging) async fn discard(
     };
     let (_, started) = decode(&queued)?;
     // An entity of a removed type cannot take an outcome.
-    if started
-        .entity
-        .split('/')
-        .next()
-        .and_then(|it| shared.entity_type(it))
-        .is_none()
-    {
+    if !has_type_of(shared, &started.entity) {
         return Ok(());
     }
     let cancelled = Report::Outcome(Stage::Cancelled, Outcome::Cancelled.encoded());
@@ -129,6 +158,12 @@ pub(in crate::messaging) async fn run(
         Ok(decoded) => decoded,
         Err(error) => return failure(Cause::Unsupported, error),
     };
+    if !has_type_of(&attempt.shared, &started.entity) {
+        return failure(
+            Cause::Unsupported,
+            "this program does not have the type of its entity",
+        );
+    }
     let run = &link.run;
     let reporter = Arc::new(Reporter {
         shared: attempt.shared.clone(),
@@ -166,16 +201,50 @@ impl Activity<'_> {
     /// Returns `Ok` once it has reported an outcome.
     async fn run(&self) -> Result<(), Attempted> {
         let (left, _) = self.stored().await?;
+        let unreported = self.link.run.unreported.locked().take();
+        if let Some(report) = unreported.map(|it| it.0) {
+            return self.finish(report, Duration::ZERO).await;
+        }
         // The timer alone would not stop the function while its entity is paused or failing.
         let report = match timeout(left, self.call_supervised()).await {
             Ok(report) => report?,
             Err(_) => timed_out(),
         };
-        let drain = &self.attempt.shared.messaging().drain;
-        tokio::select! {
-            () = self.reporter.report(&report) => Ok(()),
-            () = drain.until(|phase| phase == Phase::Cancelling) => Err(Attempted::Cancelled),
-        }
+        self.finish(report, REPORT_TIMEOUT).await
+    }
+
+    /// Reports an outcome. If that fails for `limit`, it is set aside for the next attempt.
+    async fn finish(&self, report: Report, limit: Duration) -> Result<(), Attempted> {
+        let (drain, started) = (&self.attempt.shared.messaging().drain, Instant::now());
+        let set_aside = || {
+            let has_next = !drain.has_started() && !self.attempt.departure.has_started();
+            let memory = (has_next && started.elapsed() >= limit)
+                .then(|| self.function.unreported.clone())?;
+            memory
+                .try_acquire_many_owned(report.encode().len() as u32)
+                .ok()
+        };
+        let refused = tokio::select! {
+            refused = self.reporter.report_unless(&report, set_aside) => refused,
+            () = drain.until(|phase| phase == Phase::Cancelling) => return Err(Attempted::Cancelled),
+        };
+        let Some((memory, error)) = refused else {
+            return Ok(());
+        };
+        *self.link.run.unreported.locked() = Some(Box::new((report, memory)));
+        Err(failure(Cause::Waiting, error))
+    }
+
+    async fn input(&self) -> Result<Bytes, Attempted> {
+        let queue = self.link.queue.upgrade().ok_or(Attempted::NotStarted)?;
+        let unreadable = |error| failure(Cause::Waiting, format!("{error:#}"));
+        let queued = payload(&queue, self.attempt.begin.id)
+            .await
+            .map_err(unreadable)?;
+        Ok(decode(&queued.ok_or(Attempted::Delivered)?)
+            .map_err(unreadable)?
+            .1
+            .input)
     }
 
     /// Returns the time until the total timeout, and the progress.
@@ -206,37 +275,69 @@ impl Activity<'_> {
         let admission = async {
             drop(elsewhere);
             let local = function.slots.take(attempt.begin.attempt).await;
-            Ok((local, self.cluster_slot().await?, self.stored().await?))
+            // Only the holders of the node's slots poll an open breaker.
+            let breaker = function.options.breaker.as_deref();
+            while breaker.is_some_and(|it| it.try_acquire(Instant::now().into_std()).is_err()) {
+                sleep(PAUSE).await;
+            }
+            Ok((
+                local,
+                self.cluster_slot().await?,
+                self.input().await?,
+                self.stored().await?,
+            ))
         };
         let mut report = None;
         let reported = &mut report;
-        let attempted = attempt.supervised(&function.queue, admission, |(local, mut slot, (left, saved))| {
-            Box::pin(async move {
-                let _held = (local, run.running(), function.running.enter());
+        let call = |(local, slot, input, (left, saved)): (_, _, _, (Duration, _))| {
+            async move {
+                let _local = local;
                 if left.is_zero() {
                     *reported = Some(timed_out());
                     return Attempted::NotStarted;
                 }
-if let Some(queue) = self.link.queue.upgrade() { queue.with(|ledger, _| ledger.stop_waiting(attempt.begin.id)); }
-                let lost = async {
-                    match &mut slot {
-                        Some(slot) if slot.is_valid() => slot.lost().await,
-                        Some(_) => {}
-                        None => pending().await,
-                    }
-                };
-                let cx = ActivityContext::new(self.reporter.clone(), self.key, attempt.begin.attempt, saved);
-                match (function.call)(cx, &self.reporter.started.input) {
-                    Ok(calling) => tokio::select! {
-                        biased;
-                        () = lost => failure(Cause::Waiting, "failed to renew its slot of cluster_concurrency"),
-                        attempted = self.call(calling, reported) => attempted,
-                    },
-                    Err(error) => failure(Cause::Unsupported, format!("failed to decode its input: {error}")),
-                }
-            })
-        }).await;
+                self.call_in(slot, (input, saved), reported).await
+            }
+            .boxed()
+        };
+        let attempted = attempt.supervised(&function.queue, admission, call).await;
         report.ok_or(attempted)
+    }
+
+    /// Calls the function for as long as its slot of the cluster is valid.
+    async fn call_in(
+        &self,
+        mut slot: Option<Slot>,
+        (input, saved): (Bytes, Option<Saved>),
+        report: &mut Option<Report>,
+    ) -> Attempted {
+        let _running = (self.link.run.running(), self.function.running.enter());
+        let begin = self.attempt.begin;
+        if let Some(queue) = self.link.queue.upgrade() {
+            queue.with(|ledger, _| ledger.stop_waiting(begin.id));
+        }
+        let cx = ActivityContext::new(self.reporter.clone(), self.key, begin.attempt, saved);
+        let calling = match (self.function.call)(cx, &input) {
+            Ok(calling) => calling,
+            Err(error) => {
+                return failure(
+                    Cause::Unsupported,
+                    format!("failed to decode its input: {error}"),
+                );
+            }
+        };
+        let lost = async {
+            match &mut slot {
+                Some(slot) if slot.is_valid() => slot.lost().await,
+                Some(_) => {}
+                None => pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            () = lost => failure(Cause::Waiting, "failed to renew its slot of cluster_concurrency"),
+            attempted = self.call(calling, report) => attempted,
+        }
     }
 
     async fn cluster_slot(&self) -> Result<Option<Slot>, Attempted> {
@@ -248,6 +349,10 @@ if let Some(queue) = self.link.queue.upgrade() { queue.with(|ledger, _| ledger.s
             return Ok(None);
         };
         let slot = Slot::take(shared, self.function, limit).await.map(Some);
+        if slot.is_err() {
+            // It keeps the node's slot, so a large backlog does not multiply the requests.
+            sleep(PAUSE).await;
+        }
         slot.map_err(|error| {
             failure(
                 Cause::Waiting,
@@ -262,9 +367,8 @@ if let Some(queue) = self.link.queue.upgrade() { queue.with(|ledger, _| ledger.s
         let (breaker, limit) = (options.breaker.as_deref(), options.attempt_timeout);
         let is_probe =
             breaker.is_some_and(|it| matches!(it.state(), State::Open | State::HalfOpen));
-        let permit = match breaker.map(|it| it.try_acquire(now())).transpose() {
-            Ok(permit) => permit,
-            Err(rejected) => return Attempted::BreakerOpen(rejected.retry_after),
+        let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
+            return Attempted::NotStarted;
         };
         let ended = timeout(limit, AssertUnwindSafe(calling).catch_unwind()).await;
         let is_late = ended.is_err();
@@ -354,15 +458,14 @@ pub(super) fn serve(app: &mut App) {
         |shared, state, (name, id): (String, u64)| async move {
             let queue = state.outbox(shared.messaging(), &name.as_str().into());
             queue.catch_up().await?;
-            if !queue.with(|ledger, _| ledger.queue.contains(id)) {
+            let Some(run) = queue.with(|ledger, _| ledger.run(id).cloned()) else {
                 return Ok(Renewal::Ended);
-            }
-            Ok(
-                match state.holds.change(|it| it.renew_handover(&name, id)) {
-                    true => Renewal::Renewed,
-                    false => Renewal::Replaced,
-                },
-            )
+            };
+            *run.renewed.locked() = Some(Instant::now());
+            Ok(match state.holds.read(|it| it.awaits_call(&name, id)) {
+                true => Renewal::Renewed,
+                false => Renewal::Replaced,
+            })
         },
     );
 }

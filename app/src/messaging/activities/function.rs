@@ -12,6 +12,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::sync::Semaphore;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::SenderOptions;
 use treewarden_persistence::outbox::plumbing::Rules;
@@ -26,6 +27,8 @@ use crate::messaging::PAYLOAD_BYTES_MAX;
 use crate::messaging::outbox::{NodeSlots, rules_for_a_range};
 use crate::messaging::table::Writing;
 use crate::{App, AppError};
+
+const UNREPORTED_BYTES: usize = 64 << 20;
 
 /// An `async fn(ActivityContext, I) -> Result<T, E>`, which makes one attempt of an
 /// [activity](crate::Context::activity).
@@ -152,6 +155,8 @@ pub(super) struct Function {
     pub(super) slots: NodeSlots,
     /// A node requests one slot of the cluster at a time.
     pub(super) requesting: Arc<tokio::sync::Mutex<()>>,
+    /// One permit for each byte of the results that can be set aside.
+    pub(super) unreported: Arc<Semaphore>,
     pub(super) running: Gauge,
     pub(super) failures: AtomicU64,
     outcomes: [Arc<AtomicU64>; Stage::OUTCOMES.len()],
@@ -186,7 +191,7 @@ impl Functions {
         let options = &self.named(queue)?.options;
         let sender = SenderOptions::new()
             .attempts_max(u32::MAX)
-            .backoff(options.backoff.clone());
+            .backoff(options.backoff);
         Some(rules_for_a_range(
             &sender.concurrency(options.node_concurrency() + CONCURRENCY),
         ))
@@ -258,6 +263,7 @@ impl Functions {
             options,
             call,
             requesting: Arc::default(),
+            unreported: Arc::new(Semaphore::new(UNREPORTED_BYTES)),
             running: Gauge::default(),
             failures: AtomicU64::new(0),
             outcomes: Default::default(),

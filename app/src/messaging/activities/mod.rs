@@ -29,7 +29,7 @@ use bytes::Bytes;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::Dice;
 
-pub(super) use self::attempt::{Link, MOVED_LEASE, discard, run};
+pub(super) use self::attempt::{Link, MOVED_LEASE, discard, run, without_input};
 pub use self::context::{ActivityContext, ProgressError};
 pub(super) use self::function::Functions;
 pub(crate) use self::function::encode;

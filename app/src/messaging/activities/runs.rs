@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OwnedSemaphorePermit};
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
+
+use super::records::Report;
 
 /// The state of one activity, which has at most one attempt at a time.
 #[derive(Default)]
@@ -14,6 +17,10 @@ pub(crate) struct Run {
     /// Whether its function is running, here or on the previous owner of its range.
     is_running: AtomicBool,
     error: Mutex<Option<String>>,
+    /// An outcome that its entity has refused so far, with its share of memory.
+    pub(super) unreported: Mutex<Option<Box<(Report, OwnedSemaphorePermit)>>>,
+    /// When its attempt on the previous owner was last known to run.
+    pub(crate) renewed: Mutex<Option<Instant>>,
 }
 
 /// Marks an activity as running until it is dropped.

@@ -21,7 +21,7 @@ pub(super) use self::wall::{CHECK_CLOCK_EVERY, WallTimers};
 use super::Timer;
 
 /// A clock that goes back by more than this was wrong, and schedules start again from its new time.
-const CORRECTION_MS: u64 = 3 * 3600 * 1000;
+pub(super) const CORRECTION_MS: u64 = 3 * 3600 * 1000;
 
 /// The stored command of a schedule's timer: a CBOR map that lacks its value. Release 0.1.2 would
 /// run the real command once and drop the schedule. It retries this one, and reports its text.

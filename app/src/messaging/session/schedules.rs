@@ -7,7 +7,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use super::{Admission, Session, Timer, Writes};
 use crate::entity::{NO_REPLY, Refusal};
 use crate::messaging::activities::records::{Stage, TimerName};
-use crate::messaging::schedules::{Cron, DECLARED};
+use crate::messaging::schedules::{CORRECTION_MS, Cron, DECLARED};
 use crate::messaging::{Messaging, Trace};
 
 /// A run of the schedule whose timer has this name and ID.
@@ -62,7 +62,11 @@ impl Session {
     ) -> Result<Admission, Refusal> {
         let (timer, now_ms, mut writes) = (&*tick.name, now_ms(), Writes::default());
         let of_app = timer.strip_prefix(DECLARED);
-        if of_app.is_some() && messaging.schedules.declared(entity, timer).is_none() {
+        let declared = messaging.schedules.declared(entity, timer);
+        if declared.is_some_and(|it| it.cron != tick.cron || it.command != command) {
+            return self.admit_declared(messaging, entity, timer).await;
+        }
+        if of_app.is_some() && declared.is_none() {
             tracing::warn!(target: "treewarden::app", timer, entity, "removing a schedule that this release does not declare");
             return self
                 .set_timer(messaging, (entity, timer), None, writes)
@@ -113,8 +117,13 @@ impl Session {
             .cron
             .timer(now_ms(), declared.command.clone())
             .map_err(Refusal::rejected)?;
+        let latest = declared
+            .cron
+            .timer(now_ms() + CORRECTION_MS, Bytes::new())
+            .map_err(Refusal::rejected)?;
         // A run that is overdue still takes place, and one that has taken place is not repeated.
         if let Some(stored) = self.timer(entity, name).await?
+            && stored.at_ms <= latest.at_ms
             && (stored.cron == timer.cron || stored.at_ms <= Some(now_ms()))
         {
             timer.at_ms = stored.at_ms;

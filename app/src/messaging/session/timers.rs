@@ -15,11 +15,13 @@ use crate::messaging::activities::records::{Awaited, Ended, Report, Stage, Timer
 use crate::messaging::ledger::{DELAY_MAX, Ledger};
 use crate::messaging::listing::payload;
 use crate::messaging::records::{self, Record, TimerEnded, TimerSet};
-use crate::messaging::schedules::{Cron, Recurring, UNDECODABLE};
+use crate::messaging::schedules::{Cron, DECLARED, Recurring, UNDECODABLE};
 use crate::messaging::table::Followed;
 use crate::messaging::{Messaging, Trace};
 
 const TIMERS_MAX: usize = 1000;
+/// What storing a delay adds to it on average. It must not add up when a timer is stored again.
+const ROUNDING: Duration = Duration::from_micros(1500);
 
 #[derive(Clone, Default)]
 pub(crate) struct Timer {
@@ -34,6 +36,11 @@ pub(crate) struct Timer {
 }
 
 impl Timer {
+    /// Returns whether only the app may use this name.
+    pub(crate) fn is_reserved(name: &str) -> bool {
+        name.starts_with(DECLARED) || TimerName::parse(name).is_some()
+    }
+
     pub(crate) fn after(delay: Duration, command: Bytes) -> Self {
         Self {
             delay,
@@ -216,6 +223,7 @@ impl Session {
                     && progress.as_ref().is_none_or(|it| it.step <= saved.step)
                 {
                     *progress = Some(saved);
+                    timer.delay = timer.delay.saturating_sub(ROUNDING);
                     changes.insert(name.into(), Some(timer));
                 }
             }

@@ -430,6 +430,14 @@ fn invalid_activity_rejects_its_command_or_its_registration() {
                 "the limit is 1000",
             ),
             (vec![Step::ActivityWithoutOutcome], "once and unchanged"),
+            (
+                vec![Step::Cancel("$activity/running/work/0/a".into())],
+                "is reserved",
+            ),
+            (
+                vec![Step::Timer("$schedule/a".into(), 1, vec![])],
+                "is reserved",
+            ),
         ] {
             steps.push(note("stored"));
             let called = app.node(0).of("k").act(steps).await;
@@ -524,6 +532,7 @@ fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
         }
         sleep(2 * SECOND).await;
         let (started, added) = (Instant::now(), app.add().await.unwrap());
+        app.inject(added, NodeFault::ClockJump(3600));
         while !(0..KEYS).any(|key| app.owner(key) == Some(added)) {
             sleep(SECOND).await;
         }
@@ -535,7 +544,7 @@ fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
         for key in 0..KEYS {
             act(&app, &key.to_string(), [cancel("b")]).await;
         }
-        sleep(2 * SECOND).await;
+        sleep(4 * SECOND).await;
         assert_eq!((outside.running(), outside.attempts().0), (0, 2 * KEYS));
         for key in 0..KEYS {
             assert_eq!(
@@ -543,5 +552,39 @@ fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
                 ["a: Done(\"attempt 1\")", "b: Cancelled"]
             );
         }
+    });
+}
+
+#[test]
+fn unrelated_crashes_do_not_quarantine_a_long_activity() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Takes(500))]).await;
+        for _ in 0..6 {
+            sleep(35 * SECOND).await;
+            assert_eq!(outside.running(), 1);
+            crash(&mut app).await;
+        }
+    });
+}
+
+#[test]
+fn hung_entity_keeps_its_results_and_does_not_block_its_range() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new().concurrency(1)).await;
+        act(&app, "k", vec![activity("a", Task::Takes(1)); 40]).await;
+        act(&app, "k", [send("k", [Step::Sleep(120)])]).await;
+        for key in 0..32 {
+            act(&app, &key.to_string(), [activity("a", Task::Takes(0))]).await;
+        }
+        sleep(110 * SECOND).await;
+        assert_eq!(outside.attempts(), (72, 72));
+        assert!(
+            problem(app.system(0), QUEUE)
+                .unwrap()
+                .contains("failed to report")
+        );
+        assert_eq!(outcomes(&app, "k").await, ["a: Done(\"attempt 1\")"; 40]);
+        assert_eq!(outside.attempts(), (72, 72));
     });
 }

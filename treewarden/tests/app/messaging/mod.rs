@@ -66,6 +66,8 @@ impl Script {
 enum Step {
     Run(String),
     Note(String),
+    /// Occupies the entity for this many seconds.
+    Sleep(u64),
     Send(String, Vec<Step>),
     /// Sends itself twice: to new entities if this is true, or else to the same one.
     Multiply(bool),
@@ -120,6 +122,7 @@ impl Probe {
         for step in steps {
             match step {
                 Step::Run(text) => cx.resource::<Script>().clone().run(&text).await,
+                Step::Sleep(seconds) => tokio::time::sleep(Duration::from_secs(seconds)).await,
                 Step::Note(text) => cx.persist(Text(text)),
                 Step::Send(to, steps) => cx.send(cx.of::<Self>(to).act(steps)),
                 Step::Multiply(spreads) => {

@@ -219,3 +219,32 @@ fn schedule_of_an_app_runs_once_in_a_cluster_across_a_failover() {
         );
     });
 }
+
+#[test]
+fn overdue_run_uses_the_new_command_and_a_removed_type_leaves_no_timer() {
+    simulate_small(async || {
+        let first = TestCluster::start(1, |app| {
+            let later = app.entities::<Later>()?;
+            app.schedule("removed", &cron("* * * * *"), later.of("other").count())?;
+            build(Some("* * * * *"))(app)
+        });
+        let mut app = first.await.unwrap();
+        sleep(seconds(1)).await;
+        app.node(0).delete("k").await.unwrap();
+        app.stop(0).await;
+        sleep(seconds(70)).await;
+        let second = app.restart_with(0, |app| {
+            let probes = build(None)(app)?;
+            app.schedule(
+                "report",
+                &cron("0 0 29 2 *"),
+                probes.of("k").act(vec![note("new")]),
+            )?;
+            Ok(probes)
+        });
+        second.await.unwrap();
+        sleep(seconds(5)).await;
+        assert_eq!(notes(&app, "k").await, ["new"]);
+        assert_eq!(metric(app.system(0), "app_queue_pending", "timers"), 1.0);
+    });
+}
