@@ -32,7 +32,8 @@ pub(super) struct Definition {
 
 impl Definition {
     pub(super) fn places(&self, row: &RowData) -> Result<BTreeSet<String>, Failure> {
-        let (keys, entity) = ((self.keys)(row)?, shortened(row.key(), ENTITY_BYTES_MAX));
+        let keys = BTreeSet::from_iter((self.keys)(row)?);
+        let entity = shortened(row.key(), ENTITY_BYTES_MAX);
         if keys.len() > KEYS_MAX {
             return Err(Failure::msg(format!(
                 "the row of {entity:?} has {} keys in the index {}; the limit is {KEYS_MAX}",

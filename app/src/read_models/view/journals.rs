@@ -165,7 +165,7 @@ impl Journals {
                     let rows = self.read_rows(generation, ids.to_vec());
                     let rows: Vec<_> = rows.try_collect().await?;
                     for (id, row) in ids.iter().zip(rows) {
-                        let added = entries(new, row.as_ref())?;
+                        let added = entries(new, row.as_ref()).map_err(unbuildable)?;
                         writes += added.len() + usize::from(row.is_none());
                         transaction = match row {
                             Some(row) => self.add_entries(transaction, &row, &added)?,
@@ -249,6 +249,13 @@ impl Journals {
         };
         stream::iter(ids).map(read).buffered(CONCURRENT_READS)
     }
+}
+
+fn unbuildable(cause: Failure) -> Failure {
+    Failure::msg(format!(
+        "failed to build a new index: {cause:#}; deploy a version without the index, or with \
+         another function for it"
+    ))
 }
 
 /// Reads the state of a journal. Returns `None` if it has none, or an empty one.

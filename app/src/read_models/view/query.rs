@@ -1,5 +1,6 @@
 //! [`IndexQuery`]: merges the entries of all stores, and then reads only the rows of its page.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Bound;
@@ -22,6 +23,8 @@ use crate::ranges::Range;
 use crate::{DurableEntity, ReadModel, ReadModelError, Stored, WriteToken};
 
 const DEFAULT_LIMIT: usize = 100;
+/// A page ends with the row that exceeds this size. It can have one row many times.
+const PAGE_BYTES: usize = 16 << 20;
 
 /// The page that an HTTP client asks for, to pass to [`IndexQuery::page`].
 ///
@@ -60,8 +63,9 @@ impl<Key: Serialize, Row: Serialize> IntoResponse for Page<Key, Row> {
 /// A query of an [`Index`](super::Index). Await it to get one [`Page`].
 ///
 /// The pages are not a snapshot, but a row that keeps its key throughout is returned exactly once.
-/// A page omits a row whose key changes during the query, so only [`next`](Page::next) shows
-/// whether it is the last one. If a range cannot be reached or is being built, the query fails.
+/// A page omits a row whose key changes during the query, and ends after 16 MiB, so only
+/// [`next`](Page::next) shows whether it is the last one. If a range cannot be reached or is being
+/// built, the query fails.
 #[must_use = "a query does nothing until it is awaited"]
 pub struct IndexQuery<E, Row> {
     plan: Plan,
@@ -195,13 +199,26 @@ impl Plan {
         let ids = hits.iter().map(|hit| hit.id.clone()).collect();
         let found = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
-        let mut rows = Vec::new();
-        for Hit { place, id, .. } in hits {
-            // The row may have changed since its entry was read.
-            let Some(row) = found.get(&id) else { continue };
-            let places = index.definition.places(row);
-            if places.map_err(|it| bad_row(view, &it))?.contains(&place) {
+        // A row may have changed since its entry was read.
+        let (wanted, mut current) = (
+            BTreeSet::from_iter(hits.iter().map(|it| &it.place)),
+            BTreeMap::new(),
+        );
+        for row in found.values() {
+            let places = index
+                .definition
+                .places(row)
+                .map_err(|it| bad_row(view, &it))?;
+            current.extend(places.iter().filter_map(|it| Some((*wanted.get(it)?, row))));
+        }
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        for hit in &hits {
+            if let Some(&row) = current.get(&hit.place) {
+                bytes += row.size();
                 rows.push(row.clone());
+            }
+            if bytes >= PAGE_BYTES && hits.last() != Some(hit) {
+                return Ok((rows, Some(hit.cursor.clone())));
             }
         }
         Ok((rows, next))

@@ -69,6 +69,10 @@ impl Market {
     }
 }
 
+fn numbered_tags(count: usize) -> String {
+    Vec::from_iter((0..count).map(|it| format!("#{it}"))).join(" ")
+}
+
 /// Returns the keys of all pages, and checks that the other direction agrees.
 async fn keys(query: &dyn Fn() -> IndexQuery<Lot, Lot>, limit: usize) -> Vec<String> {
     let mut found = [Vec::new(), Vec::new()];
@@ -196,13 +200,30 @@ fn long_keys_are_indexed_and_invalid_queries_are_typed_errors() {
 }
 
 #[test]
+fn page_that_repeats_a_large_row_is_limited_by_its_size() {
+    simulate_small(async || {
+        let app = TestCluster::start(1, market("price")).await.unwrap();
+        let tags = numbered_tags(300) + " " + &"x".repeat(64 << 10);
+        app.node(0).set("1", &tags, 1).await;
+        let query = || app.node(0).by_tag.prefix("#").limit(1000);
+        let first = query().await.unwrap();
+        assert!(first.rows.len() <= 256, "{}", first.rows.len());
+        let second = query().after(first.next.as_deref()).await.unwrap();
+        assert_eq!(
+            (first.rows.len() + second.rows.len(), second.next),
+            (300, None)
+        );
+    });
+}
+
+#[test]
 fn query_with_a_token_fails_while_the_view_lacks_the_write() {
     simulate_small(async || {
         let app = TestCluster::start(1, market("price")).await.unwrap();
         let market = app.node(0);
         market.set("1", "a", 1).await;
         assert_eq!(keys(&|| market.by_tag.find("a"), 9).await, ["1"]);
-        let too_many = market.lots.of("2").set(&"a ".repeat(1000), 1);
+        let too_many = market.lots.of("2").set(&numbered_tags(1001), 1);
         let (token, ()) = too_many.with_token().await.unwrap();
         let error = market.by_tag.find("a").including(&token).await.unwrap_err();
         assert!(error.to_string().contains("has 1001 keys"), "{error}");
@@ -287,7 +308,11 @@ async fn entries_are_built_from_the_rows_and_deleted_with_them() {
     // The view fails before this deletion, and its rebuild does not receive it.
     app.restart(0).await.unwrap();
     let node = app.node(0);
-    node.lots.of("4").set(&"a ".repeat(1000), 1).await.unwrap();
+    node.lots
+        .of("4")
+        .set(&numbered_tags(1001), 1)
+        .await
+        .unwrap();
     node.lots.delete("3").await.unwrap();
     node.lots.of("4").set("a", 1).await.unwrap();
     node.offers.rebuild().await.unwrap();
