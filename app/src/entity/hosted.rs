@@ -19,7 +19,7 @@ use super::setback::Setback;
 use super::{DurableEntity, Transients};
 use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session, Trace, Writes};
 use crate::shared::Shared;
-use crate::subscriptions::Commit;
+use crate::subscriptions::{Commit, Writer};
 use crate::supervision::{Command, Running, Source};
 
 struct Hosted<E: DurableEntity> {
@@ -36,8 +36,8 @@ impl<E: DurableEntity> AsRef<str> for Identity<E> {
     }
 }
 
-impl<E: DurableEntity> AsRef<Shared> for Identity<E> {
-    fn as_ref(&self) -> &Shared {
+impl<E: DurableEntity> Writer for Identity<E> {
+    fn shared(&self) -> &Shared {
         &self.shared
     }
 }
@@ -209,9 +209,9 @@ impl<E: DurableEntity> Hosted<E> {
             effects.apply_transient(state);
         }
         if cx.deletes || !cx.events.is_empty() {
-            let (identity, store) = (self.identity.clone(), || store_of(effects));
-            let announce = Commit::announce(E::NAME, identity, cx.deletes, &store);
-            effects.then(announce);
+            let (writer, store) = (self.identity.clone(), store_of(effects));
+            let commit = Commit::new(E::NAME, writer, cx.deletes, store);
+            effects.then(move || commit.finish());
         }
         for event in cx.events {
             effects.persist(event);

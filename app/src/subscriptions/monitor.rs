@@ -1,11 +1,12 @@
 //! The metrics and the health of subscriptions.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
+use treewarden_runtime::{HealthProblem, MetricFamily};
 
 use super::SubscriptionError;
 use super::error::REASONS;
@@ -40,7 +41,7 @@ impl Counts {
         error
     }
 
-    pub(super) fn note_outage(&self, error: &Failure) {
+    pub(super) fn note_outage(&self, error: &dyn Display) {
         *self.outage.locked() = format!("{error:#}");
     }
 }

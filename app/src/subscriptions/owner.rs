@@ -14,6 +14,7 @@ use std::time::Duration;
 use dashmap::DashMap;
 use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
+use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
@@ -34,6 +35,8 @@ pub(super) const HEARTBEAT: Duration = Duration::from_secs(3);
 const UNUSED_MAX: Duration = Duration::from_secs(30);
 /// How often a poll checks whether a busy store was closed.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
+/// How long the last events of a deleted entity may delay the other watches.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 const CONCURRENT_READS: usize = 16;
 /// A response ends with the page that exceeds this size, or with the reads that exceed this time.
 const RESPONSE_MAX: (usize, Duration) = (2 << 20, Duration::from_millis(250));
@@ -69,8 +72,6 @@ struct State {
     watches: BTreeMap<u64, Box<Watch>>,
     changed: VecDeque<u64>,
     is_used: bool,
-    /// Whether an entity has stopped with a write that may still become durable.
-    is_in_doubt: bool,
 }
 
 #[derive(Clone)]
@@ -113,44 +114,61 @@ impl State {
     }
 }
 
-/// The write of one command. It notifies the entity's watchers when it is dropped.
-pub(crate) struct Commit<I: AsRef<str> + AsRef<Shared>> {
-    entity_type: &'static str,
-    /// The entity's key and its app.
-    identity: Arc<I>,
-    change: Change,
-    is_durable: bool,
+/// An entity's key and its app.
+pub(crate) trait Writer: AsRef<str> + Send + Sync {
+    fn shared(&self) -> &Shared;
 }
 
-impl<I: AsRef<str> + AsRef<Shared>> Commit<I> {
-    /// Returns the function to call once the write is durable. `store` is rarely called.
-    pub(crate) fn announce(
+/// The write of one command. It notifies the entity's watchers when it is dropped.
+pub(crate) struct Commit {
+    entity_type: &'static str,
+    writer: Arc<dyn Writer>,
+    change: Change,
+    /// It is set while the write may still become durable.
+    pending_in: Option<Store>,
+}
+
+impl Commit {
+    pub(crate) fn new(
         entity_type: &'static str,
-        identity: Arc<I>,
+        writer: Arc<dyn Writer>,
         deletes: bool,
-        store: &dyn Fn() -> Store,
-    ) -> impl FnOnce() + use<I> {
-        let shared: &Shared = (*identity).as_ref();
-        let is_watched = shared.subscriptions.watchers.has_sessions();
-        let since = if is_watched { store().position() } else { 0 };
-        let mut commit = Self {
+        store: Store,
+    ) -> Self {
+        let is_watched = writer.shared().subscriptions.watchers.has_sessions();
+        let since = if is_watched { store.position() } else { 0 };
+        Self {
             entity_type,
-            identity,
+            writer,
             change: Change { since, deletes },
-            is_durable: false,
-        };
-        move || {
-            commit.is_durable = true;
-            drop(commit);
+            pending_in: Some(store),
         }
+    }
+
+    pub(crate) fn finish(mut self) {
+        self.pending_in = None;
     }
 }
 
-impl<I: AsRef<str> + AsRef<Shared>> Drop for Commit<I> {
+impl Drop for Commit {
     fn drop(&mut self) {
-        let shared: &Shared = (*self.identity).as_ref();
-        let name = [self.entity_type, "/", (*self.identity).as_ref()];
-        (shared.subscriptions.watchers).notify(name, self.change, self.is_durable);
+        let Some(store) = self.pending_in.take() else {
+            let name = [self.entity_type, "/", (*self.writer).as_ref()];
+            return (self.writer.shared().subscriptions.watchers).notify(name, self.change);
+        };
+        // The entity may have been killed. An empty commit waits for the outcome of its write.
+        if let Ok(runtime) = Handle::try_current() {
+            let later = Self {
+                writer: self.writer.clone(),
+                pending_in: None,
+                ..*self
+            };
+            runtime.spawn(async move {
+                let settled = store.transaction().commit();
+                drop(store);
+                drop((settled.await, later));
+            });
+        }
     }
 }
 
@@ -159,15 +177,12 @@ impl Watchers {
         self.count.load(Ordering::SeqCst) > 0
     }
 
-    fn notify(&self, name: [&str; 3], change: Change, is_durable: bool) {
+    fn notify(&self, name: [&str; 3], change: Change) {
         if self.has_sessions()
             && let Some(watches) = self.by_journal.get(&*name.concat())
         {
             for (session, id) in watches.iter() {
-                let mut state = session.state.locked();
-                state.mark(*id, change);
-                state.is_in_doubt |= !is_durable;
-                drop(state);
+                session.state.locked().mark(*id, change);
                 session.changed.notify_one();
             }
         }
@@ -231,14 +246,7 @@ impl Watchers {
         while left > 0 && bytes < RESPONSE_MAX.0 && begun.elapsed() < RESPONSE_MAX.1 {
             let count = left.min(CONCURRENT_READS);
             left -= count;
-            let (changed, is_in_doubt) = {
-                let mut state = session.state.locked();
-                let changed = state.take_changed(count);
-                (changed, std::mem::take(&mut state.is_in_doubt))
-            };
-            if is_in_doubt {
-                store.transaction().commit().await?;
-            }
+            let changed = session.state.locked().take_changed(count);
             let reads = Vec::from_iter(changed.iter().map(|it| it.2.read(store, it.1)));
             let read = try_join_all(reads).await?;
             let mut state = session.state.locked();
@@ -246,7 +254,9 @@ impl Watchers {
                 if bytes >= RESPONSE_MAX.0 || page.has_more {
                     state.mark(id, change);
                 }
+                // At 0, a subscriber may have read an entity that came and went unseen by its feed.
                 let is_news = !page.records.is_empty()
+                    || page.position.sequence == 0
                     || page.end.is_some()
                     || page.position.history() != before.position.history();
                 if let Some(watch) = state.watches.get_mut(&id)
@@ -296,7 +306,11 @@ impl Watch {
         }
         let since = change.since.max(self.floor);
         let last = Box::pin(read_last(store, &self.source, self.position, since));
-        Ok(last.await.unwrap_or(page))
+        Ok(timeout(SEARCH_TIMEOUT, last)
+            .await
+            .ok()
+            .flatten()
+            .unwrap_or(page))
     }
 }
 

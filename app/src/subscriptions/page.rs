@@ -29,8 +29,9 @@ pub(super) struct Source {
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Start {
     After(Position),
-    /// The page has only the latest snapshot or state, if there is one.
-    Snapshot,
+    /// The page has only the latest snapshot or state up to a sequence number, if there is one. The
+    /// position is only checked.
+    Snapshot(Position, u64),
     /// The page has only the current position.
     End,
 }
@@ -64,6 +65,8 @@ pub(super) enum End {
     Trimmed(u64),
     HistoryLost,
     Unreadable(String),
+    /// A read has failed, although the store works. Each subscriber retries by itself.
+    Interrupted(String),
 }
 
 impl From<End> for SubscriptionError {
@@ -72,7 +75,7 @@ impl From<End> for SubscriptionError {
             End::Deleted => Self::Deleted,
             End::Trimmed(first) => Self::Trimmed { first },
             End::HistoryLost => Self::HistoryLost,
-            End::Unreadable(cause) => Self::Unreadable(cause),
+            End::Unreadable(cause) | End::Interrupted(cause) => Self::Unreadable(cause),
         }
     }
 }
@@ -110,7 +113,7 @@ impl Page {
         Self {
             position: match start {
                 Start::After(position) => position,
-                Start::Snapshot | Start::End => Position::default(),
+                Start::Snapshot(..) | Start::End => Position::default(),
             },
             end: Some(end),
             ..Self::default()
@@ -140,11 +143,13 @@ pub(super) fn serve(app: &mut App) {
     app.range_services.add(READ, serve);
 }
 
-/// Reads one page. An error is temporary.
+/// Reads one page. An error is temporary, and concerns the whole store.
 pub(super) async fn read(store: &Store, source: &Source, start: Start) -> Result<Page, Failure> {
     let journal = store.journal(&*source.journal);
     let page = loop {
-        journal.load().await?;
+        if let Err(error) = journal.load().await {
+            break Err(error);
+        }
         let number = journal.number();
         let page = read_journal(&journal, number, source.is_state, start).await;
         // Otherwise the page could mix two entities with the same key.
@@ -159,7 +164,9 @@ pub(super) async fn read(store: &Store, source: &Source, start: Start) -> Result
     match page {
         Ok(page) => Ok(page),
         Err(ReadError::Gone { first }) => Ok(Page::ended(start, End::Trimmed(first))),
-        Err(error @ (ReadError::Storage(_) | ReadError::JournalDeleted)) => Err(error.into()),
+        Err(error @ (ReadError::Storage(_) | ReadError::JournalDeleted)) => {
+            Ok(Page::ended(start, End::Interrupted(error.to_string())))
+        }
         Err(error) => {
             store.confirm_timeline().await?;
             Ok(Page::ended(start, End::Unreadable(error.to_string())))
@@ -175,22 +182,27 @@ async fn read_journal(
 ) -> Result<Page, ReadError> {
     let (store, last) = (journal.store(), journal.last_sequence());
     let mut end = Cursor::end_of(store);
-    let after = match start {
-        Start::After(position) => match check(store, position, number, last) {
-            Ok(()) => position.sequence,
-            Err(end) => return Ok(Page::ended(start, end)),
-        },
-        Start::Snapshot => 0,
-        Start::End => last,
+    let (known, after, mut up_to) = match start {
+        Start::After(position) => (position, position.sequence, u64::MAX),
+        Start::Snapshot(position, up_to) => (position, 0, up_to),
+        Start::End => (Position::default(), last, u64::MAX),
     };
-    let is_snapshot = !is_state && matches!(start, Start::Snapshot);
+    if let Err(end) = check(store, known, number, last) {
+        return Ok(Page::ended(start, end));
+    }
+    let is_snapshot = !is_state && matches!(start, Start::Snapshot(..));
     let mut records = Vec::<Record>::new();
     if after < last && (is_state || is_snapshot) {
-        match journal.snapshot(u64::MAX).await {
-            // The events can replace a damaged snapshot.
-            Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {}
-            read => records.extend(read.map_err(|it| it.error)?.map(Record::from)),
-        }
+        let snapshot = loop {
+            match journal.snapshot(up_to).await {
+                // An older snapshot or the events can replace a damaged one.
+                Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {
+                    up_to = it.sequence.checked_sub(1).ok_or(it.error)?;
+                }
+                read => break read.map_err(|it| it.error)?,
+            }
+        };
+        records.extend(snapshot.map(Record::from));
         end = Cursor::end_of(store);
     } else if after < last {
         let mut replay = journal.replay(after + 1..=last.min(after + EVENTS_MAX));
@@ -230,7 +242,7 @@ fn check(store: &Store, position: Position, number: Option<u64>, last: u64) -> R
 /// Searches the log from `since` on for a deletion, and returns the events between `after` and it.
 ///
 /// A command can store an event and delete its entity, so that the journal never has the event.
-/// Returns `None` if that part of the log has no deletion, or cannot be read.
+/// Returns `None` if that part of the log has no deletion, is too long, or cannot be read.
 pub(super) async fn read_last(
     store: &Store,
     source: &Source,
@@ -238,7 +250,10 @@ pub(super) async fn read_last(
     since: u64,
 ) -> Option<Page> {
     let (mut origin, end) = (after.origin?, Cursor::end_of(store));
-    let since = since.max(end.saturating_sub(SEARCH_MAX));
+    // A search that started later could find a successor with the same key.
+    if end.saturating_sub(since) > SEARCH_MAX {
+        return None;
+    }
     if origin.journal.is_none() {
         // The journal came and went unseen. No existing journal has this number.
         (origin.journal, origin.end) = (Some(u64::MAX), since + 1);

@@ -3,15 +3,17 @@
 //! It has only a position. It takes pages from the window of its entity's feed, and asks the owner
 //! for those that the window lacks. Its first page always comes from the owner, so it is current.
 
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::sync::{oneshot, watch};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use treewarden_base::sync::MutexExt;
 
 use super::link::Failures;
-use super::page::{Page, READ, Source, Start};
+use super::page::{End, Page, READ, Source, Start};
 use super::window::{Step, Window};
 use super::{Hub, Position, SubscriptionError};
 use crate::gauge::Counted;
@@ -20,6 +22,8 @@ use crate::shared::Shared;
 
 /// The limit of a journal's name.
 const ADDRESS_BYTES_MAX: usize = 1024;
+/// A subscriber that has waited this long for its turn to read counts as interrupted.
+const QUEUED_MAX: Duration = Duration::from_secs(30);
 
 type Reading<'a> = BoxFuture<'a, Result<Arc<Page>, SubscriptionError>>;
 
@@ -147,18 +151,33 @@ impl Drop for Reader {
 
 /// Repeats a request until an owner responds.
 async fn fetch(hub: Arc<Hub>, entity_type: &str, range: Range, request: (Source, Start)) -> Page {
-    let (mut failures, mut interrupted) = (Failures::default(), None);
-    let _permit = hub.link(range).reads.acquire().await;
+    let (mut failures, mut interrupted, mut permit) = (Failures::default(), None, None);
+    let retrying = &hub.counts.types[entity_type].retrying;
     loop {
+        let mut turn = pin!(hub.link(range).reads.acquire());
+        while permit.is_none() {
+            match timeout(QUEUED_MAX, &mut turn).await {
+                Ok(acquired) => permit = Some(acquired),
+                Err(_) => _ = interrupted.get_or_insert_with(|| retrying.enter()),
+            }
+        }
         let call = (hub.shared).call_range_within(range, READ, &request, failures.timeout());
         // The box keeps the many requests that wait for a permit small.
         match Box::pin(call).await {
+            // Other entities of the store can still be read, so they get the permit.
+            Ok(Page {
+                end: Some(End::Interrupted(cause)),
+                ..
+            }) => {
+                hub.counts.note_outage(&cause);
+                permit = None;
+            }
             Ok(page) => return page,
             Err(error) => hub.counts.note_outage(&error),
         }
         let pause = failures.add();
         if failures.is_outage() {
-            interrupted.get_or_insert_with(|| hub.counts.types[entity_type].retrying.enter());
+            interrupted.get_or_insert_with(|| retrying.enter());
         }
         sleep(pause).await;
     }

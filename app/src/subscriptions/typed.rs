@@ -78,7 +78,8 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
     }
 
     /// Returns the first of the entity's [states](Self::states) that satisfies a condition, without
-    /// polling. A condition that holds only briefly can be missed.
+    /// polling. A condition that holds only briefly can be missed. An entity that was deleted before the
+    /// wait has started is in its default state, like any other that does not exist.
     ///
     /// # Errors
     ///
@@ -148,7 +149,8 @@ async fn next_event<T: Stored>((mut reader, rest): Events) -> Result<Option<(Upd
 struct Replica<E> {
     reader: Box<Reader>,
     state: E,
-    is_loaded: bool,
+    /// It is set if the next step loads a snapshot, and has its highest sequence number.
+    load_up_to: Option<u64>,
 }
 
 impl<E: DurableEntity> Replica<E> {
@@ -156,26 +158,26 @@ impl<E: DurableEntity> Replica<E> {
         Self {
             reader,
             state: E::default(),
-            is_loaded: false,
+            load_up_to: Some(u64::MAX),
         }
     }
 
     /// Loads the current state, or waits for the next one.
     async fn advance(&mut self) -> Result<()> {
         loop {
-            let after = self.reader.position.sequence;
-            let has_more = if std::mem::replace(&mut self.is_loaded, true) {
-                let page = self.reader.next().await;
-                page.and_then(|page| self.apply(&page, after))
-            } else {
+            let position = self.reader.position;
+            let has_more = if let Some(up_to) = self.load_up_to.take() {
                 self.reader.leave();
-                let page = self.reader.read(Start::Snapshot).await;
+                let page = self.reader.read(Start::Snapshot(position, up_to)).await;
                 page.and_then(|page| self.load(&page))
+            } else {
+                let page = self.reader.next().await;
+                page.and_then(|page| self.apply(&page, position.sequence))
             };
             match has_more {
                 Ok(false) => return Ok(()),
                 Ok(true) => {}
-                Err(SubscriptionError::Trimmed { .. }) => self.is_loaded = false,
+                Err(SubscriptionError::Trimmed { .. }) => self.load_up_to = Some(u64::MAX),
                 Err(error) => return Err(self.reader.ended(error)),
             }
         }
@@ -197,6 +199,10 @@ impl<E: DurableEntity> Replica<E> {
         let decode = |it: &Record| E::snapshots().decode(&it.name, it.version, &it.payload);
         match page.records.first().and_then(decode) {
             Some((state, is_complete)) if is_complete || page.is_trimmed => self.state = state,
+            None if page.position.sequence > 0 => {
+                self.load_up_to = Some(page.position.sequence - 1);
+                return Ok(true);
+            }
             _ if page.is_trimmed => {
                 return Err(SubscriptionError::Unreadable(format!(
                     "this program cannot use the snapshot of {:?}, and its events were deleted",

@@ -24,7 +24,10 @@ fn routes(app: &TestCluster<Market>) -> Router {
         sse.every(SECOND, "who", move || lot.here(&user))
             .stream_with(bids, |bid| bid.0.is_multiple_of(2).then_some(bid.0))
     };
-    let routes = Router::new().route("/", get(all));
+    let states = async |lot: Lot, sse: ServerSentEvents| sse.stream(lot.states());
+    let routes = Router::new()
+        .route("/", get(all))
+        .route("/states", get(states));
     routes.route("/{user}", get(even)).with_state(lot(app, 0))
 }
 
@@ -95,6 +98,20 @@ fn event_stream_shows_presence_and_only_selected_events() {
         assert_eq!(ann.next().await.unwrap(), r#"who ["ann"]"#);
         lot(&app, 0).bid(2, 0).await.unwrap();
         assert_eq!(ann.next().await.unwrap(), "message 2");
+    });
+}
+
+#[test]
+fn stream_of_states_reports_a_deletion_during_a_reconnection() {
+    simulate_small(async || {
+        let app = start(1).await;
+        let routes = routes(&app);
+        lot(&app, 0).bid(1, 0).await.unwrap();
+        let mut client = Client::open(&routes, "/states", "").await;
+        assert_eq!(client.next().await.unwrap(), r#"message {"bids":1}"#);
+        app.node(0).auctions.delete("lot").await.unwrap();
+        let mut client = Client::open(&routes, "/states", &client.last_id).await;
+        assert_eq!(client.next().await.unwrap(), "deleted null");
     });
 }
 

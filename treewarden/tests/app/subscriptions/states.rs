@@ -1,9 +1,11 @@
 //! Subscriptions to states, and `wait_until`.
 
 use tokio::time::{sleep, timeout};
-use treewarden::app::{Subscribe, SubscriptionError};
+use treewarden::app::{Stored, Subscribe, SubscriptionError};
+use treewarden::persistence::storage::Files;
+use treewarden::persistence::{Expected, NewEvent, Store};
 
-use super::{Job, SECOND, SNAPSHOT_EVERY, assert_quiet, lot, start};
+use super::{Auction, Bid, Job, SECOND, SNAPSHOT_EVERY, assert_quiet, lot, start};
 use crate::app::simulate_small;
 
 #[test]
@@ -40,6 +42,40 @@ fn trimmed_events_are_an_error_and_states_use_the_snapshot() {
         let state = states.recv().await.unwrap().value;
         assert_eq!(state.bids, 2 * SNAPSHOT_EVERY + 1);
     });
+}
+
+#[tokio::test]
+async fn unknown_snapshot_is_skipped_and_an_unknown_event_is_an_error() {
+    let mut app = start(1).await;
+    app.stop(0).await;
+    let store = Store::open(Files::at(app.data_dir(0).join("store")));
+    let (store, mut bid, mut state) = (store.await.unwrap(), Vec::new(), Vec::new());
+    Bid(1, String::new()).encode(&mut bid).unwrap();
+    Auction { bids: 1 }.encode(&mut state).unwrap();
+    let [known, newer] = ["auctions/lot", "auctions/newer"].map(|name| store.journal(name));
+    for write in [
+        known.append(Expected::Any, &[NewEvent::new("bid", 1, &bid); 2]),
+        newer.append(Expected::Any, &[NewEvent::new("bid", 2, &bid)]),
+    ] {
+        write.await.unwrap();
+    }
+    for version in [1, 2] {
+        let snapshot = NewEvent::new("auction", version, &state);
+        known.save_snapshot(version.into(), snapshot).await.unwrap();
+    }
+    known.delete_to(1).await.unwrap();
+    store.close().await.unwrap();
+
+    app.restart(0).await.unwrap();
+    assert_eq!(
+        lot(&app, 0).wait_until(|_| true).await,
+        Ok(Auction { bids: 2 })
+    );
+    let unknown = app.node(0).auctions.of("newer").subscribe(0).recv().await;
+    assert!(
+        matches!(unknown, Err(SubscriptionError::Unreadable(_))),
+        "{unknown:?}"
+    );
 }
 
 #[test]
