@@ -19,6 +19,8 @@ use crate::log::read::{self, Cursor};
 
 /// A state counts as this many events in a batch, because each state takes a separate read.
 const STATE_WEIGHT: usize = 8;
+/// The number of journals in index files from which the number of existing events is estimated.
+const SAMPLE: u64 = 1 << 16;
 
 /// Events that are still to be read.
 #[derive(Debug)]
@@ -152,7 +154,13 @@ impl Existing {
     }
 
     async fn count(&self, shared: &Shared, filter: &Filter) -> Result<u64, ReadError> {
-        let mut left = self.rest.iter().map(|it| it.end - it.next).sum();
+        let listed: u64 = self.rest.iter().map(|it| it.end - it.next).sum();
+        let sample = if shared.index().has_files() {
+            SAMPLE
+        } else {
+            u64::MAX
+        };
+        let (mut left, mut visited, mut share) = (0, 0, 1.0);
         let has_states = filter.knows_states(shared) == Some(true);
         let mut add = |number, journal: &Journal| {
             let rest =
@@ -160,14 +168,19 @@ impl Existing {
             if let Some(mut rest) = rest.filter(|rest| has_states || rest.state.is_none()) {
                 left += self.appended.cut(&mut rest);
             }
-            number < self.unlisted.end
+            visited += 1;
+            let Range { start, end } = self.unlisted;
+            if visited == sample && number < end {
+                share = (number + 1 - start) as f64 / (end - start) as f64;
+            }
+            number < end && visited < sample
         };
         if !self.unlisted.is_empty() {
             shared
                 .for_each_journal(self.unlisted.start, &mut add)
                 .await?;
         }
-        Ok(left)
+        Ok(listed + (left as f64 / share) as u64)
     }
 
     /// The journal and event at which it goes on; `None` at the end.

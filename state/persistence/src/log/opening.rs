@@ -144,7 +144,7 @@ impl Log {
         survey.reads_all = opening.reads_all;
         survey.cancellation = cancellation.clone();
         let standby = files.iter().find(|file| file.name.as_str() == STANDBY);
-        let (segments, indexer) = match opening.index_cache {
+        let (segments, mut indexer) = match opening.index_cache {
             None => (survey.run(&files).await?, None),
             Some(cache) => {
                 let may_resume = opening.on_damage == OnDamage::Refuse
@@ -211,7 +211,17 @@ impl Log {
             storage.io().create(&label).await?;
             storage.io().truncate(&label, 0).await?;
         }
-        let segment = segment::begin(&mut *storage, &header).await?;
+        // Unused index files must not take the space of the new segment, also after a rollback.
+        if let Some(indexer) = &mut indexer {
+            indexer.sweep_or_warn(&mut *storage).await;
+        }
+        let segment = segment::begin(&mut *storage, &header).await;
+        if let (Err(error), Some(indexer)) = (&segment, &mut indexer)
+            && error.kind == StorageErrorKind::Full
+        {
+            indexer.remove_all(&mut *storage).await?;
+        }
+        let segment = segment?;
         storage.io().barrier().await?;
         let Survey {
             reader,

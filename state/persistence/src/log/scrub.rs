@@ -115,7 +115,10 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
             }
         }
     };
-    survey.damages.iter().for_each(report);
+    for damage in &survey.damages {
+        shared.distrust_index();
+        report(damage);
+    }
     // The last one is being written, and proven by what is written next.
     for pair in members.headers.windows(2) {
         let verified = verify(

@@ -53,6 +53,10 @@ pub(crate) fn encode(
     into: &mut Vec<u8>,
 ) -> Vec<TabledRun> {
     let mut tabled = Vec::new();
+    if let Some(table) = &touched.table {
+        into.extend_from_slice(table);
+        return tabled;
+    }
     put(into, index.oldest);
     let written = types.in_segment(segment);
     put(into, written.len() as u64);

@@ -82,10 +82,20 @@ impl Log {
         for segment in std::mem::take(&mut indexer.scanned) {
             self.shared.adopt_table(segment).await?;
         }
-        let files = self.storage.io().list().await?;
+        let mut lengths = lengths(&self.storage.io().list().await?);
+        // The next open must notice a file that was truncated in the meantime.
+        let covered = indexer
+            .manifest
+            .as_ref()
+            .map_or(&[][..], |(_, it)| &it.segments);
+        lengths.extend(
+            covered
+                .iter()
+                .map(|it| (u64::from(it.segment), it.file_length)),
+        );
         let checkpoint = self
             .shared
-            .checkpoint(&files, self.segment.end - header::LENGTH);
+            .checkpoint(&lengths, self.segment.end - header::LENGTH);
         indexer
             .save(&mut *self.storage, &self.shared.index, checkpoint)
             .await
@@ -105,7 +115,6 @@ impl Log {
             }
             return Ok(());
         };
-        indexer.sweep_or_warn(&mut *self.storage).await;
         let is_rebuilt = indexer.manifest.is_none();
         if !((self.is_checkpoint_due() || is_rebuilt) && self.wants_checkpoint()) {
             return Ok(());
@@ -134,6 +143,9 @@ impl Log {
     /// Makes the next open rebuild the index, if any damage has been found. For damage in the log,
     /// that open also rewrites the tables to which the index refers.
     pub(in crate::log) async fn discard_distrusted_index(&mut self) {
+        if let Some(indexer) = &self.indexer {
+            indexer.disk.recheck(&mut *self.storage).await;
+        }
         if let Some(mut indexer) = self
             .indexer
             .take_if(|it| it.disk.is_distrusted.load(Relaxed))
@@ -192,8 +204,8 @@ impl Shared {
         Ok(())
     }
 
-    fn checkpoint(&self, files: &[FileInfo], current_bytes: u64) -> Option<Checkpoint> {
-        let (lengths, index) = (lengths(files), self.index());
+    fn checkpoint(&self, lengths: &BTreeMap<u64, u64>, current_bytes: u64) -> Option<Checkpoint> {
+        let index = self.index();
         // The next open may replace an empty segment at the end.
         let segments = index
             .begun

@@ -4,11 +4,13 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
+
+use treewarden_base::sync::MutexExt;
 
 use super::IndexCache;
 use super::tree::{self, Block, Pointer, Tree};
-use crate::storage::{FileName, Reader, StorageError, StorageErrorKind};
+use crate::storage::{FileName, Reader, Storage, StorageError, StorageErrorKind};
 
 /// The number of blocks that a sequential reader fetches at a time.
 const AHEAD: usize = 16;
@@ -21,6 +23,8 @@ pub(crate) struct Disk {
     pub(super) cache: IndexCache,
     /// Set when an index file is found to be damaged. The store has failed then.
     pub(crate) damage: OnceLock<StorageError>,
+    /// The file, offset and length of the last read that has failed, perhaps only temporarily.
+    pub(super) unreadable: Mutex<Option<(FileName, u64, u64)>>,
     /// Whether the next open must rebuild the index.
     pub(crate) is_distrusted: AtomicBool,
     /// Whether this opening has found an unusable index.
@@ -35,6 +39,7 @@ impl Disk {
             reader,
             cache,
             damage: OnceLock::new(),
+            unreadable: Mutex::default(),
             is_distrusted: false.into(),
             was_rebuilt,
             is_closed: false.into(),
@@ -66,6 +71,7 @@ impl Disk {
         let mut bytes = vec![0; length as usize];
         let read = self.reader.read_at(file, offset, &mut bytes).await;
         bytes.truncate(read.map_err(|error| {
+            *self.unreadable.locked() = Some((file.clone(), offset, length));
             let code = error.cause.as_ref().and_then(|cause| cause.raw_os_error());
             match error.kind == StorageErrorKind::NotFound || cfg!(unix) && code == Some(EIO) {
                 true => self.damaged(error),
@@ -73,6 +79,19 @@ impl Disk {
             }
         })?);
         Ok(bytes)
+    }
+
+    /// Treats a failed read as damage if it fails again although the storage responds. A storage
+    /// with its own checksums reports damage like any other failure.
+    pub(super) async fn recheck(&self, storage: &mut dyn Storage) {
+        let unreadable = self.unreadable.locked().take();
+        if let Some((file, offset, length)) = unreadable
+            && let Ok(files) = storage.io().list().await
+            && files.iter().any(|it| it.name == file)
+            && let Err(error) = self.read(&file, offset, length).await
+        {
+            self.damaged(error);
+        }
     }
 
     /// Reads the intact blocks within `length` bytes. It fails unless there is one.

@@ -117,6 +117,8 @@ pub(crate) struct Touched {
     pub(crate) journals: Vec<u64>,
     /// Those that it deletes, if an earlier segment mentions them.
     pub(crate) erased: Vec<u64>,
+    /// The table of the segment, if it was encoded before these journals left memory.
+    pub(crate) table: Option<Vec<u8>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -459,7 +461,9 @@ impl Index {
     /// Returns the number of journals and journal numbers for which memory is allocated.
     #[cfg(test)]
     pub(crate) fn footprint(&self) -> usize {
-        let Touched { journals, erased } = &self.touched;
+        let Touched {
+            journals, erased, ..
+        } = &self.touched;
         self.journals.capacity() + self.numbers.len() + journals.capacity() + erased.capacity()
     }
 

@@ -258,8 +258,7 @@ impl Index {
         })
     }
 
-    /// Returns how memory differs from the files. No segment may be waiting for its table, because
-    /// a table is encoded from memory.
+    /// Returns how memory differs from the files. The tables of all segments must have been encoded.
     pub(super) fn changes(&self) -> Changes {
         assert!(self.touched.journals.is_empty(), "the segment is finished");
         let mut changes = Changes::default();

@@ -76,6 +76,7 @@ impl Survey {
                 Err(Unusable::Outdated) => None,
                 Err(Unusable::Invalid(reason)) => Some(reason),
                 Err(Unusable::Failed(error)) => {
+                    writer.disk.recheck(storage).await;
                     Some(writer.disk.damage.get().ok_or(error)?.to_string())
                 }
             };
@@ -86,12 +87,18 @@ impl Survey {
         }
         let disk = Disk::new(self.reader.clone(), cache, problem.is_some());
         let mut writer = IndexWriter::new(disk, &files);
-        let members = self.members(&files).await?;
+        let (unused, members) = (self.unused(), self.members(&files).await?);
         let spill = Spill {
             storage,
             writer: &mut writer,
         };
         let segments = self.run_from(&files, members, None, Some(spill)).await?;
+        if writer.unsaved.is_some() && self.index.has_files() {
+            // The index has filled the disk, and the log needs that space to open.
+            writer.remove_all(storage).await?;
+            *self = unused;
+            return Ok((self.run(&files).await?, writer));
+        }
         Ok((segments, writer))
     }
 
@@ -231,9 +238,25 @@ impl Survey {
     ) -> Result<(), StorageError> {
         let Spill { storage, writer } = spill;
         writer.share.set(self.index.paging.changed_bytes);
-        // A missing table will be encoded from memory.
-        if !writer.share.is_exceeded() || !self.untabled.is_empty() {
+        if !writer.share.is_exceeded() {
             return Ok(());
+        }
+        // A missing table is written later, but can only be encoded from memory.
+        for it in self
+            .untabled
+            .iter_mut()
+            .filter(|it| it.touched.table.is_none())
+        {
+            let mut body = Vec::new();
+            table::encode(
+                &self.index,
+                &self.types,
+                it.number as u32,
+                &it.touched,
+                0,
+                &mut body,
+            );
+            it.touched.table = Some(body);
         }
         let journals = self.index.len();
         crate::log_limited!(info, journals, files_left, "building the index of a store");

@@ -469,6 +469,52 @@ fn damaged_table_is_repaired_like_a_damaged_index() {
 }
 
 #[test]
+fn index_file_that_stays_unreadable_is_rebuilt() {
+    for failures in [1, 2] {
+        let disk = filled(20, 8000);
+        let store = open(&disk, 8000);
+        disk.inject(Operation::Read, 0, Fault::Fails);
+        block_on(store.journal("key/7").load()).unwrap_err();
+        if failures == 2 {
+            disk.inject(Operation::Read, 0, Fault::Fails);
+        }
+        drop(store);
+        assert_eq!(open(&disk, 8000).stats().index_rebuilds, failures - 1);
+    }
+}
+
+#[test]
+fn leftover_of_a_merge_does_not_prevent_an_open_on_a_full_disk() {
+    let disk = filled(20, 8000);
+    disk.put(super::tree::file_of(7), vec![1; 100_000]);
+    disk.set_capacity(disk.used());
+    assert_eq!(open(&disk, 8000).stats().journals, 20);
+}
+
+#[test]
+fn rebuild_that_fills_the_disk_gives_the_space_back() {
+    let disk = filled(300, 8000).file_length(5000);
+    assert!(index_files(&disk).iter().all(|(name, _)| disk.delete(name)));
+    disk.set_capacity(disk.used() + 8000);
+    assert_eq!(open(&disk, 8000).stats().journals, 300);
+}
+
+#[test]
+fn checkpoint_does_not_hide_a_truncated_log_file() {
+    let disk = filled(40, 8000);
+    let store = open(&disk, 8000);
+    store
+        .journal("new")
+        .put(Expected::Any, event(b"x"))
+        .wait()
+        .unwrap();
+    assert!(disk.truncate(&crate::log::file_of(2), 4200));
+    drop(store);
+    let opened = options(8000).inline().open_blocking(disk.storage());
+    assert!(matches!(opened, Err(OpenError::Damaged(_))), "{opened:?}");
+}
+
+#[test]
 fn index_of_another_store_is_not_used() {
     let disk = filled(20, 8000);
     assert!(index_files(&disk).iter().all(|(name, _)| disk.delete(name)));

@@ -195,7 +195,8 @@ impl IndexWriter {
             Step::Sweep => {
                 self.abandon_merge();
                 self.sweep(storage).await?;
-                return self.unsaved.clone().map_or(Ok(()), Err);
+                let unsaved = self.unsaved.clone().filter(|_| index.locked().has_files());
+                return unsaved.map_or(Ok(()), Err);
             }
         };
         match &result {
@@ -233,6 +234,22 @@ impl IndexWriter {
                 .push((tree::file_of(tree.id), Arc::downgrade(&tree)));
         }
         Ok(())
+    }
+
+    /// Removes all index files, unless they have a manifest. The index must not be used afterwards.
+    pub(crate) async fn remove_all(
+        &mut self,
+        storage: &mut dyn Storage,
+    ) -> Result<(), StorageError> {
+        if self.manifest.is_some() {
+            return Ok(());
+        }
+        for file in storage.io().list().await? {
+            if file.name.is_index() {
+                self.discard(file.name);
+            }
+        }
+        self.sweep(storage).await
     }
 
     fn discard(&mut self, file: FileName) {
