@@ -43,6 +43,10 @@ use crate::{context::Context, exit::ExitReason, failure::Failure};
 /// # Ok(())
 /// # }
 /// ```
+#[diagnostic::on_unimplemented(
+    note = "if `{Self}` is a durable entity, import `treewarden::app::Context` instead of the \
+            `Context` of actors"
+)]
 pub trait Actor: Sized + Send + 'static {
     /// The message type.
     type Msg: Send + 'static;
