@@ -9,6 +9,7 @@ pub use treewarden_runtime::Failure;
 pub use crate::Schedule;
 pub use crate::{
     ActivityContext, ActivityError, ActivityOptions, App, AppConfig, CallError, Context, Delivery,
-    Entities, EntityOptions, IdempotencyKey, NotDelivered, Outcome, Page, ShutdownSignal,
-    StdErrorExt, Stored, View,
+    Entities, EntityOptions, IdempotencyKey, Index, NotDelivered, Outcome, Page, PageRequest,
+    Position, Presence, ServerSentEvents, ShutdownSignal, StdErrorExt, Stored, Subscribe, View,
+    WriteToken,
 };

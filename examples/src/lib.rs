@@ -10,6 +10,7 @@
 //! | `cargo run --release --example service` | an order service behind HTTP, with all parts together |
 //! | `cargo run --example counter` | a durable counter that runs alone, on PostgreSQL or as a cluster |
 //! | `cargo run --example orders` | durable orders with a saga, an expiry timer and a read model |
+//! | `cargo run --example auction` | live bids in a browser, a slow job, a nightly report and an indexed view |
 //! | `cargo run --release --example transfers` | money that stays exact while the nodes of a cluster are killed |
 //! | `cargo run -p treewarden-bank -- kill` | a bank whose books balance although its process is killed repeatedly |
 //! | `cargo run --example node` | a cluster node, and the command that starts the next one; see `docs/guides/cluster.md` |

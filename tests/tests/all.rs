@@ -2,6 +2,7 @@
 #![allow(missing_docs)]
 
 mod adopting;
+mod auction;
 mod cluster_wordcount;
 mod consensus;
 mod examples;

@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod browser;
 mod files;
 mod isolation;
 pub mod lease_server;
@@ -20,7 +21,7 @@ mod wait;
 pub use files::{temp_dir, write_file};
 pub use isolation::{in_own_process, this_test};
 pub use ports::free_port;
-pub use skip::skip;
+pub use skip::{program, skip};
 pub use soak::soak;
 pub use tempfile::TempDir;
 pub use wait::{DEADLINE, soon, until, until_async, until_blocking, until_some};

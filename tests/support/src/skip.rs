@@ -22,3 +22,15 @@ pub fn skip(missing: &str) {
     // A closed stderr is no reason to fail the test.
     let _ = std::io::stderr().write_all(notice.as_bytes());
 }
+
+/// Finds an installed program. Skips the test if it is missing.
+pub fn program(name: &str, package: &str) -> Option<std::path::PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    // Servers are not on every user's path.
+    let dirs = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/bin".into()]);
+    let found = dirs.map(|dir| dir.join(name)).find(|path| path.is_file());
+    if found.is_none() {
+        skip(&format!("{name} (Debian package {package})"));
+    }
+    found
+}

@@ -17,9 +17,10 @@ use treewarden_test_support::{TempDir, free_port, temp_dir, until_blocking};
 
 use super::{Counter, exchange};
 
-const NAMES: [&str; 3] = ["a", "b", "c"];
+pub(super) const NAMES: [&str; 3] = ["a", "b", "c"];
 
-struct Cluster {
+pub(super) struct Cluster {
+    program: &'static str,
     dir: TempDir,
     http: [u16; 3],
     gossip: [String; 3],
@@ -27,7 +28,12 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
+        Self::of(env!("CARGO_BIN_EXE_mailer"))
+    }
+
+    pub(super) fn of(program: &'static str) -> Self {
         let cluster = Self {
+            program,
             dir: temp_dir(),
             http: NAMES.map(|_| free_port()),
             gossip: NAMES.map(|_| format!("127.0.0.1:{}", free_port())),
@@ -72,7 +78,7 @@ impl Cluster {
         fs::rename(self.path("link"), self.path(&format!("{name}-secrets"))).unwrap();
     }
 
-    fn start(&self, node: usize) -> Counter {
+    pub(super) fn start(&self, node: usize) -> Counter {
         let (name, own, seeds) = (NAMES[node], &self.gossip[node], &self.gossip);
         let settings = format!(
             "cluster = 'test'\nnode = {name:?}\nlisten = {own:?}\nseeds = {seeds:?}\n\
@@ -88,12 +94,7 @@ impl Cluster {
             // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
             ("TREEWARDEN__SESSION", "12s".into()),
         ];
-        Counter::start_program(
-            env!("CARGO_BIN_EXE_mailer"),
-            self.http[node],
-            &self.path(name),
-            &variables,
-        )
+        Counter::start_program(self.program, self.http[node], &self.path(name), &variables)
     }
 
     fn deliveries(&self) -> Vec<usize> {
@@ -110,7 +111,7 @@ fn until_logged(node: &Counter, text: &str, times: usize) {
     });
 }
 
-fn until_ready(node: &Counter) {
+pub(super) fn until_ready(node: &Counter) {
     let port = node.dashboard.rsplit(':').next().unwrap().parse().unwrap();
     let request = format!("GET /readyz HTTP/1.0\r\nhost: {}\r\n\r\n", node.dashboard);
     until_blocking("the node is ready", || {

@@ -2,6 +2,7 @@
 //! `counter`.
 #![cfg(target_os = "linux")]
 
+mod auction;
 mod deploys;
 mod nodes;
 mod s3;

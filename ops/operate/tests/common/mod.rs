@@ -1,7 +1,7 @@
 //! What the tests share: a service to look at, and a client that says what it sends.
 
 pub(crate) mod app;
-pub(crate) mod browser;
+pub(crate) use treewarden_test_support::{browser, program};
 pub(crate) mod counter;
 
 use std::{
@@ -24,7 +24,7 @@ use treewarden_cluster::{
 use treewarden_operate::{Listen, Operate, Server};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
-use treewarden_test_support::{TempDir, free_port, skip, soon, this_test};
+use treewarden_test_support::{TempDir, free_port, soon, this_test};
 
 /// Held by each test with a real-time app cluster. Two of them at once starve a small machine.
 pub(crate) static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
@@ -181,18 +181,6 @@ pub(crate) async fn shop(system: &System) -> Tree {
 pub(crate) async fn tell(tree: &Tree, path: &str, order: Order) {
     let actor = tree.actor::<Order>(path).expect("it is there");
     actor.tell(order).await.expect("it takes it");
-}
-
-/// Finds an installed program. Skips the test if it is missing.
-pub(crate) fn program(name: &str, package: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    // Servers are not on every user's path.
-    let dirs = env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/bin".into()]);
-    let found = dirs.map(|dir| dir.join(name)).find(|path| path.is_file());
-    if found.is_none() {
-        skip(&format!("{name} (Debian package {package})"));
-    }
-    found
 }
 
 /// Reads a file of the repository.

@@ -11,23 +11,23 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
-use treewarden_test_support::{soon, until_async};
 
-use super::{program, reserved};
+use crate::{free_port, program, soon, until_async};
 
 /// A window without a screen. Dropping it ends the browser.
-pub(crate) struct Browser {
+#[derive(Debug)]
+pub struct Browser {
     driver: Child,
     addr: SocketAddr,
     session: String,
 }
 
 impl Browser {
-    /// `None`: it is not installed.
-    pub(crate) async fn start(width: u32) -> Option<Self> {
+    /// Starts the browser, or returns `None` if it is not installed.
+    pub async fn start(width: u32) -> Option<Self> {
         let chromium = program("chromium", "chromium")?;
         let driver = program("chromedriver", "chromium-driver")?;
-        let addr = reserved();
+        let addr = SocketAddr::from(([127, 0, 0, 1], free_port()));
         let driver = Command::new(driver)
             .arg(format!("--port={}", addr.port()))
             .stdout(Stdio::null())
@@ -107,32 +107,34 @@ impl Browser {
         value
     }
 
-    pub(crate) async fn open(&self, url: &str) {
+    /// Loads a page.
+    pub async fn open(&self, url: &str) {
         let path = format!("{}/url", self.session);
         self.send("POST", &path, &json!({ "url": url })).await;
     }
 
     /// Runs the body of a function in the page.
-    pub(crate) async fn run(&self, script: &str) -> Value {
+    pub async fn run(&self, script: &str) -> Value {
         let path = format!("{}/execute/sync", self.session);
         self.send("POST", &path, &json!({ "script": script, "args": [] }))
             .await
     }
 
-    pub(crate) async fn text(&self, selector: &str) -> String {
+    /// Returns the text of the first element that matches the selector.
+    pub async fn text(&self, selector: &str) -> String {
         let script = format!("return document.querySelector({selector:?})?.innerText ?? ''");
         let text = self.run(&script).await;
         text.as_str().unwrap_or_default().to_owned()
     }
 
     /// Waits until the first element that matches the selector shows this text.
-    pub(crate) async fn until_text(&self, selector: &str, text: &str) {
+    pub async fn until_text(&self, selector: &str, text: &str) {
         let shows = async || self.text(selector).await.contains(text);
         until_async(&format!("{selector} shows {text:?}"), shows).await;
     }
 
     /// Presses keys one after the other, in whatever has the focus.
-    pub(crate) async fn press(&self, keys: &str) {
+    pub async fn press(&self, keys: &str) {
         let actions: Vec<_> = keys
             .chars()
             .flat_map(|key| ["keyDown", "keyUp"].map(|kind| json!({ "type": kind, "value": key })))
@@ -144,14 +146,14 @@ impl Browser {
     }
 
     /// A command of Chromium's own protocol.
-    pub(crate) async fn command(&self, name: &str, params: Value) -> Value {
+    pub async fn command(&self, name: &str, params: Value) -> Value {
         let path = format!("{}/goog/cdp/execute", self.session);
         self.send("POST", &path, &json!({ "cmd": name, "params": params }))
             .await
     }
 
     /// What the page has written to the console: errors of scripts, and whatever was refused by a policy.
-    pub(crate) async fn complaints(&self) -> Vec<String> {
+    pub async fn complaints(&self) -> Vec<String> {
         let log = self
             .send(
                 "POST",

@@ -1,0 +1,20 @@
+//! A marketplace with live auctions, a slow job that waits for approval, a nightly report and a
+//! seller's page.
+//!
+//! Run it, and open <http://127.0.0.1:8080> in two windows. The same program runs on PostgreSQL and
+//! under `treewarden dev`. Start reading at `market.rs`. It has no authentication.
+
+mod appraisal;
+mod auction;
+mod http;
+mod market;
+mod report;
+
+use std::process::ExitCode;
+
+use treewarden::app::App;
+
+#[tokio::main]
+async fn main() -> ExitCode {
+    App::run("auction", async |app| Ok(http::routes(market::build(app)?))).await
+}
