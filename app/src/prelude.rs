@@ -10,6 +10,6 @@ pub use crate::Schedule;
 pub use crate::{
     ActivityContext, ActivityError, ActivityOptions, App, AppConfig, CallError, Context, Delivery,
     Entities, EntityOptions, IdempotencyKey, Index, NotDelivered, Outcome, Page, PageRequest,
-    Position, Presence, ServerSentEvents, ShutdownSignal, StdErrorExt, Stored, Subscribe, View,
-    WriteToken,
+    Position, Presence, ServerSentEvents, ShutdownSignal, StdErrorExt, Stored, Subscribe,
+    SubscriptionError, View, WriteToken,
 };

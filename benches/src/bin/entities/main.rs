@@ -18,8 +18,8 @@ mod account;
 mod app;
 mod cli;
 mod cluster;
-mod live;
 mod growth;
+mod live;
 mod measure;
 #[path = "../../memory.rs"]
 mod memory;
