@@ -28,6 +28,7 @@ impl Messaging {
         }
         let mut requested = Vec::new();
         for state in states {
+            state.sealed.purge().await?;
             let receipts = &state.receipts;
             if receipts.journal.first_sequence() <= receipts.journal.last_sequence() {
                 receipts.catch_up().await?;

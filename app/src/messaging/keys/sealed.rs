@@ -12,7 +12,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
-use treewarden_persistence::{AppendError, Expected, NewEvent};
+use treewarden_persistence::{AppendError, Expected, NewEvent, ReadError};
 use treewarden_runtime::Failure;
 
 use super::filter::Filter;
@@ -71,8 +71,13 @@ impl Sealed {
 
     async fn skip_sealed(&self) -> Result<(), Failure> {
         let (journal, first) = (&self.blocks.journal, self.keys.journal.first_sequence());
-        let Some((id, block)) = self.newest().await?.filter(|it| it.1.last >= first) else {
-            return Ok(());
+        let (id, block) = match self.newest().await {
+            Ok(Some(newest)) if newest.1.last >= first => newest,
+            Ok(_) => return Ok(()),
+            Err(error) if matches!(error.downcast_ref(), Some(ReadError::Storage(_))) => {
+                return Err(error);
+            }
+            Err(error) => return self.discard(&error.to_string()).await,
         };
         // A repair of the store can have removed events from either journal.
         let count = block.last + 1 - first;
@@ -85,8 +90,28 @@ impl Sealed {
                 .skip_to(block.last, |keys| keys.start_after(block.last, count));
             return Ok(());
         }
-        tracing::warn!(target: "treewarden::app", ?journal, "the digests do not match the idempotency keys; rebuilding them");
-        journal.delete_to(id).await?;
+        self.discard("they do not match the keys").await
+    }
+
+    /// Deletes all blocks before the table has read anything. The worker then creates them again.
+    async fn discard(&self, cause: &str) -> Result<(), Failure> {
+        let journal = &self.blocks.journal;
+        tracing::warn!(
+            target: "treewarden::app",
+            ?journal, cause, "rebuilding the digests of the idempotency keys"
+        );
+        journal.delete_to(journal.last_sequence()).await?;
+        Ok(())
+    }
+
+    /// Deletes the blocks that an interrupted expiry has left behind. If the range has keys, the
+    /// next expiry does that.
+    pub(crate) async fn purge(&self) -> Result<(), Failure> {
+        let (blocks, keys) = (&self.blocks.journal, &self.keys.journal);
+        let last = blocks.last_sequence();
+        if blocks.first_sequence() <= last && keys.first_sequence() > keys.last_sequence() {
+            blocks.delete_to(last).await?;
+        }
         Ok(())
     }
 
@@ -293,6 +318,31 @@ mod tests {
             sealed.seal().await.unwrap();
             assert!(has(&sealed, 1).await && has(&sealed, count).await);
         }
+    }
+
+    #[tokio::test]
+    async fn unreadable_newest_block_is_rebuilt() {
+        let (_disk, store) = store(0).await;
+        add(&store, "$a", 600).await;
+        let blocks = store.journal(Range(0).journal(Block::NAME));
+        let garbage = [NewEvent::new(Block::NAME, 1, b"\xff")];
+        blocks.append(Expected::Any, &garbage).await.unwrap();
+        let sealed = open(&store, "$a").await;
+        sealed.seal().await.unwrap();
+        assert!(has(&sealed, 1).await && has(&sealed, 600).await);
+    }
+
+    #[tokio::test]
+    async fn purge_deletes_the_digests_once_their_keys_are_gone() {
+        let (_disk, store) = store(0).await;
+        add(&store, "$a", 600).await;
+        let sealed = open(&store, "$a").await;
+        sealed.seal().await.unwrap();
+        sealed.purge().await.unwrap();
+        assert!(has(&sealed, 1).await);
+        store.journal("$a").delete_to(600).await.unwrap();
+        sealed.purge().await.unwrap();
+        assert!(sealed.newest().await.unwrap().is_none());
     }
 
     #[tokio::test]

@@ -33,6 +33,10 @@ pub(super) enum Task {
 pub(super) struct Outside {
     /// The idempotency key of each attempt, and the number of attempts that were then running.
     attempts: Arc<Mutex<Vec<(String, usize)>>>,
+    #[expect(
+        clippy::redundant_allocation,
+        reason = "only attempts clone the inner one"
+    )]
     running: Arc<Arc<()>>,
     script: Script,
 }
