@@ -55,6 +55,7 @@ pub(super) fn call<'a>(
 ) -> BoxFuture<'a, Result<Bytes, CallError>> {
     Box::pin(async move {
         let to = find(shared, entity_type)?;
+        let pending = to.calls.start(key);
         let inherited = MessageContext::inherited().unwrap_or_default();
         let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
         // A command that has started commits even after its deadline, so its calls must still work.
@@ -92,7 +93,7 @@ pub(super) fn call<'a>(
         if let Err(CallError::Ask(error)) = result {
             shared.supervision().stopping.note_error(error);
         }
-        to.calls.note(key, result.as_ref().err());
+        pending.finish(result.as_ref().err());
         shared.supervision().note_activity();
         result
     })

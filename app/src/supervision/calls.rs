@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
@@ -17,6 +18,11 @@ const RETRY_RESERVE: f64 = 100.0;
 const WINDOW: usize = 10;
 /// An outcome is frequent if it has this many calls in the window, and at least one call in five.
 const FREQUENT_MIN: u64 = 10;
+/// A call that is dropped after this time is abandoned. Clients and proxies often have a shorter
+/// timeout than the app, so a slow service would otherwise see no failures.
+pub(super) const ABANDONED_AFTER: Duration = Duration::from_secs(5);
+/// Two abandoned calls within this time are reported.
+const ABANDONED_WITHIN: Duration = Duration::from_secs(15);
 
 #[derive(Clone, Copy)]
 pub(super) enum Outcome {
@@ -25,9 +31,10 @@ pub(super) enum Outcome {
     Busy,
     Invalid,
     Failed,
+    Abandoned,
 }
 
-pub(super) const OUTCOMES: [&str; 5] = ["ok", "shed", "busy", "invalid", "failed"];
+pub(super) const OUTCOMES: [&str; 6] = ["ok", "shed", "busy", "invalid", "failed", "abandoned"];
 
 type Counts = [u64; OUTCOMES.len()];
 
@@ -37,6 +44,8 @@ pub(crate) struct Calls {
     window: Mutex<VecDeque<Counts>>,
     /// The key and the error of the latest call with each outcome.
     examples: Mutex<[Option<(String, CallError)>; OUTCOMES.len()]>,
+    /// The time and the key of the last two abandoned calls, the earlier first.
+    abandoned: Mutex<[Option<(Instant, String)>; 2]>,
     budget: Budget,
     pub(super) retries: AtomicU64,
     pub(super) delayed_retries: AtomicU64,
@@ -49,6 +58,7 @@ impl Calls {
             counts: Default::default(),
             window: Mutex::new([Counts::default(); WINDOW].into()),
             examples: Mutex::default(),
+            abandoned: Mutex::default(),
             budget: budget.build().expect("the reserve is within its bounds"),
             retries: AtomicU64::new(0),
             delayed_retries: AtomicU64::new(0),
@@ -72,8 +82,21 @@ impl Calls {
         is_granted
     }
 
-    /// Records the end of a call.
-    pub(crate) fn note(&self, key: &str, error: Option<&CallError>) {
+    pub(crate) fn start<'a>(&'a self, key: &'a str) -> Pending<'a> {
+        Pending {
+            calls: self,
+            key,
+            since: Some(Instant::now()),
+        }
+    }
+
+    /// Returns an affected key if callers keep abandoning their calls.
+    pub(super) fn abandoned(&self) -> Option<String> {
+        let (at, key) = self.abandoned.locked()[0].clone()?;
+        (at.elapsed() < ABANDONED_WITHIN).then_some(key)
+    }
+
+    fn note(&self, key: &str, error: Option<&CallError>) {
         let outcome = match error {
             None => Outcome::Ok,
             Some(CallError::Ask(AskError::Shed | AskError::Refused)) => Outcome::Shed,
@@ -114,5 +137,29 @@ impl Calls {
         }
         let (key, error) = self.examples.locked()[at].clone()?;
         Some((100 * count / all, key, error))
+    }
+}
+
+/// A call in progress.
+pub(crate) struct Pending<'a> {
+    calls: &'a Calls,
+    key: &'a str,
+    since: Option<Instant>,
+}
+
+impl Pending<'_> {
+    pub(crate) fn finish(mut self, error: Option<&CallError>) {
+        self.since = None;
+        self.calls.note(self.key, error);
+    }
+}
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        if self.since.is_some_and(|it| it.elapsed() >= ABANDONED_AFTER) {
+            self.calls.counts[Outcome::Abandoned as usize].fetch_add(1, Ordering::Relaxed);
+            let mut last = self.calls.abandoned.locked();
+            *last = [last[1].take(), Some((Instant::now(), self.key.into()))];
+        }
     }
 }

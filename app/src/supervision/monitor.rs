@@ -9,7 +9,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{HealthProblem, MetricFamily};
 use treewarden_supervisor::Child;
 
-use super::calls::{OUTCOMES, Outcome};
+use super::calls::{ABANDONED_AFTER, OUTCOMES, Outcome};
 use super::handlers::CANCELLATIONS;
 use super::{UNREADABLE_FOR, memory, uses_real_time};
 use crate::App;
@@ -190,6 +190,12 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
             add(
                 format!("unreadable entities: {}", unreadable.len()),
                 format!("{error}; deploy a version that can read the entity, or delete it"),
+            );
+        }
+        if let Some(key) = it.calls.abandoned() {
+            add(
+                "callers give up on slow calls".into(),
+                format!("a call to {key:?} had no reply for at least {ABANDONED_AFTER:?}"),
             );
         }
         for (outcome, reason) in [

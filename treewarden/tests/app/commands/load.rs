@@ -14,6 +14,23 @@ async fn queued_call_does_not_start_after_the_default_timeout() {
     assert_eq!(notes(&app, "a").await, ["hang"]);
 }
 
+#[test]
+fn callers_that_give_up_before_the_timeout_degrade_health() {
+    simulate(async || {
+        let (app, script) = start(1, |it| it).await;
+        for (seconds, is_reported) in [(1, false), (6, false), (6, true)] {
+            let call = note(&app, "a", "hang");
+            let timeout = Duration::from_secs(seconds);
+            tokio::time::timeout(timeout, call).await.unwrap_err();
+            assert_eq!(reports(app.system(0), "callers give up"), is_reported);
+        }
+        assert_eq!(metric(app.system(0), "app_calls_total", "abandoned"), 2);
+        script.release();
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        assert!(!reports(app.system(0), "callers give up"));
+    });
+}
+
 #[tokio::test]
 async fn more_critical_calls_are_served_first() {
     let (app, script) = start(1, |it| it).await;
