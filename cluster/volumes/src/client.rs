@@ -7,8 +7,8 @@ use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_cluster::remote::RemoteRef;
 
-use crate::files::state::Command;
-use crate::message::{Call, Message, NotServed, Served, SharedCommand};
+use crate::files::state::{Command, SharedCommand};
+use crate::message::{Call, Message, NotServed, Served};
 use crate::shared::Shared;
 
 /// The timeout of one attempt. Retries are safe, because a repeated write is applied only once.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use treewarden_cluster::Node;
@@ -58,6 +59,15 @@ impl Volumes {
     /// majority of the replicas. They fail if `folder` is longer than 64 KiB.
     pub fn storage(&self, folder: impl Into<String>) -> VolumeStorage {
         VolumeStorage::new(self.shared.clone(), folder.into())
+    }
+
+    /// Lets the leaders on this node store each batch of writes as one Raft entry, which takes less
+    /// CPU than one entry for each write. Call it on every node, after each start.
+    ///
+    /// Releases up to 0.1.2 can neither replicate nor open such a log. Call it only when no node
+    /// runs one of them, and a rollback is no longer needed.
+    pub fn use_batched_entries(&self) {
+        self.shared.batches_entries.store(true, Ordering::Relaxed);
     }
 
     /// Returns the names of the nodes that have a replica of a folder, as far as they are known.

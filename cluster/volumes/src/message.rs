@@ -1,14 +1,13 @@
 //! The messages between nodes. New variants go at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
-use treewarden_consensus::raft::{Command as _, shared};
+use treewarden_consensus::raft::Command as _;
 use treewarden_runtime::Reply;
 
-use crate::files::state::{Command, Outcome};
+use crate::files::state::{Command, Outcome, SharedCommand};
 use crate::group::Status;
 use crate::planner::Standing;
 
@@ -84,14 +83,10 @@ pub(crate) enum Call {
         folder: String,
         floor: u64,
     },
-    /// Commits the writes of several folders together. Each has its own log entry and outcome. It
-    /// is sent only to a node that [accepts it](Greeting::accepts_batches).
+    /// Commits the writes of several folders together. Each has its own outcome. It is sent only to a
+    /// node that [accepts it](Greeting::accepts_batches).
     Writes(Vec<SharedCommand>),
 }
-
-/// A command that retries and the leader's log can hold without copying it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SharedCommand(#[serde(with = "shared")] pub(crate) Arc<Command>);
 
 /// The longest name of a folder, in bytes.
 const FOLDER_BYTES_MAX: usize = 64 << 10;
@@ -109,6 +104,8 @@ pub(crate) enum LimitError {
     Bytes(usize),
     #[error("the requested epoch is {0}, but the limit is {EPOCH_FLOOR_MAX}")]
     Epoch(u64),
+    #[error("the request has a batch in place of a single command")]
+    Batch,
 }
 
 impl Call {
@@ -131,6 +128,7 @@ fn check_command(command: &Command) -> Result<(), LimitError> {
     match command {
         Command::Claim { folder, floor } => check(folder, 0, *floor),
         Command::Write { folder, .. } => check(folder, command.size(), 0),
+        Command::Batch(_) => Err(LimitError::Batch),
     }
 }
 

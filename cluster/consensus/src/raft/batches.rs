@@ -2,6 +2,7 @@
 //!
 //! If openraft received them one by one, every few writes would cause a sync on the leader, only to
 //! wait for the request that is in flight to the followers. A single write is not delayed.
+//! Callers that form their own batches use [`Group::write_all`](super::Group::write_all) instead.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -33,15 +34,15 @@ impl<R: AsyncRuntime> Default for Batches<R> {
 }
 
 impl<R: AsyncRuntime> Batches<R> {
-    /// Adds writes to the next batch. Their senders are dropped if openraft has stopped.
+    /// Adds a write to the next batch. Its sender is dropped if openraft has stopped.
     pub(super) fn submit(
         &self,
         raft: &Raft<Types<R>, MachineAdapter>,
-        writes: impl IntoIterator<Item = (Proposal, oneshot::Sender<Written<R>>)>,
+        write: (Proposal, oneshot::Sender<Written<R>>),
     ) {
         let mut waiting = self.0.locked();
         let is_first = waiting.is_none();
-        waiting.get_or_insert_default().extend(writes);
+        waiting.get_or_insert_default().push(write);
         drop(waiting);
         if is_first {
             drop(R::spawn(Self(self.0.clone()).write_all(raft.clone())));

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, LinearizableReadError, RaftError};
@@ -121,27 +122,27 @@ impl<R: AsyncRuntime> Group<R> {
         self.check_in_service()?;
         let (done, result) = oneshot::channel();
         let write = (Proposal(Arc::new(command)), done);
-        self.batches.submit(&self.raft, [write]);
+        self.batches.submit(&self.raft, write);
         self.outcome(result.await.ok())
     }
 
     /// Commits and applies commands in one batch, and returns their outcomes and positions in
     /// order. After any error, some of the commands may have taken effect.
+    ///
+    /// The batch goes to the log at once, without waiting for other writes.
     pub async fn write_all<O: Any, C: Command>(
         &self,
         commands: Vec<Arc<C>>,
     ) -> Result<Vec<(O, Position)>, GroupError> {
         self.check_in_service()?;
-        let mut results = Vec::with_capacity(commands.len());
-        let writes = commands.into_iter().map(|command| {
-            let (done, result) = oneshot::channel();
-            results.push(result);
-            (Proposal(command), done)
-        });
-        self.batches.submit(&self.raft, writes);
-        let mut written = Vec::with_capacity(results.len());
-        for result in results {
-            written.push(self.outcome(result.await.ok())?);
+        let count = commands.len();
+        let proposals = Vec::from_iter(commands.into_iter().map(|command| Proposal(command)));
+        let results = self.raft.client_write_many(proposals).await;
+        let mut results = results.map_err(|error| GroupError::Failed(error.to_string()))?;
+        let mut written = Vec::with_capacity(count);
+        for _ in 0..count {
+            let result = results.next().await.and_then(Result::ok);
+            written.push(self.outcome(result.map(|it| it.map_err(RaftError::APIError)))?);
         }
         Ok(written)
     }

@@ -2,8 +2,8 @@
 //!
 //! One task sends the writes of all stores, in the batches that [`Rounds`] forms. A batch is one
 //! call to the leader of its volume, which appends it with one request to each follower and one
-//! sync on each node. Each write still has its own log entry and outcome, so a fenced or invalid
-//! write does not affect the others, and earlier releases can read the log.
+//! sync on each node. Each write has its own outcome, so a fenced or invalid write does not affect
+//! the others.
 
 mod rounds;
 
@@ -19,8 +19,8 @@ use treewarden_consensus::raft::Command as _;
 
 use self::rounds::Rounds;
 use crate::client::{CALL_TIMEOUT, CallError};
-use crate::files::state::{Command, Outcome};
-use crate::message::{Call, Served, SharedCommand};
+use crate::files::state::{Command, Outcome, SharedCommand};
+use crate::message::{Call, Served};
 use crate::shared::Shared;
 
 /// How long the next round waits for the batches of the previous one.

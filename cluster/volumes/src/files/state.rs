@@ -6,11 +6,16 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use smol_str::SmolStr;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::raft;
+
+/// The size limit of a [`Command::Batch`]. The log keeps a fixed number of entries for replicas that
+/// lag, and they must fit into its memory. Larger writes gain nothing from sharing an entry.
+const BATCH_BYTES: usize = 8 << 10;
 
 /// A command in the Raft log. Stored and sent between nodes: add new variants at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +34,59 @@ pub(crate) enum Command {
         number: u64,
         changes: Vec<Change>,
     },
+    /// Applies commands in order, each with its own outcome. Only a leader creates a batch.
+    /// Releases up to 0.1.2 cannot read it.
+    Batch(Vec<SharedCommand>),
+}
+
+impl Command {
+    /// Combines commands into as few log entries as their sizes allow.
+    pub(crate) fn batches(commands: Vec<SharedCommand>) -> Vec<Arc<Self>> {
+        let (mut rest, mut entries) = (commands.into_iter(), Vec::new());
+        while rest.len() > 0 {
+            let mut bytes = 0;
+            let fitting = rest.as_slice().iter().take_while(|one| {
+                bytes += one.size();
+                bytes <= BATCH_BYTES
+            });
+            match fitting.count() {
+                0 | 1 => entries.extend(rest.next().map(|one| one.0)),
+                count => entries.push(Arc::new(Self::Batch(rest.by_ref().take(count).collect()))),
+            }
+        }
+        entries
+    }
+}
+
+/// A command other than a batch, which retries and the log can hold without copying it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct SharedCommand(#[serde(with = "raft::shared")] pub(crate) Arc<Command>);
+
+impl SharedCommand {
+    fn size(&self) -> usize {
+        size_of::<Command>() + raft::Command::size(&*self.0)
+    }
+}
+
+/// Rejects a batch, because deeply nested batches would overflow the stack.
+impl<'de> Deserialize<'de> for SharedCommand {
+    fn deserialize<D: Deserializer<'de>>(bytes: D) -> Result<Self, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(remote = "Command")]
+        enum Single {
+            Claim {
+                folder: String,
+                floor: u64,
+            },
+            Write {
+                folder: SmolStr,
+                epoch: u64,
+                number: u64,
+                changes: Vec<Change>,
+            },
+        }
+        Single::deserialize(bytes).map(|command| Self(Arc::new(command)))
+    }
 }
 
 impl fmt::Display for Command {
@@ -36,6 +94,7 @@ impl fmt::Display for Command {
         match self {
             Self::Claim { folder, .. } => write!(f, "claim {folder}"),
             Self::Write { folder, number, .. } => write!(f, "write {number} to {folder}"),
+            Self::Batch(all) => write!(f, "batch of {} commands", all.len()),
         }
     }
 }
@@ -47,6 +106,7 @@ impl raft::Command for Command {
             Self::Write {
                 folder, changes, ..
             } => folder.len() + changes.iter().map(Change::size).sum::<usize>(),
+            Self::Batch(all) => all.iter().map(SharedCommand::size).sum(),
         }
     }
 }
@@ -99,6 +159,9 @@ pub(crate) enum Outcome {
     },
     /// The write is invalid.
     Refused(String),
+    /// The outcomes of a batch. The leader sends them one by one.
+    #[serde(skip)]
+    Batch(Vec<Outcome>),
 }
 
 /// A change to the file contents that follows from a command.
@@ -195,6 +258,15 @@ impl State {
                 };
                 (outcome, effects)
             }
+            Command::Batch(all) => {
+                let mut effects = Vec::with_capacity(all.len());
+                let outcomes = all.iter().map(|one| {
+                    let (outcome, more) = self.apply(&one.0);
+                    effects.extend(more);
+                    outcome
+                });
+                (Outcome::Batch(outcomes.collect()), effects)
+            }
         }
     }
 
@@ -243,7 +315,7 @@ impl State {
         self.files().map(|file| file.length).sum()
     }
 
-    /// Returns how many log entries make up for the cost of a checkpoint, which syncs about one
+    /// Returns how many commands make up for the cost of a checkpoint, which syncs about one
     /// file in each folder, and lists all files with their checksums.
     pub(crate) fn checkpoint_cost(&self) -> u64 {
         const PER_SYNC: u64 = 128;
@@ -352,6 +424,38 @@ mod tests {
             offset,
             bytes: bytes.into(),
         }
+    }
+
+    #[test]
+    fn small_commands_share_an_entry_and_keep_their_order() {
+        let third = BATCH_BYTES / 3;
+        let all = [third, third, third, BATCH_BYTES, 1, 2, 3].map(|length| {
+            let (folder, floor) = ("a".repeat(length), 0);
+            SharedCommand(Arc::new(Command::Claim { folder, floor }))
+        });
+        let batch = |some: &[SharedCommand]| Arc::new(Command::Batch(some.into()));
+        let expected = [
+            batch(&all[..2]),
+            all[2].0.clone(),
+            all[3].0.clone(),
+            batch(&all[4..]),
+        ];
+        assert_eq!(Command::batches(all.into()), expected);
+    }
+
+    #[test]
+    fn batch_keeps_its_encoding_and_cannot_be_nested() {
+        let batch = |one| Command::Batch(vec![SharedCommand(Arc::new(one))]);
+        let flat = batch(Command::Write {
+            folder: "a".into(),
+            epoch: 7,
+            number: 8,
+            changes: vec![create("f")],
+        });
+        let bytes = [2, 1, 1, 1, b'a', 7, 8, 1, 0, 1, b'f'];
+        assert_eq!(raft::encode(&flat), bytes);
+        assert_eq!(postcard::from_bytes(&bytes), Ok(flat.clone()));
+        postcard::from_bytes::<Command>(&raft::encode(&batch(flat))).unwrap_err();
     }
 
     #[test]

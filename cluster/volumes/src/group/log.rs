@@ -1,6 +1,8 @@
 //! Writes the Raft log of a replica to a journal.
 //!
-//! All replicas of a node use journals of one store, so their writes share syncs.
+//! All replicas of a node use journals of one store, so their writes share syncs. An event
+//! goes straight to the queue of that store, and a task only reports the results in order. Each
+//! append names its predecessor, so no event is written after one that has failed.
 
 use std::collections::VecDeque;
 use std::io;
@@ -12,26 +14,50 @@ use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::raft::{self, LogChange, LogWriter, Position, REQUEST_BYTES, Vote};
-use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
+use treewarden_persistence::{AppendError, Appending, Expected, Journal, NewEvent};
 
 use super::record::{Checkpoint, Entry, Record, Replayed, checkpoint_events, cut_event};
 use crate::files::checksums::{CutNote, FileChecksums};
 
 /// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
-/// The approximate size limit of one append to the journal.
-const BATCH_BYTES: usize = 4 << 20;
+/// The most bytes that are submitted again together.
+const RETRIED_BYTES: usize = 4 << 20;
 
 /// Receives the result of an event. The writer calls these in the order of the events.
 type Done = Box<dyn FnOnce(Result<(), AppendError>) + Send>;
 
 /// A job for the writer task.
 enum Job {
-    Write(Vec<u8>, Done),
+    Write(Event, Done),
     /// Waits for the preceding events without writing one.
     Flush(Done),
     /// Deletes the events up to and including this one.
     Forget(u64),
+}
+
+/// An event that has been submitted to the store.
+struct Event {
+    /// The number of the event before it.
+    after: u64,
+    payload: Vec<u8>,
+    appending: Appending,
+}
+
+impl Event {
+    fn submit(journal: &Journal, after: u64, payload: Vec<u8>) -> Self {
+        let events = [NewEvent::new("kept", 1, &payload)];
+        let appending = journal.append(Expected::At(after), &events);
+        Self {
+            after,
+            payload,
+            appending,
+        }
+    }
+
+    fn resubmit(&mut self, journal: &Journal) {
+        *self = Self::submit(journal, self.after, take(&mut self.payload));
+    }
 }
 
 /// A handle to the writer. Clones share the log.
@@ -42,6 +68,7 @@ pub(crate) struct Log {
 }
 
 struct Inner {
+    journal: Journal,
     vote: Option<Vote>,
     purged: Option<Position>,
     /// The index of each entry that has not been purged, and the event that holds it.
@@ -58,6 +85,7 @@ impl Log {
         let (jobs, queue) = mpsc::unbounded_channel();
         let entries = found.entries.iter();
         let inner = Inner {
+            journal: journal.clone(),
             vote: found.vote,
             purged: found.purged,
             events: entries
@@ -68,7 +96,13 @@ impl Log {
             jobs,
         };
         let failed: Arc<OnceLock<AppendError>> = Arc::default();
-        drop(R::spawn(write::<R>(journal, queue, failed.clone())));
+        let writer = Writer {
+            journal,
+            queue,
+            taken: VecDeque::new(),
+            failed: failed.clone(),
+        };
+        drop(R::spawn(writer.run::<R>()));
         Self {
             inner: Arc::new(Mutex::new(inner)),
             failed,
@@ -106,8 +140,6 @@ impl Log {
     /// Waits until the events that are no longer needed have been deleted.
     pub(crate) async fn forget_now(&self) -> Result<(), AppendError> {
         self.lock().forget();
-        // The writer deletes events after it has completed the other jobs of the same batch.
-        self.flush().await?;
         self.flush().await
     }
 
@@ -194,9 +226,10 @@ impl Inner {
     }
 
     fn write_encoded(&mut self, payload: Vec<u8>, done: Done) {
+        let event = Event::submit(&self.journal, self.last_event, payload);
         self.last_event += 1;
         // If the writer has stopped, `done` is dropped, which wakes the caller.
-        let _ = self.jobs.send(Job::Write(payload, done));
+        let _ = self.jobs.send(Job::Write(event, done));
     }
 
     fn append(&mut self, entries: Vec<Entry>, done: Done) {
@@ -216,74 +249,138 @@ impl Inner {
     }
 }
 
-/// Writes until the log is dropped. Events that arrive during a write form the next batch.
-async fn write<R: AsyncRuntime>(
+/// The task that completes the jobs of a log.
+struct Writer {
     journal: Journal,
-    mut jobs: mpsc::UnboundedReceiver<Job>,
+    queue: mpsc::UnboundedReceiver<Job>,
+    /// The jobs that a retry has taken from the queue.
+    taken: VecDeque<Job>,
     failed: Arc<OnceLock<AppendError>>,
-) {
-    let (mut payloads, mut waiting, mut forget) = (Vec::new(), Vec::new(), 0);
-    while let Some(job) = jobs.recv().await {
-        let mut next = Some(job);
-        let mut bytes = 0;
-        while let Some(job) = next {
-            match job {
-                Job::Write(payload, done) => {
-                    bytes += payload.len();
-                    payloads.push(payload);
-                    waiting.push(done);
+}
+
+impl Writer {
+    /// Runs until the log is dropped.
+    async fn run<R: AsyncRuntime>(mut self) {
+        while let Some(job) = self.next().await {
+            match (job, self.failed.get()) {
+                (Job::Write(_, done) | Job::Flush(done), Some(error)) => done(Err(error.clone())),
+                (Job::Forget(_), Some(_)) => {}
+                (Job::Write(event, done), None) => {
+                    let result = self.until_durable::<R>(event).await;
+                    if let Err(error) = &result {
+                        tracing::error!(%error, "failed to write the Raft log of a volume replica; the replica stops");
+                        self.failed.get_or_init(|| error.clone());
+                    }
+                    done(result);
                 }
-                Job::Flush(done) => waiting.push(done),
-                Job::Forget(upto) => forget = upto,
+                (Job::Flush(done), None) => done(Ok(())),
+                (Job::Forget(upto), None) => {
+                    // A failure only wastes disk space.
+                    if let Err(error) = self.journal.delete_to(upto).await {
+                        tracing::debug!(%error, "failed to delete old events of a volume replica");
+                    }
+                }
             }
-            next = match bytes < BATCH_BYTES {
-                true => jobs.try_recv().ok(),
-                false => None,
-            };
         }
-        let result = match failed.get() {
-            Some(error) => Err(error.clone()),
-            None => append::<R>(&journal, &payloads).await,
-        };
-        if let Err(error) = &result
-            && failed.set(error.clone()).is_ok()
-        {
-            tracing::error!(%error, "failed to write the Raft log of a volume replica; the replica stops");
+    }
+
+    async fn next(&mut self) -> Option<Job> {
+        match self.taken.pop_front() {
+            None => self.queue.recv().await,
+            taken => taken,
         }
-        payloads.clear();
-        for done in waiting.drain(..) {
-            done(result.clone());
-        }
-        if forget > 0 && failed.get().is_none() {
-            // A failure only wastes disk space.
-            if let Err(error) = journal.delete_to(take(&mut forget)).await {
-                tracing::debug!(%error, "failed to delete old events of a volume replica");
+    }
+
+    /// Waits for the oldest event, and retries it while the disk is full.
+    async fn until_durable<R: AsyncRuntime>(
+        &mut self,
+        mut event: Event,
+    ) -> Result<(), AppendError> {
+        let mut is_logged = false;
+        loop {
+            match (&mut event.appending).await {
+                Ok(_) => return Ok(()),
+                Err(AppendError::Full(error)) => {
+                    if !std::mem::replace(&mut is_logged, true) {
+                        tracing::warn!(%error, "the disk is full; the Raft log of a volume replica waits for free space");
+                    }
+                    R::sleep(FULL_PAUSE).await;
+                }
+                // It reached the store before its predecessor, which has been written since.
+                Err(AppendError::Conflict { .. })
+                    if self.journal.last_sequence() == event.after => {}
+                Err(error) => return Err(error),
+            }
+            // These jobs were submitted before the retry, so all their events are refused too.
+            self.taken
+                .extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
+            event.resubmit(&self.journal);
+            let mut bytes = event.payload.len();
+            for job in &mut self.taken {
+                if let Job::Write(later, _) = job {
+                    bytes += later.payload.len();
+                    if bytes > RETRIED_BYTES {
+                        break;
+                    }
+                    later.resubmit(&self.journal);
+                }
             }
         }
     }
 }
 
-async fn append<R: AsyncRuntime>(
-    journal: &Journal,
-    payloads: &[Vec<u8>],
-) -> Result<(), AppendError> {
-    if payloads.is_empty() {
-        return Ok(());
-    }
-    let events = payloads.iter();
-    let events = events.map(|payload| NewEvent::new("kept", 1, payload));
-    let events: Vec<NewEvent<'_>> = events.collect();
-    let mut is_told = false;
-    loop {
-        match journal.append(Expected::Any, &events).await {
-            Ok(_) => return Ok(()),
-            Err(AppendError::Full(error)) => {
-                if !std::mem::replace(&mut is_told, true) {
-                    tracing::warn!(%error, "the disk is full; the Raft log of a volume replica waits for free space");
-                }
-                R::sleep(FULL_PAUSE).await;
-            }
-            Err(error) => return Err(error),
+#[cfg(test)]
+mod tests {
+    use treewarden_consensus::raft::TokioRuntime;
+    use treewarden_persistence::StoreOptions;
+    use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+
+    use super::*;
+
+    /// Writes events of these sizes, and checks that the journal has each of them once, in order.
+    async fn write_in_order(options: StoreOptions, fault: Option<Fault>, sizes: &[usize]) {
+        let disk = SimulatedDisk::seeded(0).file_length(16 << 20);
+        let journal = options.open(disk.storage()).await.unwrap().journal("log");
+        let log = Log::start::<TokioRuntime>(journal.clone(), &Replayed::default());
+        if let Some(fault) = fault {
+            disk.inject(Operation::Append, 0, fault);
         }
+        for &size in sizes {
+            log.lock()
+                .write_encoded(vec![1; size], Box::new(Result::unwrap));
+        }
+        log.flush().await.unwrap();
+        let (mut replay, mut found) = (journal.replay(..), Vec::new());
+        while let Some(events) = replay.next().await.unwrap() {
+            found.extend(events.iter().map(|event| event.payload.len()));
+        }
+        assert_eq!(found, sizes);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn events_do_not_overtake_one_that_found_the_disk_full() {
+        let sizes = [1, 2, RETRIED_BYTES, 3, 4];
+        write_in_order(StoreOptions::new().inline(), Some(Fault::IsFull), &sizes).await;
+    }
+
+    #[tokio::test]
+    async fn small_events_do_not_overtake_one_that_waits_for_the_queue() {
+        let sizes = Vec::from_iter((1..30).flat_map(|size| [3000 + size, size]));
+        write_in_order(StoreOptions::new().queue_bytes(4096), None, &sizes).await;
+    }
+
+    #[tokio::test]
+    async fn log_stops_if_another_writer_has_used_its_journal() {
+        let store = StoreOptions::new()
+            .inline()
+            .open(SimulatedDisk::seeded(0).storage());
+        let journal = store.await.unwrap().journal("log");
+        let log = Log::start::<TokioRuntime>(journal.clone(), &Replayed::default());
+        Event::submit(&journal, 0, vec![1]).appending.await.unwrap();
+        log.lock().write_encoded(vec![2], Box::new(drop));
+        assert!(matches!(
+            log.flush().await,
+            Err(AppendError::Conflict { .. })
+        ));
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::marker::PhantomData;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -42,6 +42,8 @@ struct Parts {
     log: Log,
     /// The next index to be applied.
     applied: watch::Sender<u64>,
+    /// The number of commands that were applied in batches since the last checkpoint.
+    batched: AtomicU64,
     /// The number of snapshot transfers in progress. Removed files are kept until they end.
     sending: AtomicUsize,
     is_closing: AtomicBool,
@@ -116,6 +118,7 @@ impl Machine {
             inner: Arc::new(tokio::sync::Mutex::new(inner)),
             checkpointing: tokio::sync::Mutex::default(),
             log,
+            batched: AtomicU64::new(0),
             sending: AtomicUsize::new(0),
             is_closing: AtomicBool::new(false),
             latest: Mutex::new(checkpoint.cloned()),
@@ -254,11 +257,11 @@ impl Machine {
         }
     }
 
-    /// Returns how many entries were applied since the last checkpoint.
+    /// Returns how many entries, and commands in batches, were applied since the last checkpoint.
     pub(crate) fn grown(&self) -> u64 {
         let covered = self.0.latest.locked().as_ref().map(|latest| latest.last);
         let applied = *self.0.applied.borrow();
-        applied.saturating_sub(next(covered.flatten()))
+        applied.saturating_sub(next(covered.flatten())) + self.0.batched.load(Ordering::Relaxed)
     }
 
     /// Returns whether a snapshot is being sent.
@@ -297,6 +300,11 @@ impl Machine {
             }
             Content::Command(command) => {
                 let (outcome, effects) = inner.state.apply(&command);
+                if let Outcome::Batch(all) = &outcome {
+                    self.0
+                        .batched
+                        .fetch_add(all.len() as u64, Ordering::Relaxed);
+                }
                 for effect in effects {
                     match effect {
                         Effect::Create(id) => {
@@ -340,6 +348,7 @@ impl Machine {
         mut inner: OwnedMutexGuard<Inner>,
     ) -> io::Result<Snapshot> {
         inner = self.change::<R>(inner, Disk::flush).await?;
+        let batched = self.0.batched.load(Ordering::Relaxed);
         let sync = move || {
             let synced = inner.disk.sync();
             (inner, synced)
@@ -356,6 +365,7 @@ impl Machine {
             .await;
         record.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
+        self.0.batched.fetch_sub(batched, Ordering::Relaxed);
         let snapshot = snapshot(checkpoint);
         if !self.is_sending() {
             let mut inner = self.lock().await;

@@ -22,7 +22,7 @@ mod wire;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -88,6 +88,8 @@ pub(crate) struct Environment<R: AsyncRuntime> {
     /// The transfer rate to a new replica, in bytes per second.
     pub(crate) rate: u64,
     pub(crate) bounds: LogBounds,
+    /// Whether a leader may write [`Command::Batch`].
+    pub(crate) batches_entries: Arc<AtomicBool>,
     pub(crate) build: Build<R>,
     pub(crate) pool: Pool,
     /// Periodic work starts at multiples of its period after this time, so that all replicas of a
@@ -115,6 +117,7 @@ struct Parts<R: AsyncRuntime> {
     incoming: tokio::sync::Mutex<Option<Incoming>>,
     changing: tokio::sync::Mutex<()>,
     bounds: LogBounds,
+    batches_entries: Arc<AtomicBool>,
 }
 
 /// Why a replica was not opened.
@@ -196,6 +199,7 @@ impl<R: AsyncRuntime> Replica<R> {
             timing,
             rate,
             bounds,
+            batches_entries,
             build,
             pool,
             origin,
@@ -254,6 +258,7 @@ impl<R: AsyncRuntime> Replica<R> {
             incoming: tokio::sync::Mutex::default(),
             changing: tokio::sync::Mutex::default(),
             bounds,
+            batches_entries,
         });
         parts.group.raft.run();
         let every = |period| Ticker::<R> { origin, period };
@@ -585,6 +590,8 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
         }
         let replica = Replica(parts.clone());
         if replica.is_log_long().await {
+            // A few entries can hold many commands.
+            compaction.snapshot_early();
             parts.group.compact(&mut compaction, now).await;
         }
         if now + ticker.period > flushed + FLUSH_EVERY {

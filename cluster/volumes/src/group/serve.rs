@@ -1,5 +1,6 @@
 //! Serves the calls of stores.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
@@ -7,7 +8,7 @@ use treewarden_cluster::remote::SharedBytes;
 
 use super::{Replica, ReplicaError};
 use crate::files::local::Accept;
-use crate::files::state::{Command, Outcome};
+use crate::files::state::{Command, Outcome, SharedCommand};
 use crate::message::{Call, Claimed, Served};
 
 /// How long a read waits for a lagging replica before the client tries another one.
@@ -26,12 +27,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 let (outcome, seen) = self.write(command).await?;
                 Ok(Served::Written { outcome, seen })
             }
-            Call::Writes(commands) => {
-                let commands = commands.into_iter().map(|command| command.0).collect();
-                let written = self.0.group.write_all(commands).await?.into_iter();
-                let written = written.map(|(outcome, at)| (outcome, at.index + 1));
-                Ok(Served::AllWritten(written.collect()))
-            }
+            Call::Writes(commands) => self.write_all(commands).await.map(Served::AllWritten),
             Call::Claim { folder, floor } => self.claim(folder, floor).await.map(Served::Claimed),
             Call::List { folder } => {
                 self.0.machine.reached(self.confirm().await?).await;
@@ -53,6 +49,27 @@ impl<R: AsyncRuntime> Replica<R> {
                 Ok(Served::Bytes(bytes.into()))
             }
         }
+    }
+
+    /// Commits commands together. They share log entries, unless earlier releases must be able to
+    /// read the log.
+    pub(super) async fn write_all(
+        &self,
+        commands: Vec<SharedCommand>,
+    ) -> Result<Vec<(Outcome, u64)>, ReplicaError> {
+        let mut written = Vec::with_capacity(commands.len());
+        let entries = match self.0.batches_entries.load(Ordering::Relaxed) {
+            true => Command::batches(commands),
+            false => commands.into_iter().map(|command| command.0).collect(),
+        };
+        for (outcome, at) in self.0.group.write_all(entries).await? {
+            let seen = at.index + 1;
+            match outcome {
+                Outcome::Batch(all) => written.extend(all.into_iter().map(|one| (one, seen))),
+                one => written.push((one, seen)),
+            }
+        }
+        Ok(written)
     }
 
     /// Confirms that this replica leads. All acknowledged writes precede the returned index.

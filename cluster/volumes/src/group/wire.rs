@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::engine::PeerError;
 use treewarden_consensus::raft::{
-    Append, Ballot, Entry, Position, Request, Response, Transfer, Vote, Voted,
+    Append, Ballot, Content, Entry, Position, Request, Response, Transfer, Vote, Voted,
 };
 
 use crate::files::state::Command;
@@ -14,7 +14,7 @@ use crate::files::tally::Offer;
 use crate::group::record::Checkpoint;
 
 /// The newest format that this version reads. A replica refuses requests with a greater one.
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 /// The header of each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,9 +60,14 @@ pub(crate) enum Call {
 impl Call {
     /// Returns the oldest format that has this request, so that older replicas accept the others.
     pub(crate) fn version(&self) -> u32 {
+        let is_batch = |entry: &Entry<Command>| match &entry.content {
+            Content::Command(command) => matches!(**command, Command::Batch(_)),
+            Content::Blank | Content::Membership(_) => false,
+        };
         match self {
             Self::Fetch(_) => 2,
             Self::IsFit => 3,
+            Self::Append(append) if append.entries.iter().any(is_batch) => 4,
             _ => 1,
         }
     }
@@ -159,7 +164,7 @@ pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
 
 #[cfg(test)]
 mod tests {
-    use treewarden_consensus::raft::{Content, encode};
+    use treewarden_consensus::raft::encode;
 
     use super::*;
 

@@ -259,10 +259,40 @@ fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
 
 #[test]
 fn a_batch_shares_one_sync_and_each_write_has_its_own_outcome() {
-    use crate::message::{Call, Served, SharedCommand};
+    write_mixed_batch(false, 3);
+}
 
+#[test]
+fn a_batch_is_one_entry_once_the_format_allows_it() {
+    write_mixed_batch(true, 1);
+}
+
+#[test]
+fn writes_in_batches_count_toward_the_next_checkpoint() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
+        case.world
+            .lock()
+            .batches_entries
+            .store(true, Ordering::Relaxed);
+        let leader = case.replica(case.leader);
+        let writes = (0..140).map(|_| SharedCommand(case.command(Vec::new()).into()));
+        leader.write_all(writes.collect()).await.unwrap();
+        assert!(leader.0.group.log.bytes() < leader.0.bounds.bytes);
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+        assert_eq!(leader.0.machine.grown(), 0);
+    });
+}
+
+fn write_mixed_batch(batches_entries: bool, entries: u64) {
+    use crate::message::{Call, Served};
+
+    simulate(async move {
+        let mut case = Case::with_checkpoint(20_000).await;
+        case.world
+            .lock()
+            .batches_entries
+            .store(batches_entries, Ordering::Relaxed);
         let write = |folder: &str, epoch, changes| Command::Write {
             folder: folder.into(),
             epoch,
@@ -284,7 +314,7 @@ fn a_batch_shares_one_sync_and_each_write_has_its_own_outcome() {
             let replicas = case.world.ids().into_iter().map(|id| case.replica(id));
             replicas.map(|one| one.0.log.last_event()).sum::<u64>()
         };
-        let before = events(&case);
+        let (before, applied) = (events(&case), case.replica(case.leader).applied());
         let served = case.replica(case.leader).serve(batch).await;
         let Ok(Served::AllWritten(written)) = served else {
             panic!("{served:?}");
@@ -300,6 +330,9 @@ fn a_batch_shares_one_sync_and_each_write_has_its_own_outcome() {
         case.seen = seen;
         case.assert_all_have(FILE, &[1; 20_001]).await;
         assert_eq!(events(&case) - before, 3, "one event on each replica");
+        assert_eq!(seen - applied, entries);
+        case.restart(&case.world.ids()).await;
+        case.assert_all_have(FILE, &[1; 20_001]).await;
     });
 }
 

@@ -31,7 +31,7 @@ use treewarden_persistence::{OpenError, StoreOptions};
 
 use super::pool::Pool;
 use super::{Environment, OpenFailure, Replica, ReplicaError, wire};
-use crate::files::state::{Change, Command, Outcome};
+use crate::files::state::{Change, Command, Outcome, SharedCommand};
 
 const SEEDS: u64 = 2;
 const LASTS: Duration = Duration::from_secs(40);
@@ -71,6 +71,7 @@ struct Inner {
     false_alarms: Vec<u64>,
     /// Replicas that refuse newer requests, as the first release does.
     of_format_1: BTreeSet<u64>,
+    batches_entries: Arc<AtomicBool>,
 }
 
 struct Machine {
@@ -100,6 +101,7 @@ impl World {
             logs_set_aside: 0,
             false_alarms: Vec::new(),
             of_format_1: BTreeSet::new(),
+            batches_entries: Arc::new(seed.is_multiple_of(2).into()),
         })));
         for _ in 0..3 {
             let id = world.add();
@@ -176,6 +178,7 @@ impl World {
                 bytes: 16 << 10,
                 kept_behind: 10,
             },
+            batches_entries: self.lock().batches_entries.clone(),
             build: Group::<SimRuntime>::build,
             pool: Pool::inline(),
             origin: SimInstant::now(),
@@ -339,7 +342,12 @@ impl World {
                 let Some((replica, is_alive)) = self.running(id) else {
                     continue;
                 };
-                let write = replica.write(command.clone());
+                // A repeated write is applied once, so it forms a batch with itself.
+                let is_batched = matches!(command, Command::Write { .. })
+                    && self.lock().batches_entries.load(Ordering::Relaxed);
+                let copies =
+                    vec![SharedCommand(command.clone().into()); 1 + usize::from(is_batched)];
+                let write = async { replica.write_all(copies).await.map(|mut all| all.remove(0)) };
                 let written = SimRuntime::timeout(Duration::from_secs(2), write).await;
                 let is_lost = self.lock().loses() || !is_alive.load(Ordering::Relaxed);
                 match written {
