@@ -60,6 +60,8 @@ mod log_limit;
 #[cfg(feature = "actors")]
 pub mod outbox;
 mod pool;
+#[doc(hidden)]
+pub mod rows;
 pub mod standby;
 pub mod storage;
 mod store;

@@ -28,6 +28,7 @@ mod outbox;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
 mod releasing;
+mod rows;
 mod second_process;
 mod shared_pool;
 mod standby;

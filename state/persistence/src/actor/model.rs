@@ -20,13 +20,12 @@ pub enum Model {
 impl Model {
     /// Returns the model of the data in `journal` that an actor with this model would not read.
     pub(super) fn conflict_in(self, journal: &Journal) -> Option<Self> {
-        let index = journal.index();
-        let stored = index.journal(index.find(journal.name())?)?;
-        let state = stored.snapshots[0].filter(|newest| newest.is_state);
+        let stored = journal.numbers()?;
+        let state = stored.state;
         match self {
             Self::EventSourced => state.map(|_| Self::StateStored),
             Self::StateStored => {
-                let revision = state.map_or(0, |state| state.sequence);
+                let revision = state.unwrap_or(0);
                 (stored.last > revision).then_some(Self::EventSourced)
             }
         }

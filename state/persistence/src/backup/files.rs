@@ -127,9 +127,11 @@ impl StoreFiles {
     /// [`NoStore`](BackupError::NoStore) if there is no log file, or the storage cannot be listed.
     pub fn last_token(&mut self) -> Result<Option<Token>, BackupError> {
         let files = list(&mut *self.storage).map_err(BackupError::Store)?;
-        let is_segment =
-            |file: &crate::storage::FileInfo| crate::log::segment_of(&file.name).is_some();
-        match files.iter().any(is_segment) {
+        let is_data = |file: &crate::storage::FileInfo| {
+            crate::log::segment_of(&file.name).is_some()
+                || file.name.as_str() == crate::rows::MARKER
+        };
+        match files.iter().any(is_data) {
             true => Ok(crate::log::token::seen(&files).max()),
             false => Err(BackupError::NoStore),
         }

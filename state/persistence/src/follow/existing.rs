@@ -310,6 +310,19 @@ pub(super) async fn find_deleted(
     }
     let (shared, follow) = (store.inner.shared.clone(), follow.clone());
     let search = async move {
+        if let Some(table) = &shared.rows {
+            let test = |name: &str, it: &crate::rows::head::Head| {
+                it.deleted() > 0 && it.state().is_none() && follow.has_journal(name)
+            };
+            let found = table
+                .find(follow.prefix(), &test)
+                .await
+                .map_err(ReadError::from)?;
+            return Ok(found.map(|(journal, head)| FollowError::Deleted {
+                journal,
+                first: head.deleted() + 1,
+            }));
+        }
         let mut error = None;
         let mut visit = |_, it: &Journal| {
             if !super::selection::is_state(it) && it.deleted > 0 && follow.has_journal(&it.name) {

@@ -53,8 +53,9 @@ mod names;
 #[cfg(feature = "actors")]
 mod projection;
 mod reading;
+mod rows;
 mod selection;
-mod tail;
+pub(crate) mod tail;
 #[cfg(feature = "actors")]
 mod typed;
 

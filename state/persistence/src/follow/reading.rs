@@ -3,11 +3,13 @@
 use super::batch::Batch;
 use super::cursor::{Cursor, Stage};
 use super::existing::Existing;
+use super::rows::{self, ExistingRows};
 use super::selection::{Filter, Follow};
 use super::tail::{Frame, Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
 use crate::log::Shared;
 use crate::log::format::entry::{Entry, Kind, Record};
+use crate::rows::Table;
 
 /// So much of the log is read for one batch, if it has few events that are followed.
 const READ_MAX: usize = 4 << 20;
@@ -20,6 +22,8 @@ pub(super) struct Reading {
     position: u64,
     /// `None`: it is past that.
     existing: Option<Existing>,
+    /// The same if the store has rows. Only the segment of the tail is used then.
+    existing_rows: Option<Box<ExistingRows>>,
     tail: Tail,
 }
 
@@ -41,7 +45,8 @@ impl Reading {
             } => (begun, Some((journal, sequence))),
             Stage::Log { position, .. } => (position, None),
         };
-        let existing = match existing {
+        let existing_rows = existing.filter(|_| shared.rows.is_some());
+        let existing = match existing.filter(|_| shared.rows.is_none()) {
             Some(next) => Some(Existing::find(shared, &mut filter, position, next).await?),
             None => None,
         };
@@ -50,6 +55,7 @@ impl Reading {
             history: shared.histories.last().map_or(0, |last| last.id),
             position,
             existing,
+            existing_rows: existing_rows.map(|next| Box::new(ExistingRows::new(position, next))),
             tail: Tail::before(shared, position)?,
         })
     }
@@ -61,7 +67,10 @@ impl Reading {
 
     /// How many events of what was there are left.
     pub(super) fn existing(&self) -> u64 {
-        self.existing.as_ref().map_or(0, |existing| existing.left)
+        let rows = self.existing_rows.as_ref().map_or(0, |rows| rows.left());
+        self.existing
+            .as_ref()
+            .map_or(rows, |existing| existing.left)
     }
 
     /// The next events. There may be none that are followed, and only the cursor has moved.
@@ -71,7 +80,9 @@ impl Reading {
         {
             batch.origin = self.cursor().stage;
         }
-        if let Some(existing) = &mut self.existing {
+        if let Some(table) = &shared.rows {
+            self.read_rows(shared, table, &mut batch).await?;
+        } else if let Some(existing) = &mut self.existing {
             existing.read(shared, &mut self.filter, &mut batch).await?;
             if existing.next().is_none() {
                 self.existing = None;
@@ -80,8 +91,28 @@ impl Reading {
             self.read_log(shared, &mut batch).await?;
         }
         batch.cursor = self.cursor();
-        batch.is_last = self.existing.is_none() && self.position >= shared.index().position;
+        batch.is_last = batch.cursor.is_past_existing() && self.position >= shared.index().position;
         Ok(batch)
+    }
+
+    async fn read_rows(
+        &mut self,
+        shared: &Shared,
+        table: &Table,
+        batch: &mut Batch,
+    ) -> Result<(), FollowError> {
+        let filter = &mut self.filter;
+        match &mut self.existing_rows {
+            Some(existing) => existing.read(shared, table, filter, batch).await?,
+            None => {
+                self.position =
+                    rows::read_changes(shared, table, filter, self.position, batch).await?
+            }
+        }
+        self.existing_rows
+            .take_if(|existing| existing.next().is_none());
+        self.tail.segment = rows::retained(shared, self.position)?;
+        Ok(())
     }
 
     async fn read_log(&mut self, shared: &Shared, batch: &mut Batch) -> Result<(), FollowError> {
@@ -131,7 +162,7 @@ impl Reading {
     /// Behind what was read.
     pub(super) fn cursor(&self) -> Cursor {
         let next = self.existing.as_ref().and_then(Existing::next);
-        match next {
+        match next.or_else(|| self.existing_rows.as_ref()?.next()) {
             Some((journal, sequence)) => Cursor {
                 stage: Stage::Existing {
                     history: self.history,

@@ -7,6 +7,7 @@ use super::names::{Names, Unknown};
 use super::{Cursor, FollowError, Follower};
 use crate::Store;
 use crate::log::{Shared, index};
+use crate::rows::head::Head;
 
 /// Names of journals that begin so belong to the store's own parts: outboxes, timers, bookmarks.
 const INTERNAL: char = '$';
@@ -130,6 +131,14 @@ impl Follow {
         Follower::new(store.clone(), self.clone(), cursor)
     }
 
+    /// Returns a prefix of all selected names.
+    pub(super) fn prefix(&self) -> Arc<str> {
+        match &self.journals {
+            Journals::All => "".into(),
+            Journals::Prefix(prefix) | Journals::One(prefix) => prefix.clone(),
+        }
+    }
+
     pub(super) fn has_journal(&self, name: &str) -> bool {
         match &self.journals {
             Journals::All => !name.starts_with(INTERNAL),
@@ -183,7 +192,14 @@ impl Filter {
             has_events = it.last > 0 && !is_state(it) && follow.has_journal(&it.name);
             !has_events
         };
-        shared.for_each_journal(0, &mut visit).await?;
+        if let Some(table) = &shared.rows {
+            let test = |name: &str, it: &Head| {
+                it.last > 0 && it.state().is_none() && follow.has_journal(name)
+            };
+            has_events = table.find(follow.prefix(), &test).await?.is_some();
+        } else {
+            shared.for_each_journal(0, &mut visit).await?;
+        }
         if has_events || self.is_entity_type(shared) {
             return Ok(*self.has_states.insert(!has_events));
         }
@@ -206,7 +222,10 @@ impl Filter {
         match &self.follow.journals {
             Journals::Prefix(prefix) => prefix.match_indices('/').any(|(end, _)| {
                 let record = format!("$entity-type/{}", &prefix[..end]);
-                shared.index().find(&record).is_some()
+                match &shared.rows {
+                    Some(table) => table.head(&record).is_some(),
+                    None => shared.index().find(&record).is_some(),
+                }
             }),
             _ => false,
         }

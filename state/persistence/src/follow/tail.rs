@@ -14,8 +14,8 @@ const PIECE_MAX: usize = 1 << 20;
 
 /// A place in the log, at the beginning of a frame.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Tail {
-    pub(super) segment: u32,
+pub(crate) struct Tail {
+    pub(crate) segment: u32,
     offset: u64,
     /// Of the first entry of the frame.
     position: u64,
@@ -23,26 +23,26 @@ pub(super) struct Tail {
 
 /// One group commit.
 #[derive(Debug)]
-pub(super) struct Frame<'a> {
-    pub(super) head: FrameHead,
+pub(crate) struct Frame<'a> {
+    pub(crate) head: FrameHead,
     entries: Vec<Entry<'a>>,
 }
 
 impl<'a> Frame<'a> {
     /// The entries with their positions.
-    pub(super) fn entries(&self) -> impl Iterator<Item = (u64, &Entry<'a>)> {
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, &Entry<'a>)> {
         (self.head.position..).zip(&self.entries)
     }
 
     /// The position behind it.
-    pub(super) fn end(&self) -> u64 {
+    pub(crate) fn end(&self) -> u64 {
         self.head.position + u64::from(self.head.count)
     }
 }
 
 /// What to do after a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Visit {
+pub(crate) enum Visit {
     Continue,
     Stop,
     /// Stop, and start the next read with the same frame.
@@ -50,7 +50,7 @@ pub(super) enum Visit {
 }
 
 /// The segment that has this position, or will have it.
-pub(super) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
+pub(crate) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
     let index = shared.index();
     let newest_first = index.begun().iter().rev();
     let mut found = newest_first.skip_while(|&(_, &first)| first > position);
@@ -59,7 +59,7 @@ pub(super) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
 
 impl Tail {
     /// Returns a frame that starts at or before this position, in the same segment.
-    pub(super) fn before(shared: &Shared, position: u64) -> Result<Self, FollowError> {
+    pub(crate) fn before(shared: &Shared, position: u64) -> Result<Self, FollowError> {
         let (segment, first) =
             segment_at(shared, position).ok_or_else(|| gone(shared, position))?;
         let frame = shared.index().frame_before(segment, position);
@@ -71,12 +71,12 @@ impl Tail {
         })
     }
 
-    pub(super) fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.position
     }
 
     /// Hands the frames before `end` to `visit`, until it stops. `end` is the position behind a durable frame.
-    pub(super) async fn read(
+    pub(crate) async fn read(
         &mut self,
         shared: &Shared,
         end: u64,
@@ -166,13 +166,13 @@ impl Tail {
     }
 
     /// What is at or before this place is not what was written.
-    pub(super) fn damaged(&self, position: u64, what: &str) -> ReadError {
+    pub(crate) fn damaged(&self, position: u64, what: &str) -> ReadError {
         let damage = Damage::new(self.segment.into(), self.offset, what);
         ReadError::Damaged(damage.at_position(Some(position)))
     }
 }
 
-fn gone(shared: &Shared, position: u64) -> FollowError {
+pub(super) fn gone(shared: &Shared, position: u64) -> FollowError {
     let index = shared.index();
     let first = index.begun().values().next();
     FollowError::Gone {

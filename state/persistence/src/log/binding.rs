@@ -18,8 +18,8 @@ pub(crate) struct Binding {
     pub(crate) recent: Option<Box<Mutex<Recent>>>,
     /// The log whose index keeps the journal in memory for this handle. A binding must therefore
     /// not be dropped while the index is locked.
-    pub(super) held_in: OnceLock<Weak<Shared>>,
-    pub(super) is_loaded: AtomicBool,
+    pub(crate) held_in: OnceLock<Weak<Shared>>,
+    pub(crate) is_loaded: AtomicBool,
 }
 
 impl Binding {
@@ -56,7 +56,10 @@ impl Binding {
 impl Drop for Binding {
     fn drop(&mut self) {
         if let Some(shared) = self.held_in.get().and_then(Weak::upgrade) {
-            shared.index().release(&self.name);
+            match &shared.rows {
+                Some(table) => table.release(&self.name),
+                None => shared.index().release(&self.name),
+            }
         }
     }
 }

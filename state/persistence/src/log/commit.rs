@@ -111,7 +111,7 @@ pub(crate) struct Committed {
 
 impl Committed {
     /// Of a transaction without writes.
-    pub(super) const NOTHING: Self = Self {
+    pub(crate) const NOTHING: Self = Self {
         position: 0,
         sequence: 0,
     };
@@ -134,16 +134,22 @@ impl Transaction {
         }
     }
 
-    /// Why one before it in its series was not written.
-    pub(super) fn refusal(&self) -> Option<&AppendError> {
-        match self {
-            Self::InSeries(_, series) => series.0.get(),
-            _ => None,
+    /// Fails if an earlier transaction of its series was not written, or if it is too large.
+    pub(crate) fn check(&self) -> Result<(), AppendError> {
+        if let Self::InSeries(_, series) = self
+            && let Some(error) = series.0.get()
+        {
+            return Err(error.clone());
+        }
+        let (bytes, bytes_max) = (self.size(), TRANSACTION_MAX);
+        match bytes > bytes_max {
+            true => Err(AppendError::TooLarge { bytes, bytes_max }),
+            false => Ok(()),
         }
     }
 
     /// It is not written, and ends its series.
-    fn refuse(&self, error: &AppendError) -> Outcome {
+    pub(crate) fn refuse(&self, error: &AppendError) -> Outcome {
         if let Self::InSeries(_, series) = self {
             series.0.get_or_init(|| error.clone());
         }

@@ -11,12 +11,10 @@ use super::format::frame::FrameBuilder;
 use super::format::varint;
 use super::index::{Index, Journal, Mark};
 use super::recent::Recent;
-use super::{
-    AppendError, Binding, Committed, Outcome, TRANSACTION_MAX, Target, Transaction, Write,
-};
+use super::{AppendError, Binding, Committed, Outcome, Target, Transaction, Write};
 
 /// Events that are kept in memory once their frame is durable, with their last sequence number.
-pub(super) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
+pub(crate) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
 
 pub(super) struct Composer<'l> {
     segment: u32,
@@ -53,20 +51,13 @@ impl<'l> Composer<'l> {
         transaction: &'t Transaction,
         kept: &mut Vec<Kept<'t>>,
     ) -> Outcome {
-        if let Some(error) = transaction.refusal() {
-            return Err(error.clone());
-        }
-        let bytes = transaction.size();
-        if bytes > TRANSACTION_MAX {
-            return Err(AppendError::TooLarge {
-                bytes,
-                bytes_max: TRANSACTION_MAX,
-            });
-        }
+        transaction.check()?;
         // All of them before anything is changed.
         for write in transaction.writes() {
             match &write.target {
-                Target::Named(binding) => self.check(index, binding, write)?,
+                Target::Named(binding) => {
+                    check_expected(self.find(index, binding), binding, write)?
+                }
                 Target::Log => check_retirement(index, write.sequence)?,
                 Target::Copy { .. } => {}
             }
@@ -101,36 +92,6 @@ impl<'l> Composer<'l> {
         (binding.seen().and_then(live))
             .or_else(|| live(*self.created.get(&binding.name)?))
             .or_else(|| live(index.find(&binding.name)?))
-    }
-
-    fn check(&self, index: &Index, binding: &Binding, write: &Write) -> Result<(), AppendError> {
-        let found = self.find(index, binding);
-        let is_relative = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
-        let expected = write.expected.unwrap_or(write.sequence);
-        let mut tail = found.map_or(0, |(_, tail)| tail);
-        if let Some((number, _)) = found {
-            // The sequence refers to a deleted journal, even if its successor has the same one.
-            if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
-                tail = 0;
-            }
-            // A caller that ignores a rejected snapshot must still get the conflict of its append.
-            if !is_relative {
-                binding.see(number);
-            }
-        }
-        let is_as_expected = match is_relative {
-            // It cannot contain or delete what was never written.
-            true => write.sequence <= tail,
-            false => write.expected.is_none_or(|expected| expected == tail),
-        };
-        match is_as_expected {
-            true => Ok(()),
-            false => Err(AppendError::Conflict {
-                journal: binding.name.clone(),
-                expected,
-                found: tail,
-            }),
-        }
     }
 
     /// Adds a write that has passed its check. Returns the last sequence of its journal.
@@ -219,6 +180,40 @@ impl<'l> Composer<'l> {
     pub(super) fn push(&mut self, entry: &Entry<'_>) {
         let offset = self.frame.push(entry);
         self.marks.push(Mark::new(entry, self.segment, offset));
+    }
+}
+
+/// Checks the condition of a write. `found` is the number and the last sequence of its journal.
+pub(crate) fn check_expected(
+    found: Option<(u64, u64)>,
+    binding: &Binding,
+    write: &Write,
+) -> Result<(), AppendError> {
+    let is_relative = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
+    let expected = write.expected.unwrap_or(write.sequence);
+    let mut tail = found.map_or(0, |(_, tail)| tail);
+    if let Some((number, _)) = found {
+        // The sequence refers to a deleted journal, even if its successor has the same one.
+        if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
+            tail = 0;
+        }
+        // A caller that ignores a rejected snapshot must still get the conflict of its append.
+        if !is_relative {
+            binding.see(number);
+        }
+    }
+    let is_as_expected = match is_relative {
+        // It cannot contain or delete what was never written.
+        true => write.sequence <= tail,
+        false => write.expected.is_none_or(|expected| expected == tail),
+    };
+    match is_as_expected {
+        true => Ok(()),
+        false => Err(AppendError::Conflict {
+            journal: binding.name.clone(),
+            expected,
+            found: tail,
+        }),
     }
 }
 

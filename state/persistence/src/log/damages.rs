@@ -45,8 +45,9 @@ impl Shared {
         let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
         let index = self.index();
         known.retain(|damage| {
-            segment_of(&damage.file)
-                .is_some_and(|segment| index.begun().contains_key(&(segment as u32)))
+            self.rows.is_some()
+                || segment_of(&damage.file)
+                    .is_some_and(|segment| index.begun().contains_key(&(segment as u32)))
         });
         known
     }
@@ -65,6 +66,8 @@ impl Shared {
     pub(super) fn remedy(&self) -> &'static str {
         if self.is_replicated {
             REPLICA_REMEDY
+        } else if self.rows.is_some() {
+            "Check the database server, restore the row or the service from a backup, and restart"
         } else if self.is_internal {
             "The store is the Raft log of a cluster node. Check the disk, and restart the node \
              while the other nodes are healthy: it rebuilds its data if it needs the damaged part"

@@ -38,7 +38,7 @@ pub(crate) mod batch;
 mod binding;
 mod chain;
 mod commit;
-mod compose;
+pub(crate) mod compose;
 mod damages;
 pub(crate) mod end;
 mod error;
@@ -82,8 +82,8 @@ pub use self::format::header::History;
 pub use self::hold::Hold;
 use self::index::{Disk, Index, IndexWriter};
 pub(crate) use self::opening::{
-    INTERNAL, Opening, RESTORING, STANDBY, check, is_own, manifest_file, manifest_of, new_store_id,
-    random,
+    INTERNAL, Opening, RESTORING, STANDBY, check, epoch_floor, is_own, manifest_file, manifest_of,
+    new_store_id, random,
 };
 use self::segment::Segment;
 pub(crate) use self::survey::OnDamage;
@@ -98,6 +98,8 @@ pub(crate) struct Shared {
     index: Mutex<Index>,
     /// It is set if the index may have files.
     pub(crate) disk: Option<Arc<Disk>>,
+    /// It is set if the store has rows. The index then has no journals.
+    pub(crate) rows: Option<Arc<crate::rows::Table>>,
     types: RwLock<Types>,
     /// Those who read the files of the log.
     holds: Mutex<Vec<Weak<hold::Held>>>,
@@ -124,6 +126,7 @@ impl Shared {
             reader,
             index: Mutex::default(),
             disk: None,
+            rows: None,
             types: RwLock::default(),
             holds: Mutex::default(),
             unheld_at: Mutex::default(),
@@ -224,7 +227,11 @@ impl Log {
     /// Somebody else writes it now, on another machine.
     pub(crate) fn fence(&mut self, error: &StorageError) {
         if self.ended.is_none() {
-            self.ended = Some(Ended::new(error.clone()));
+            self.ended = Some(match error.kind {
+                StorageErrorKind::Fenced => Ended::new(error.clone()),
+                // See `Store::stop_writing`.
+                _ => Ended::Closed,
+            });
         }
     }
 }
@@ -238,7 +245,7 @@ pub(crate) enum Ended {
 }
 
 impl Ended {
-    fn new(error: StorageError) -> Self {
+    pub(crate) fn new(error: StorageError) -> Self {
         crate::log_limited!(error, %error, "the store has stopped writing; open it again");
         match error.kind {
             StorageErrorKind::Fenced => Self::Fenced(error),
@@ -247,7 +254,7 @@ impl Ended {
     }
 
     /// What those are told who come too late.
-    fn refusal(&self) -> AppendError {
+    pub(crate) fn refusal(&self) -> AppendError {
         match self {
             Self::Closed => AppendError::Closed,
             Self::Fenced(error) => AppendError::Fenced(error.clone()),

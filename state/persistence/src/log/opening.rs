@@ -25,6 +25,7 @@ use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
 use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, segment_of, token};
 use crate::pool::block_on;
+use crate::rows::refuse_as_log;
 use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
@@ -76,11 +77,12 @@ pub(crate) fn is_own(file: &FileName) -> bool {
         || file.is_index()
         || token::of_file(file).is_some()
         || gap::of_marker(file).is_some()
-        || [RESTORING, STANDBY, INTERNAL].contains(&file.as_str())
+        || [RESTORING, STANDBY, INTERNAL, crate::rows::MARKER].contains(&file.as_str())
 }
 
 /// Refuses what looks like a store and must not be written to.
 pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
+    refuse_as_log(files)?;
     for FileInfo { name, .. } in files {
         if name.as_str() == RESTORING {
             return Err(OpenError::Unfinished { file: name.clone() });
@@ -90,6 +92,15 @@ pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
         }
     }
     Ok(())
+}
+
+/// Returns the floor of a claim whose epoch is at least the number of the token.
+pub(crate) fn epoch_floor(token: Option<Token>) -> Epoch {
+    Epoch(
+        token
+            .map_or(0, |token| token.0.saturating_sub(1))
+            .min(EPOCH_FLOOR_MAX),
+    )
 }
 
 pub(crate) fn new_store_id() -> Result<StoreId, OpenError> {
@@ -129,12 +140,12 @@ impl Log {
                 }
             }
         }
-        // With a token, the epoch is at least its number.
-        let floor = opening.token.map_or(0, |token| token.0.saturating_sub(1));
-        let floor = floor.min(EPOCH_FLOOR_MAX);
-        let mut epoch = claim_unless(cancellation, &mut *storage, Epoch(floor)).await?;
+        let floor = epoch_floor(opening.token);
+        let mut epoch = claim_unless(cancellation, &mut *storage, floor).await?;
         batch::settle(&mut *storage).await?;
         let files = gap::settle(&mut *storage).await?;
+        // The previous owner may have converted the store since the first listing.
+        refuse_as_log(&files)?;
         if let Some(token) = opening.token {
             token::check(&files, token)?;
             token::leave(&mut *storage, &files, token).await?;
@@ -240,6 +251,7 @@ impl Log {
                 reader,
                 index: Mutex::new(index),
                 disk: indexer.as_ref().map(|indexer| indexer.disk.clone()),
+                rows: None,
                 types: RwLock::new(types),
                 holds: Mutex::default(),
                 unheld_at: Mutex::default(),

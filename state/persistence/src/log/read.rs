@@ -95,7 +95,7 @@ impl Batch {
         self.bytes.len()
     }
 
-    fn add(&mut self, sequence: u64, record: &Record<'_>) {
+    pub(crate) fn add(&mut self, sequence: u64, record: &Record<'_>) {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(record.payload);
         self.events.push(Span {
@@ -136,6 +136,10 @@ impl Cursor {
     pub(crate) fn with(mut self, prefetched: &Prefetched) -> Self {
         self.prefetched = prefetched.clone();
         self
+    }
+
+    pub(crate) fn journal(&self) -> u64 {
+        self.journal
     }
 
     /// The next sequence.

@@ -21,7 +21,7 @@ pub(crate) struct Recent {
 
 impl Recent {
     /// Adds the events of a write, the last of which has the sequence number `last`.
-    pub(super) fn add(&mut self, write: &Write, last: u64) {
+    pub(crate) fn add(&mut self, write: &Write, last: u64) {
         if write.records.len() > BYTES_MAX {
             return;
         }

@@ -12,7 +12,7 @@ use crate::storage::{FileInfo, FileName, Storage, StorageError};
 const TOKEN: &str = "token-";
 
 /// Refuses whoever comes after somebody with a higher token.
-pub(super) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
+pub(crate) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
     match seen(files).max() {
         Some(seen) if seen > token => Err(OpenError::Fenced { token, seen }),
         _ => Ok(()),
@@ -20,7 +20,7 @@ pub(super) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
 }
 
 /// Leaves a token for whoever comes next. It is durable before anything that is written after it.
-pub(super) async fn leave(
+pub(crate) async fn leave(
     storage: &mut dyn Storage,
     files: &[FileInfo],
     token: Token,

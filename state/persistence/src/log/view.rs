@@ -42,6 +42,7 @@ impl View {
                 Err(error) if error.kind == StorageErrorKind::NotFound => return Ok(None),
                 files => files?,
             };
+            crate::rows::refuse_as_log(&files)?;
             let segments = match block_on(survey.run(&files)) {
                 // It was removed while we looked.
                 Err(OpenError::Storage(error))

@@ -46,6 +46,7 @@ pub use self::ranges::{FileRange, RangeReader};
 #[doc(hidden)]
 pub use self::revocable::Revocable;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
+use crate::rows::RowBackend;
 
 /// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
 /// epoch, and fences all lower ones.
@@ -257,6 +258,12 @@ pub trait Storage: Send + 'static {
     fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
         None
     }
+
+    /// Returns the rows of a storage that can hold them. Not part of the public API.
+    #[doc(hidden)]
+    fn row_backend(&self) -> Option<Arc<dyn RowBackend>> {
+        None
+    }
 }
 
 /// The system that replicates the files of one or more [storages](Storage::replicas).
@@ -378,5 +385,9 @@ impl Storage for Box<dyn Storage> {
 
     fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
         (**self).as_async()
+    }
+
+    fn row_backend(&self) -> Option<Arc<dyn RowBackend>> {
+        (**self).row_backend()
     }
 }

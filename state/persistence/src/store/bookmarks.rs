@@ -137,12 +137,7 @@ impl Store {
 
     /// Takes over the bookmarks of a store that was just opened, before any file can go.
     pub(super) async fn load_bookmarks(&self) {
-        let names: Vec<Arc<str>> = {
-            let index = self.inner.shared.index();
-            let journals = index.named(PREFIX, None);
-            journals.map(|(_, journal)| journal.name.clone()).collect()
-        };
-        for name in names {
+        for name in self.resident_journals(PREFIX) {
             let found = match self.journal(name.clone()).load_snapshot(u64::MAX).await {
                 Ok(found) => found,
                 Err(error) => {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, MutexGuard};
+use std::sync::Arc;
 
 use treewarden_base::sync::MutexExt;
 
@@ -12,7 +12,7 @@ use super::transaction::{self, Expected, NewEvent};
 use super::{NAME_MAX, Store, read_index};
 use crate::abbreviated::Abbreviated;
 use crate::log::format::entry::{Kind, Record};
-use crate::log::index::{Index, Located, OnMiss};
+use crate::log::index::{Located, OnMiss};
 use crate::log::prefetch::Prefetched;
 use crate::log::read::{may_have_moved, read_snapshot_with};
 use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
@@ -42,6 +42,31 @@ pub struct Snapshot {
     pub version: u32,
     /// The encoded value.
     pub payload: Vec<u8>,
+}
+
+/// What a store knows about a loaded journal.
+pub(crate) struct Numbers {
+    journal: u64,
+    pub(crate) last: u64,
+    deleted: u64,
+    /// The sequence numbers of the state or the snapshots, the newest first.
+    snapshots: [Option<u64>; 2],
+    /// The revision, if the newest of those is a state.
+    pub(crate) state: Option<u64>,
+}
+
+impl Store {
+    /// [Loads](Journal::load) journals of this store, with one query if it has rows.
+    pub(crate) async fn load_all(&self, journals: &[Journal]) -> Result<(), StorageError> {
+        if let Some(table) = self.rows() {
+            let bindings = journals.iter().map(|it| &*it.binding).collect();
+            return Box::pin(table.load(&self.inner.shared, bindings)).await;
+        }
+        for journal in journals {
+            journal.ensure_loaded().await?;
+        }
+        Ok(())
+    }
 }
 
 impl Journal {
@@ -91,46 +116,65 @@ impl Journal {
 
     /// Loads the journal if that needs no I/O, as when another handle has loaded it.
     pub(crate) fn try_load(&self) -> bool {
-        self.store.inner.shared.try_load(&self.binding)
+        let shared = &self.store.inner.shared;
+        match &shared.rows {
+            Some(table) => table.hold(shared, &self.binding),
+            None => shared.try_load(&self.binding),
+        }
     }
 
     /// Loads the journal on the thread that polls the future, which a blocking storage blocks.
     pub(super) async fn load_here(&self) -> Result<(), StorageError> {
-        self.store
-            .inner
-            .shared
-            .load(&self.binding, OnMiss::Read)
-            .await
+        let shared = &self.store.inner.shared;
+        match &shared.rows {
+            Some(table) => Box::pin(table.load(shared, vec![&self.binding])).await,
+            None => shared.load(&self.binding, OnMiss::Read).await,
+        }
     }
 
-    /// Locks the index, which has this journal if it exists.
-    pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
+    /// Returns the numbers of the journal, if it exists.
+    pub(crate) fn numbers(&self) -> Option<Numbers> {
         if !self.try_load() {
             read_index(self.load_here());
         }
-        self.store.inner.shared.index()
+        if let Some(table) = self.store.rows() {
+            let head = table.head(self.name())?;
+            let mut values = head.values().map(|it| it.first);
+            return Some(Numbers {
+                journal: head.number,
+                last: head.last,
+                deleted: head.deleted(),
+                snapshots: [values.next(), values.next()],
+                state: head.state().map(|it| it.first),
+            });
+        }
+        let index = self.store.inner.shared.index();
+        let number = index.find(self.name())?;
+        let journal = index.journal(number)?;
+        Some(Numbers {
+            journal: number,
+            last: journal.last,
+            deleted: journal.deleted,
+            snapshots: journal.snapshots.map(|it| Some(it?.sequence)),
+            state: journal.snapshots[0]
+                .filter(|it| it.is_state)
+                .map(|it| it.sequence),
+        })
     }
 
     /// Returns the sequence number of the last durable event, or 0 if the journal has never had
     /// one. [`delete_to`](Self::delete_to) does not change it.
     #[must_use]
     pub fn last_sequence(&self) -> u64 {
-        let index = self.index();
-        let number = index.find(self.name());
-        let number = number.inspect(|number| self.binding.see(*number));
-        let journal = number.and_then(|number| index.journal(number));
-        journal.map_or(0, |journal| journal.last)
+        let numbers = self.numbers().inspect(|it| self.binding.see(it.journal));
+        numbers.map_or(0, |it| it.last)
     }
 
     /// Returns the sequence number of the first event that was not deleted. If there is none,
     /// returns the number that the next event will get.
     #[must_use]
     pub fn first_sequence(&self) -> u64 {
-        let index = self.index();
-        let journal = index
-            .find(self.name())
-            .and_then(|number| index.journal(number));
-        journal.map_or(1, |journal| journal.deleted + 1)
+        self.numbers().map_or(1, |it| it.deleted + 1)
     }
 
     /// Appends events atomically. See [`Appending`] for cancel safety.
@@ -225,7 +269,7 @@ impl Journal {
     /// Fails if the snapshot cannot be read. An older one may be intact: call this again with the
     /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
-        if self.try_load() && self.locate_snapshot(sequence).is_none() {
+        if self.try_load() && self.numbers().is_none_or(|it| it.snapshots[0].is_none()) {
             return Ok(None);
         }
         let journal = self.clone();
@@ -236,9 +280,7 @@ impl Journal {
     /// Returns the sequence number of the older snapshot, if the journal has two.
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {
-        let index = self.index();
-        let journal = index.journal(index.find(self.name())?)?;
-        journal.snapshots[1].map(|older| older.sequence)
+        self.numbers()?.snapshots[1]
     }
 
     /// Reads a snapshot like [`snapshot`](Self::snapshot), blocking the current thread.
@@ -270,6 +312,13 @@ impl Journal {
             return Err(SnapshotError { sequence, error });
         }
         let shared = &self.store.inner.shared;
+        if let Some(table) = &shared.rows {
+            let names = std::slice::from_ref(self.name());
+            return Ok(Box::pin(table.values(shared, names, sequence))
+                .await?
+                .pop()
+                .flatten());
+        }
         let mut missing = None;
         while let Some(located) = self.locate_snapshot(sequence) {
             let sequence = located.sequence;
@@ -291,7 +340,7 @@ impl Journal {
 
     /// Where the newest snapshot up to this sequence is now.
     pub(super) fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
-        let index = self.index();
+        let index = self.store.inner.shared.index();
         let journal = index.journal(index.find(self.name())?)?;
         let mut snapshots = journal.snapshots.iter().flatten();
         snapshots
@@ -301,19 +350,13 @@ impl Journal {
 
     /// Whether it has this event, or had it.
     pub(super) fn has_event(&self, sequence: u64) -> bool {
-        let index = self.index();
-        let journal = index
-            .find(self.name())
-            .and_then(|number| index.journal(number));
-        journal.is_some_and(|journal| {
-            let is_state = journal.snapshots[0].is_some_and(|newest| newest.is_state);
-            journal.last >= sequence.max(1) && !is_state
-        })
+        self.numbers()
+            .is_some_and(|it| it.last >= sequence.max(1) && it.state.is_none())
     }
 
     /// The number that stands for it in the log, if it has one.
     pub(super) fn find(&self) -> Option<u64> {
-        self.index().find(self.name())
+        self.numbers().map(|it| it.journal)
     }
 
     /// Fails if the name is too long for the journal to be written.

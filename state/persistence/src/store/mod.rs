@@ -17,6 +17,7 @@
 //! | `queue` | what waits to be written |
 //! | `gathering` | whether a group waits a moment for more (pure) |
 //! | `writer` | the task that writes |
+//! | `engine` | the log or the rows that it writes to |
 //! | `tidier` | the task that frees the space of old segments |
 //! | `budget` | one limit for the garbage of many stores |
 
@@ -24,6 +25,7 @@ mod appending;
 pub(crate) mod bookmarks;
 mod budget;
 mod copies;
+mod engine;
 #[cfg(feature = "actors")]
 mod figures;
 pub(crate) mod gathering;
@@ -65,6 +67,7 @@ use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
 use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId};
 use crate::pool::{AbortOnDrop, Task, block_on};
+use crate::rows::Table;
 use crate::storage::closing::{self, Ended};
 use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
@@ -106,6 +109,8 @@ pub struct Store {
 pub(crate) struct Inner {
     pub(crate) shared: Arc<Shared>,
     pub(crate) epoch: Epoch,
+    /// The rows that this store's log can be converted to.
+    pub(crate) convertible: Option<Arc<dyn crate::rows::RowBackend>>,
     pub(crate) queue: Arc<Queue>,
     durable: watch::Receiver<u64>,
     /// The same, whether it was answered yet or not.
@@ -210,7 +215,7 @@ impl Store {
     #[must_use]
     pub fn journals(&self, prefix: &str) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
-        if index.has_files() {
+        if index.has_files() || self.rows().is_some() {
             drop(index);
             return self.journals_in_files(prefix);
         }
@@ -229,7 +234,7 @@ impl Store {
     #[must_use]
     pub fn journals_after(&self, prefix: &str, after: Option<&str>, limit: usize) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
-        if index.has_files() {
+        if index.has_files() || self.rows().is_some() {
             drop(index);
             return self.page_in_files(prefix, after, limit);
         }
@@ -268,6 +273,9 @@ impl Store {
         self.inner.counters.has_failed.load(Ordering::Relaxed)
             || self.revocation().is_some()
             || self.inner.shared.index_damage().is_some()
+            || self
+                .rows()
+                .is_some_and(|table| table.fenced.get().is_some())
     }
 
     /// Returns a receiver of the position after the last acknowledged entry.
@@ -363,7 +371,9 @@ impl Store {
         let counters = &self.inner.counters;
         let damaged_files = self.damages().len() as u64;
         let (copied, is_alone) = self.inner.copies.seen();
+        let counts = self.rows().map(Table::counts);
         let index = self.inner.shared.index();
+        let (journals, loaded_journals) = counts.unwrap_or((index.len(), index.loaded()));
         Stats {
             copied,
             is_alone,
@@ -374,9 +384,9 @@ impl Store {
             bytes: counters.bytes.load(Ordering::Relaxed),
             commit_time: Duration::from_nanos(counters.commit_ns.load(Ordering::Relaxed)),
             queued_bytes: self.inner.queue.used(),
-            journals: index.len(),
+            journals,
             index_bytes: index.file_bytes(),
-            loaded_journals: index.loaded(),
+            loaded_journals,
             index_rebuilds: counters.index_rebuilds,
             log_bytes: index.finished().map(|(_, bytes)| bytes).sum(),
             scrubbed_bytes: self.inner.scrubbed.bytes.load(Ordering::Relaxed),
@@ -415,6 +425,16 @@ impl Store {
     /// See [`close`](Self::close).
     pub fn close_blocking(&self) -> Result<(), StorageError> {
         block_on(self.close())
+    }
+
+    fn rows(&self) -> Option<&Table> {
+        self.inner.shared.rows.as_deref()
+    }
+
+    /// Makes all later commits fail with [`Closed`](AppendError::Closed), including queued ones.
+    pub(crate) fn stop_writing(&self) {
+        let error = || StorageError::new(StorageErrorKind::Failed, "write to a converted log");
+        self.inner.fence.get_or_init(error);
     }
 
     pub(crate) fn push(&self, request: Request) {

@@ -11,6 +11,7 @@ use treewarden_base::lease::Token;
 
 use super::bookmarks::Bookmarks;
 use super::copies::{Copies, Waiting};
+use super::engine::Engine;
 use super::queue::Queue;
 use super::reads::Reads;
 use super::writer::{Counters, Gather, Tidier, Writer};
@@ -19,6 +20,7 @@ use crate::log::index::IndexCache;
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
 use crate::pool::{Lane, Task, block_on};
+use crate::rows::RowWriter;
 use crate::storage::closing::{self, CancelOnDrop, Cancellation};
 use crate::storage::{BlockingOnly, Storage, StorageError, StorageErrorKind};
 
@@ -273,9 +275,23 @@ impl StoreOptions {
             token: self.token,
             index_cache: self.index_cache.clone(),
         };
-        let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
+        let backend = storage.row_backend();
+        let has_rows = match &backend {
+            Some(backend) => RowWriter::is_chosen(&mut *storage, &**backend, self.token).await?,
+            None => false,
+        };
+        let (log, scanned) = match backend.clone().filter(|_| has_rows) {
+            Some(backend) => {
+                let rows = RowWriter::open(cancellation, storage, backend, self.token).await?;
+                (Engine::Rows(Box::new(rows)), 0)
+            }
+            None => {
+                let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
+                (Engine::Log(Box::new(log)), opened.scanned)
+            }
+        };
         let (shared, epoch) = (log.shared().clone(), log.epoch());
-        let (store, position, scanned) = (&shared.store, log.position(), opened.scanned);
+        let (store, position) = (&shared.store, log.position());
         // A node opens hundreds of stores with fencing tokens, one for each of its ranges.
         match self.is_internal || self.token.is_some() {
             true => tracing::debug!(%store, position, scanned, "opened a store"),
@@ -295,9 +311,9 @@ impl StoreOptions {
             false => Tidier::Background(None),
         };
         let scrubbed = Arc::new(Scrubbed::default());
-        let scrubber = (!self.is_inline && self.scrub_rate > 0)
+        let scrubber = (!self.is_inline && !has_rows && self.scrub_rate > 0)
             .then(|| scrub::start(shared.clone(), scrubbed.clone(), self.scrub_rate));
-        let budget = self.budget.clone().filter(|_| !self.is_inline);
+        let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
         let writer = Writer {
             budget: budget.clone(),
             log,
@@ -315,6 +331,7 @@ impl StoreOptions {
         let inner = Inner {
             shared,
             epoch,
+            convertible: backend.filter(|_| !has_rows),
             queue,
             durable: watching,
             written,

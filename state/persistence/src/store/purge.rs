@@ -8,6 +8,8 @@
 //! 5. Start another file. Its header tells standby replicas to remove the retired files, and its
 //!    sync makes the removals durable.
 //!
+//! A store with rows sweeps its finished segments instead of the steps 3 to 5.
+//!
 //! Every step is an ordinary commit, so a crash at any point leaves a complete log.
 
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use super::{Appending, Store};
 use crate::log::index;
 use crate::log::tidy::{self, PIECE, Stopped, Submit};
 use crate::log::{AppendError, Committed, Outcome, ReadError, Transaction};
+use crate::rows::{convert, sweep};
 
 /// How often a purge checks whether the readers have released a file.
 const CHECK_EVERY: Duration = Duration::from_millis(20);
@@ -82,6 +85,14 @@ impl Store {
         }
         let last = self.finish_segment().await?;
         waiting_since = Instant::now();
+        let shared = &self.inner.shared;
+        if let Some(table) = self.rows() {
+            while shared.is_held(last) {
+                self.wait_for_readers(last, waiting_since, timeout).await?;
+            }
+            let _compacting = shared.compacting.lock().await;
+            return Ok(sweep::retire(shared, table, last + 1, &mut &*self).await?);
+        }
         loop {
             match self
                 .run_compaction(self.clone().retire_oldest(last))
@@ -94,6 +105,16 @@ impl Store {
                         .await?;
                 }
             }
+        }
+        // An interrupted conversion has copies of the deleted data.
+        if let Some(backend) = &self.inner.convertible
+            && backend.has_tables().await.map_err(AppendError::Failed)?
+        {
+            let _compacting = shared.compacting.lock().await;
+            self.transaction().commit().await?;
+            convert::discard(&**backend)
+                .await
+                .map_err(AppendError::Failed)?;
         }
         if self.inner.shared.disk.is_some() {
             // The last checkpoint may have lacked the space that has been freed since.
@@ -161,6 +182,10 @@ impl Store {
     async fn retire_oldest(self, last: u32) -> Result<Step, PurgeError> {
         let shared = &self.inner.shared;
         let _compacting = shared.compacting.lock().await;
+        if self.can_convert_to_rows() {
+            // This fails with `Closed` if a conversion has had the lock.
+            self.transaction().commit().await?;
+        }
         let oldest = shared.index().finished().next();
         let Some((oldest, _)) = oldest.filter(|(oldest, _)| *oldest <= last) else {
             return Ok(Step::Done);

@@ -76,7 +76,7 @@ impl Store {
     ///
     /// It takes none of the store's read permits, because an append may wait for a standby or a
     /// backup that needs one. The compaction lock limits such futures to one thread.
-    pub(super) fn run_compaction<T: Send + 'static>(
+    pub(crate) fn run_compaction<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,
     ) -> impl Future<Output = T> + Send {

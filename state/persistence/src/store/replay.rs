@@ -3,10 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{Journal, Store};
+use super::Journal;
 use crate::log::ReadError;
 use crate::log::read::{Batch, Cursor};
 use crate::pool::block_on;
+use crate::rows::Span;
 
 /// How much is read at a time.
 const BATCH_BYTES: usize = 512 << 10;
@@ -138,9 +139,9 @@ impl Replay {
             return Ok(None);
         };
         let (mut memory, end) = (std::mem::take(&mut self.memory), self.end);
-        let store = self.journal.store().clone();
+        let journal = self.journal.clone();
         let read = async move {
-            let outcome = read(&store, &mut cursor, end, &mut memory).await;
+            let outcome = read(&journal, &mut cursor, end, &mut memory).await;
             (outcome, cursor, memory)
         };
         let (outcome, cursor, memory) = self.journal.store().run_read(read).await;
@@ -158,12 +159,7 @@ impl Replay {
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
         };
-        let outcome = block_on(read(
-            self.journal.store(),
-            &mut cursor,
-            self.end,
-            &mut self.memory,
-        ));
+        let outcome = block_on(read(&self.journal, &mut cursor, self.end, &mut self.memory));
         self.end_read(outcome, cursor)
     }
 
@@ -195,18 +191,26 @@ impl Replay {
 }
 
 async fn read(
-    store: &Store,
+    journal: &Journal,
     cursor: &mut Cursor,
     end: u64,
     memory: &mut Events,
 ) -> Result<bool, ReadError> {
-    let shared = &store.inner.shared;
+    let shared = &journal.store().inner.shared;
     memory.batch.clear();
     let left = usize::try_from(end.saturating_sub(cursor.next())).unwrap_or(usize::MAX);
     let events_max = left.min(BATCH_EVENTS);
-    cursor
-        .read(shared, &mut memory.batch, BATCH_BYTES, events_max)
-        .await?;
+    if let Some(table) = &shared.rows {
+        let span = Span::events(cursor.journal(), cursor.next(), end.saturating_sub(1));
+        for event in table.events(shared, journal.name(), span).await? {
+            memory.batch.add(event.sequence, &event.record(shared));
+        }
+        *cursor = Cursor::new(span.journal, span.first + memory.batch.len() as u64);
+    } else {
+        cursor
+            .read(shared, &mut memory.batch, BATCH_BYTES, events_max)
+            .await?;
+    }
     memory.batch.truncate_at(end);
     // Types are defined before their events are durable.
     memory.names = shared.types().names();

@@ -7,6 +7,7 @@ use super::{Snapshot, Store, is_hidden, is_listed, read_index};
 use crate::log::ReadError;
 use crate::log::index::{OnMiss, is_resident};
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
+use crate::log::read::{may_have_moved, read_snapshot_with};
 
 /// A range of journal names, a direction and a page size. Not part of the public API.
 ///
@@ -81,6 +82,14 @@ impl Store {
     ///
     /// The page reflects every write that was acknowledged before the call.
     pub async fn scan(&self, scan: Scan) -> Result<Vec<Arc<str>>, ReadError> {
+        if let Some(table) = self.rows() {
+            return Ok(table
+                .scan(scan)
+                .await?
+                .into_iter()
+                .map(|row| row.name)
+                .collect());
+        }
         let shared = self.inner.shared.clone();
         if let Ok(names) = Box::pin(shared.scan(scan.clone(), OnMiss::Fail)).await {
             return Ok(names);
@@ -95,35 +104,27 @@ impl Store {
         &self,
         scan: Scan,
     ) -> Result<Vec<(Arc<str>, Option<Snapshot>)>, ReadError> {
-        let (names, store) = (self.scan(scan).await?, self.clone());
+        let names = self.scan(scan).await?;
+        let states = self.states(names.clone()).await?;
+        Ok(names.into_iter().zip(states).collect())
+    }
+
+    /// Returns the state or the newest snapshot of each journal, if it has one.
+    ///
+    /// This costs less than a handle for each journal, because it loads none of them into the index.
+    pub async fn states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
         if names.is_empty() {
             return Ok(Vec::new());
         }
-        let read = async move {
-            let (shared, mut journals, mut upcoming) =
-                (&store.inner.shared, Vec::new(), Vec::new());
-            for name in names {
-                let journal = store.journal(name);
-                journal.load_here().await?;
-                upcoming.push(Upcoming {
-                    snapshots: [journal.locate_snapshot(u64::MAX), None],
-                    ..Upcoming::default()
-                });
-                journals.push(journal);
-            }
-            let (mut states, mut prefetched, mut covered) = (Vec::new(), Prefetched::default(), 0);
-            for journal in journals {
-                if states.len() == covered {
-                    let prefetch = Prefetch::new(shared, &upcoming[covered..], usize::MAX).await?;
-                    covered += prefetch.covered;
-                    prefetched = prefetch.run(shared).await?;
-                }
-                let state = journal.load_snapshot_with(&prefetched, u64::MAX).await;
-                states.push((journal.name().clone(), state.map_err(|it| it.error)?));
-            }
-            Ok(states)
-        };
-        self.run_read(read).await
+        if let Some(table) = self.rows() {
+            let journals = Vec::from_iter(names.iter().map(|name| self.journal(name.clone())));
+            self.load_all(&journals).await?;
+            let states = Box::pin(table.values(&self.inner.shared, &names, u64::MAX)).await;
+            return states.map_err(|it| it.error);
+        }
+        let store = self.clone();
+        self.run_read(async move { store.read_states(names).await })
+            .await
     }
 
     /// Returns the resident journals that start with `prefix`, in byte order, without any I/O.
@@ -132,6 +133,9 @@ impl Store {
     /// four or more slashes. A resident journal never needs [`Journal::load`](super::Journal::load).
     #[must_use]
     pub fn resident_journals(&self, prefix: &str) -> Vec<Arc<str>> {
+        if let Some(table) = self.rows() {
+            return table.resident(prefix);
+        }
         let index = self.inner.shared.index();
         let journals = index.named(prefix, None).map(|(_, journal)| journal);
         let resident = journals.filter(|journal| journal.last > 0 && is_resident(&journal.name));
@@ -140,7 +144,55 @@ impl Store {
 }
 
 impl Store {
+    async fn read_states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
+        let (shared, mut upcoming) = (&self.inner.shared, Vec::new());
+        for name in &names {
+            upcoming.push(Upcoming {
+                snapshots: [shared.locate_state(name).await?, None],
+                ..Upcoming::default()
+            });
+        }
+        let (mut states, mut prefetched, mut covered) = (Vec::new(), Prefetched::default(), 0);
+        for (at, name) in names.into_iter().enumerate() {
+            if at == covered {
+                let prefetch = Prefetch::new(shared, &upcoming[at..], usize::MAX).await?;
+                covered += prefetch.covered;
+                prefetched = prefetch.run(shared).await?;
+            }
+            let Some(located) = upcoming[at].snapshots[0] else {
+                states.push(None);
+                continue;
+            };
+            states.push(
+                match read_snapshot_with(shared, &prefetched, located).await {
+                    Ok((kind, version, payload)) => Some(Snapshot {
+                        sequence: located.sequence,
+                        name: shared.types().name(kind).cloned().unwrap_or_default(),
+                        version,
+                        payload,
+                    }),
+                    // A handle follows a state that compaction has moved.
+                    Err(error) if may_have_moved(&error, located.segment, &mut None) => {
+                        let moved = self.journal(name).load_snapshot(u64::MAX).await;
+                        moved.map_err(|it| it.error)?
+                    }
+                    Err(error) => return Err(error),
+                },
+            );
+        }
+        Ok(states)
+    }
+
     pub(super) fn journals_in_files(&self, prefix: &str) -> Vec<Arc<str>> {
+        if let Some(table) = self.rows() {
+            let mut rows = read_index(table.scan(Scan::prefix(prefix, usize::MAX)));
+            rows.sort_by_key(|row| row.number);
+            return rows
+                .into_iter()
+                .map(|row| row.name)
+                .filter(|name| !is_hidden(name, prefix))
+                .collect();
+        }
         let mut names = Vec::new();
         read_index(self.inner.shared.for_each_journal(0, &mut |_, journal| {
             if journal.name.starts_with(prefix) && is_listed(journal, prefix) {
@@ -160,8 +212,15 @@ impl Store {
         let hidden = self.resident_journals("$entity-type/").len();
         let scan = Scan::prefix(prefix, limit.saturating_add(hidden));
         let scan = after.into_iter().fold(scan, Scan::after);
-        let names = read_index(self.inner.shared.scan(scan, OnMiss::Read)).into_iter();
+        let names = match self.rows() {
+            Some(table) => read_index(table.scan(scan))
+                .into_iter()
+                .map(|row| row.name)
+                .collect(),
+            None => read_index(self.inner.shared.scan(scan, OnMiss::Read)),
+        };
         names
+            .into_iter()
             .filter(|name| !is_hidden(name, prefix))
             .take(limit)
             .collect()

@@ -16,6 +16,7 @@ use super::queue::{Queue, Request};
 use crate::log::tidy::{Stopped, Submit, tidy};
 use crate::log::{AppendError, Outcome, Shared, Transaction};
 use crate::pool::{Alarm, Lane, Task};
+use crate::rows::sweep;
 
 /// The first and the longest pause before a failed compaction is retried.
 const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
@@ -70,7 +71,13 @@ pub(super) async fn until_due(notified: &mut watch::Receiver<()>, failures: u32)
 /// Compacts the log. A failure is recorded and logged once, and does not stop the store.
 pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
     let had_failed = shared.compaction_error.locked().is_some();
-    let error = match tidy(shared, submit).await {
+    let tidied = match &shared.rows {
+        Some(table) => sweep::tidy(shared, table, submit)
+            .await
+            .map_err(Stopped::Append),
+        None => tidy(shared, submit).await,
+    };
+    let error = match tidied {
         Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => None,
         Err(Stopped::Append(error)) => {
             if !had_failed {

@@ -13,10 +13,11 @@ use tokio::sync::watch;
 use treewarden_base::env;
 
 use super::copies::Copies;
+use super::engine::Engine;
 use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
 use super::{CompactionBudget, tidier};
-use crate::log::{AppendError, Log, Outcome, Transaction};
+use crate::log::{AppendError, Outcome, Transaction};
 use crate::pool::{self, Alarm, Lane, block_on};
 use crate::storage::StorageError;
 
@@ -46,7 +47,7 @@ pub(crate) struct Counters {
 
 /// The log, with what everybody may see of it.
 pub(crate) struct Writer {
-    pub(crate) log: Log,
+    pub(crate) log: Engine,
     pub(crate) counters: Arc<Counters>,
     /// The position behind the last entry that is durable here.
     pub(crate) written: watch::Sender<u64>,
@@ -105,7 +106,7 @@ impl Writer {
         let (mut wrote_at, mut is_released) = (env::now(), false);
         loop {
             let seal_at = wrote_at.checked_add(seal_after);
-            let seal_at = seal_at.filter(|_| self.log.is_unproven());
+            let seal_at = seal_at.filter(|_| self.log.has_idle_work());
             let release_at = (!is_released).then_some(wrote_at + IDLE_AFTER);
             let patience = self.copies.patience();
             let expire_at = patience.and_then(|left| env::now().checked_add(left));
@@ -138,7 +139,7 @@ impl Writer {
                     }
                 }
                 Taken::Nothing if deadline == seal_at => {
-                    self.log.seal().await;
+                    self.log.do_idle_work().await;
                     (wrote_at, is_released) = (env::now(), false);
                 }
                 Taken::Nothing if deadline == release_at => {

@@ -8,6 +8,7 @@ mod pooler;
 mod proxy;
 mod readers;
 mod refusals;
+mod rows;
 use treewarden_test_support::postgres as server;
 mod service;
 mod sharing;

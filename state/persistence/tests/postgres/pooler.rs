@@ -61,13 +61,17 @@ fn a_pooler_may_give_each_transaction_another_connection() {
     });
 
     // More stores than connections to the server.
+    let with_rows = super::rows::Process::new(server.url_at(port), "pooled_rows");
     let storage = |at| {
+        if at >= 4 {
+            return with_rows.storage(true).store(format!("ranges/{at}"));
+        }
         Postgres::at(server.url_at(port))
             .schema(&format!("pooled_{at}"))
             .file_length(64 << 10)
     };
     std::thread::scope(|scope| {
-        for at in 0..4 {
+        for at in 0..6 {
             scope.spawn(move || {
                 let store = open(storage(at));
                 for last in 0..40 {

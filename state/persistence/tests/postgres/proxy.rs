@@ -83,7 +83,7 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             while proxy.is_paused.load(Ordering::Relaxed) {
                 thread::sleep(Duration::from_millis(5));
             }
-            let appends = [b"log_append(", b"INSERT INTO"];
+            let appends = [b"log_append(", b"rows_write(", b"INSERT INTO"];
             let is_append = request
                 .windows(11)
                 .any(|some| appends.iter().any(|it| some == *it));

@@ -16,6 +16,8 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::upgraded::UPGRADED;
+
 const MAGIC: &[u8; 8] = b"TWBACKUP";
 const FORMAT: u32 = 1;
 
@@ -28,6 +30,9 @@ pub(super) struct Manifest {
     pub(super) packs: Vec<u64>,
     /// Sorted by ID. All backups of a chain have the same parts.
     pub(super) parts: Vec<Part>,
+    /// Whether it has journals that release 0.1.2 would ignore. Only the format number differs.
+    #[serde(skip)]
+    pub(super) is_upgraded: bool,
 }
 
 /// One range of one set of stores.
@@ -121,7 +126,8 @@ pub(super) enum Unreadable {
 
 impl Manifest {
     pub(super) fn encode(&self) -> Bytes {
-        let rest = [&FORMAT.to_le_bytes()[..], &encode(self)].concat();
+        let format = if self.is_upgraded { UPGRADED } else { FORMAT };
+        let rest = [&format.to_le_bytes()[..], &encode(self)].concat();
         let checksum = crc32c::crc32c(&rest).to_le_bytes();
         [&MAGIC[..], &checksum, &rest].concat().into()
     }
@@ -134,7 +140,10 @@ impl Manifest {
         };
         let (format, body) = checked().ok_or(Unreadable::Damaged)?;
         match u32::from_le_bytes(*format) {
-            FORMAT => decode(body).ok_or(Unreadable::Damaged),
+            format @ (FORMAT | UPGRADED) => Ok(Self {
+                is_upgraded: format == UPGRADED,
+                ..decode(body).ok_or(Unreadable::Damaged)?
+            }),
             other => Err(Unreadable::Newer(other)),
         }
     }

@@ -14,17 +14,19 @@ use serde::{Deserialize, Serialize};
 use super::cut::Placement;
 use super::format::{self, Body, Change, Mark, Summary, Value};
 use super::listing::Listings;
+use super::rows::{FrozenRows, age_class};
 use crate::Store;
 use crate::log::index::Journal;
 use crate::log::index::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
 use crate::log::{Hold, ReadError, Shared};
+use crate::rows::Span;
 
 /// The number of journals in one page of a listing.
 pub(super) const PAGE: usize = 1024;
 /// A response ends when this many bytes have been read for it.
-const BLOCK_BYTES: usize = 1 << 20;
+pub(super) const BLOCK_BYTES: usize = 1 << 20;
 /// A longer journal is copied again instead of being compared with the earlier backup.
 const COMPARED_BYTES_MAX: u64 = 8 << 20;
 
@@ -69,28 +71,51 @@ pub(super) struct Piece {
 
 pub(super) struct Frozen {
     store: Store,
-    pinned: Arc<Pinned>,
     pub(super) mark: Mark,
-    listings: Listings,
+    view: View,
     _hold: Hold,
+}
+
+enum View {
+    Log(Arc<Pinned>, Listings),
+    Rows(FrozenRows),
 }
 
 impl Frozen {
     pub(super) fn new(store: &Store, range: Option<u16>, placement: Placement) -> Self {
         let live = &store.inner.shared;
         let bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
+        // The size of rows is not known, so a journal counts as 1 KiB.
+        let bytes = bytes
+            + live
+                .rows
+                .as_ref()
+                .map_or(0, |table| 1024 * table.counts().0 as u64);
         let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
-        let pinned = Arc::new(Pinned::new(live));
-        let mark = Mark {
+        let mark = |history, position, segment| Mark {
             store: live.store.0,
-            history: store.history(),
-            position: pinned.position,
-            segment: pinned.segment,
+            history,
+            position,
+            segment,
+        };
+        let (mark, view) = if let Some(table) = &live.rows {
+            let rows = FrozenRows::new(live, table, range.is_none());
+            // Another history keeps these segments from being compared with those of a converted log.
+            (
+                mark(!store.history(), rows.position, age_class(rows.position)),
+                View::Rows(rows),
+            )
+        } else {
+            let pinned = Arc::new(Pinned::new(live));
+            let listings = Listings::new(store, &pinned, range, placement);
+            (
+                mark(store.history(), pinned.position, pinned.segment),
+                View::Log(pinned, listings),
+            )
         };
         Self {
             store: store.clone(),
-            listings: Listings::new(store, &pinned, range, placement),
-            pinned,
+            view,
             mark,
             _hold: hold,
         }
@@ -108,17 +133,23 @@ impl Frozen {
         request: Request,
     ) -> Result<Bytes, String> {
         let failed = |error| format!("failed to list the journals: {error}");
-        match request {
-            Request::List(offset) => {
-                let page = self.listings.page(range, offset).await.map_err(failed)?;
+        match (&self.view, request) {
+            (View::Rows(rows), Request::List(offset)) => {
+                Ok(format::encode(&rows.list(range, offset).await?))
+            }
+            (View::Rows(rows), Request::Read(wants)) => {
+                Ok(format::encode(&rows.read(range, &wants).await?))
+            }
+            (View::Log(_, listings), Request::List(offset)) => {
+                let page = listings.page(range, offset).await.map_err(failed)?;
                 let page = Vec::from_iter(page.iter().map(|(_, journal)| Listed::of(journal)));
                 Ok(format::encode(&page))
             }
-            Request::Read(wants) => {
-                let journals = self.listings.find(range, &wants).await.map_err(failed)?;
-                let shared = self.pinned.excerpt(journals.into_iter());
+            (View::Log(pinned, listings), Request::Read(wants)) => {
+                let journals = listings.find(range, &wants).await.map_err(failed)?;
+                let mut excerpt = Excerpt::new(pinned.excerpt(journals.into_iter()), &wants);
                 let read =
-                    async move { Ok(format::encode(&Excerpt { shared }.read(wants).await?)) };
+                    async move { Ok(format::encode(&read_piece(&mut excerpt, &wants).await?)) };
                 self.store.run_read(read).await
             }
         }
@@ -143,182 +174,274 @@ impl Listed {
     }
 }
 
-/// The journals of one request.
+impl Want {
+    /// Returns the sequence number up to which the events need not be read.
+    pub(super) fn skipped(&self) -> u64 {
+        self.known
+            .as_ref()
+            .filter(|_| self.is_continued)
+            .map_or(0, |known| known.last)
+    }
+}
+
+/// The number of a journal, the size of its events, and three fields of its [`Summary`].
+pub(super) struct Outline {
+    pub(super) number: u64,
+    pub(super) bytes: u64,
+    pub(super) deleted: u64,
+    pub(super) last: u64,
+    pub(super) is_state: bool,
+}
+
+/// The journals of one request. `spent` is the number of bytes that were read for it so far.
+pub(super) trait Contents {
+    /// Starts the next wanted journal.
+    async fn open(&mut self, journal: &str, spent: usize) -> Result<Option<Outline>, ReadError>;
+
+    /// Returns the first events of a span, or none if they are missing.
+    async fn events(&mut self, span: Span, spent: usize) -> Result<Vec<Value>, ReadError>;
+
+    async fn snapshots(
+        &mut self,
+        journal: &str,
+        spent: usize,
+    ) -> Result<Vec<(u64, Value)>, ReadError>;
+}
+
+pub(super) async fn read_piece(
+    contents: &mut impl Contents,
+    wants: &[Want],
+) -> Result<Piece, String> {
+    let (mut changes, mut bodies) = (Vec::new(), Vec::new());
+    let (mut served, mut partial, mut spent) = (0, None, 0);
+    for want in wants {
+        let failed = |error| format!("failed to read {:?}: {error}", want.journal);
+        let copied = copy(contents, want, &mut spent).await;
+        let (change, body, is_complete) = copied.map_err(failed)?;
+        match is_complete {
+            true => served += 1,
+            false => partial.clone_from(&change.summary),
+        }
+        if !is_complete || change.summary != want.known {
+            changes.push(change);
+            bodies.push(body);
+        }
+        if !is_complete || spent >= BLOCK_BYTES {
+            break;
+        }
+    }
+    let block = || (format::encode(&changes), format::encode(&bodies));
+    Ok(Piece {
+        served,
+        partial,
+        block: (!changes.is_empty()).then(block),
+    })
+}
+
+/// Copies what the backup lacks of a journal, or the first events of that. Also returns
+/// whether the journal is complete.
+async fn copy(
+    contents: &mut impl Contents,
+    want: &Want,
+    spent: &mut usize,
+) -> Result<(Change, Body, bool), ReadError> {
+    let missing = |sequence| ReadError::Missing {
+        journal: want.journal.as_str().into(),
+        sequence,
+    };
+    let outline = contents.open(&want.journal, *spent).await?;
+    let Outline {
+        number,
+        bytes,
+        deleted,
+        last,
+        is_state,
+    } = outline.ok_or_else(|| missing(1))?;
+    let overlaps =
+        |known: &Summary| known.deleted <= deleted && deleted < known.last && known.last <= last;
+    let mut kept = want.known.clone().filter(overlaps);
+    if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
+        let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
+        let (mut span, mut checksum) = (Span::events(number, deleted + 1, known.last), 0);
+        while is_comparable && span.first <= span.last {
+            let events = events(contents, span, spent)
+                .await?
+                .ok_or_else(|| missing(span.first))?;
+            span.first += events.len() as u64;
+            checksum = events.iter().fold(checksum, |sum, event| event.add_to(sum));
+        }
+        if !is_comparable || known.checksum != Some(checksum) {
+            kept = None;
+        }
+    }
+    let is_reset = kept.is_none();
+    let mut summary = match kept {
+        Some(kept) => Summary {
+            deleted,
+            is_state,
+            checksum: kept.checksum.filter(|_| kept.deleted == deleted),
+            ..kept
+        },
+        None => Summary {
+            deleted,
+            last: deleted,
+            is_state,
+            checksum: Some(0),
+            snapshots: Vec::new(),
+        },
+    };
+
+    let mut body = Body {
+        first: summary.last + 1,
+        ..Body::default()
+    };
+
+    while summary.last < last && (body.events.is_empty() || *spent < BLOCK_BYTES) {
+        let events = events(
+            contents,
+            Span::events(number, summary.last + 1, last),
+            spent,
+        )
+        .await?;
+        for event in events.ok_or_else(|| missing(summary.last + 1))? {
+            summary.checksum = summary.checksum.map(|checksum| event.add_to(checksum));
+            summary.last += 1;
+            body.events.push(event);
+        }
+    }
+    let (is_complete, mut has_snapshots) = (summary.last == last, false);
+    if is_complete {
+        let values = contents.snapshots(&want.journal, *spent).await?;
+        *spent += values.iter().map(|(_, it)| it.size()).sum::<usize>();
+        let sums = values.iter().map(|(at, value)| (*at, value.add_to(0)));
+        let sums: Vec<_> = sums.collect();
+        has_snapshots = sums != summary.snapshots;
+        if has_snapshots {
+            (summary.snapshots, body.snapshots) = (sums, values);
+        }
+    }
+    let change = Change {
+        journal: want.journal.clone(),
+        summary: Some(summary),
+        is_reset,
+        has_snapshots,
+    };
+    Ok((change, body, is_complete))
+}
+
+/// Reads and counts the first events of a span, or returns `None` if there are none.
+async fn events(
+    contents: &mut impl Contents,
+    span: Span,
+    spent: &mut usize,
+) -> Result<Option<Vec<Value>>, ReadError> {
+    let events = contents.events(span, *spent).await?;
+    *spent += events.iter().map(Value::size).sum::<usize>();
+    Ok((!events.is_empty()).then_some(events))
+}
+
+/// The [`Contents`] of a log.
 struct Excerpt {
     shared: Shared,
+    /// What is likely to be read of each wanted journal.
+    upcoming: Vec<Upcoming>,
+    /// How many of them have been opened, and prefetched.
+    opened: usize,
+    covered: usize,
+    prefetched: Prefetched,
+    cursor: Option<Cursor>,
 }
 
 impl Excerpt {
-    async fn read(&self, wants: Vec<Want>) -> Result<Piece, String> {
-        let (mut changes, mut bodies) = (Vec::new(), Vec::new());
-        let (mut served, mut partial, mut spent) = (0, None, 0);
-        let (mut prefetched, mut covered) = (Prefetched::default(), 0);
-        let upcoming = Vec::from_iter(wants.iter().map(|it| self.upcoming(it).unwrap_or_default()));
-        for want in &wants {
-            let failed = |error| format!("failed to read {:?}: {error}", want.journal);
-            if served == covered {
-                let prefetch =
-                    Prefetch::new(&self.shared, &upcoming[served..], BLOCK_BYTES - spent);
-                let prefetch = prefetch.await.map_err(failed)?;
-                covered += prefetch.covered;
-                prefetched = prefetch.run(&self.shared).await.map_err(failed)?;
-            }
-            let copied = self.copy(want, &prefetched, &mut spent).await;
-            let (change, body, is_complete) = copied.map_err(failed)?;
-            match is_complete {
-                true => served += 1,
-                false => partial.clone_from(&change.summary),
-            }
-            if !is_complete || change.summary != want.known {
-                changes.push(change);
-                bodies.push(body);
-            }
-            if !is_complete || spent >= BLOCK_BYTES {
-                break;
-            }
+    fn new(shared: Shared, wants: &[Want]) -> Self {
+        let upcoming = |want: &Want| {
+            let index = shared.index();
+            let number = index.find(&want.journal)?;
+            let journal = index.journal(number)?;
+            Some(Upcoming {
+                journal: number,
+                events: want.skipped().max(journal.deleted).saturating_add(1)..u64::MAX,
+                snapshots: journal.snapshots,
+            })
+        };
+        Self {
+            upcoming: wants
+                .iter()
+                .map(|it| upcoming(it).unwrap_or_default())
+                .collect(),
+            shared,
+            opened: 0,
+            covered: 0,
+            prefetched: Prefetched::default(),
+            cursor: None,
         }
-        let block = || (format::encode(&changes), format::encode(&bodies));
-        Ok(Piece {
-            served,
-            partial,
-            block: (!changes.is_empty()).then(block),
-        })
     }
 
-    /// Returns what [`copy`](Self::copy) is likely to read.
-    fn upcoming(&self, want: &Want) -> Option<Upcoming> {
-        let index = self.shared.index();
-        let number = index.find(&want.journal)?;
-        let journal = index.journal(number)?;
-        let known = want.known.as_ref().filter(|_| want.is_continued);
-        let skipped = known.map_or(0, |known| known.last).max(journal.deleted);
-        Some(Upcoming {
-            journal: number,
-            events: skipped.saturating_add(1)..u64::MAX,
-            snapshots: journal.snapshots,
-        })
-    }
-
-    /// Copies what the backup lacks of a journal, or the first events of that. Also returns
-    /// whether the journal is complete.
-    async fn copy(
-        &self,
-        want: &Want,
-        prefetched: &Prefetched,
-        spent: &mut usize,
-    ) -> Result<(Change, Body, bool), ReadError> {
-        let missing = |sequence| ReadError::Missing {
-            journal: want.journal.as_str().into(),
-            sequence,
-        };
-        let (number, (deleted, last, is_state), snapshots, bytes) = {
-            let index = self.shared.index();
-            let number = index.find(&want.journal).ok_or_else(|| missing(1))?;
-            let journal = index.journal(number).ok_or_else(|| missing(1))?;
-            let bytes: u64 = journal.runs.iter().map(|run| u64::from(run.bytes)).sum();
-            (number, span(journal), journal.snapshots, bytes)
-        };
-
-        let overlaps = |known: &Summary| {
-            known.deleted <= deleted && deleted < known.last && known.last <= last
-        };
-        let mut kept = want.known.clone().filter(overlaps);
-        if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
-            let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
-            let (mut cursor, mut checksum) = (Cursor::new(number, deleted + 1).with(prefetched), 0);
-            while is_comparable && cursor.next() <= known.last {
-                let events = self.events(&mut cursor, known.last, spent).await?;
-                let events = events.ok_or_else(|| missing(cursor.next()))?;
-                checksum = events.iter().fold(checksum, |sum, event| event.add_to(sum));
-            }
-            if !is_comparable || known.checksum != Some(checksum) {
-                kept = None;
-            }
-        }
-        let is_reset = kept.is_none();
-        let mut summary = match kept {
-            Some(kept) => Summary {
-                deleted,
-                is_state,
-                checksum: kept.checksum.filter(|_| kept.deleted == deleted),
-                ..kept
-            },
-            None => Summary {
-                deleted,
-                last: deleted,
-                is_state,
-                checksum: Some(0),
-                snapshots: Vec::new(),
-            },
-        };
-
-        let mut body = Body {
-            first: summary.last + 1,
-            ..Body::default()
-        };
-        let mut cursor = Cursor::new(number, body.first).with(prefetched);
-        while summary.last < last && (body.events.is_empty() || *spent < BLOCK_BYTES) {
-            let events = self.events(&mut cursor, last, spent).await?;
-            for event in events.ok_or_else(|| missing(summary.last + 1))? {
-                summary.checksum = summary.checksum.map(|checksum| event.add_to(checksum));
-                summary.last += 1;
-                body.events.push(event);
-            }
-        }
-        let (is_complete, mut has_snapshots) = (summary.last == last, false);
-        if is_complete {
-            let mut values = Vec::new();
-            for located in snapshots.into_iter().flatten() {
-                let (kind, version, payload) =
-                    read_snapshot_with(&self.shared, prefetched, located).await?;
-                let value = self.value(kind, version, payload.into(), spent);
-                values.push((located.sequence, value));
-            }
-            let sums = values.iter().map(|(at, value)| (*at, value.add_to(0)));
-            let sums: Vec<_> = sums.collect();
-            has_snapshots = sums != summary.snapshots;
-            if has_snapshots {
-                (summary.snapshots, body.snapshots) = (sums, values);
-            }
-        }
-        let change = Change {
-            journal: want.journal.clone(),
-            summary: Some(summary),
-            is_reset,
-            has_snapshots,
-        };
-        Ok((change, body, is_complete))
-    }
-
-    /// Reads the next events up to `last`, or returns `None` if there are none.
-    async fn events(
-        &self,
-        cursor: &mut Cursor,
-        last: u64,
-        spent: &mut usize,
-    ) -> Result<Option<Vec<Value>>, ReadError> {
-        let left = (last + 1 - cursor.next()).min(8192) as usize;
-        let mut batch = Batch::default();
-        cursor
-            .read(&self.shared, &mut batch, BLOCK_BYTES / 4, left)
-            .await?;
-        batch.truncate_at(last + 1);
-        let events = batch.events().map(|(_, record)| {
-            let payload = Bytes::copy_from_slice(record.payload);
-            self.value(record.kind, record.version, payload, spent)
-        });
-        Ok(Some(events.collect()).filter(|events: &Vec<_>| !events.is_empty()))
-    }
-
-    fn value(&self, kind: u32, version: u32, payload: Bytes, spent: &mut usize) -> Value {
+    fn value(&self, kind: u32, version: u32, payload: Bytes) -> Value {
         let name = self.shared.types().name(kind).map(|name| name.to_string());
-        let value = Value {
+        Value {
             name: name.unwrap_or_default(),
             version,
             payload,
-        };
-        *spent += value.size();
-        value
+        }
+    }
+}
+
+impl Contents for Excerpt {
+    async fn open(&mut self, journal: &str, spent: usize) -> Result<Option<Outline>, ReadError> {
+        if self.opened == self.covered {
+            let prefetch = Prefetch::new(
+                &self.shared,
+                &self.upcoming[self.opened..],
+                BLOCK_BYTES - spent,
+            )
+            .await?;
+            self.covered += prefetch.covered;
+            self.prefetched = prefetch.run(&self.shared).await?;
+        }
+        (self.opened, self.cursor) = (self.opened + 1, None);
+        let index = self.shared.index();
+        Ok(index.find(journal).and_then(|number| {
+            let journal = index.journal(number)?;
+            let (deleted, last, is_state) = span(journal);
+            let bytes = journal.runs.iter().map(|run| u64::from(run.bytes)).sum();
+            Some(Outline {
+                number,
+                bytes,
+                deleted,
+                last,
+                is_state,
+            })
+        }))
+    }
+
+    async fn events(&mut self, span: Span, _: usize) -> Result<Vec<Value>, ReadError> {
+        self.cursor.take_if(|cursor| cursor.next() != span.first);
+        let begin = || Cursor::new(span.journal, span.first).with(&self.prefetched);
+        let (cursor, mut batch) = (self.cursor.get_or_insert_with(begin), Batch::default());
+        let left = (span.last + 1 - span.first).min(8192) as usize;
+        cursor
+            .read(&self.shared, &mut batch, BLOCK_BYTES / 4, left)
+            .await?;
+        batch.truncate_at(span.last + 1);
+        let events = batch
+            .events()
+            .map(|(_, it)| self.value(it.kind, it.version, Bytes::copy_from_slice(it.payload)));
+        Ok(events.collect())
+    }
+
+    async fn snapshots(&mut self, _: &str, _: usize) -> Result<Vec<(u64, Value)>, ReadError> {
+        let mut values = Vec::new();
+        for located in self.upcoming[self.opened - 1]
+            .snapshots
+            .into_iter()
+            .flatten()
+        {
+            let (kind, version, payload) =
+                read_snapshot_with(&self.shared, &self.prefetched, located).await?;
+            values.push((located.sequence, self.value(kind, version, payload.into())));
+        }
+        Ok(values)
     }
 }
 

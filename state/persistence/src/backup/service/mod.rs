@@ -33,10 +33,12 @@ mod monitor;
 mod names;
 mod restoring;
 mod retention;
+mod rows;
 mod runner;
 mod taking;
 #[cfg(test)]
 mod tests;
+mod upgraded;
 mod windows;
 
 pub use self::archive::Archive;
@@ -50,4 +52,5 @@ pub use self::runner::{BackupConfig, Backups};
 pub mod internal {
     pub use super::cut::{Cut, LocalCut, OneStore, Placement, Source, pause};
     pub use super::format::{Mark, PartId};
+    pub use super::upgraded::{is_upgraded, mark_upgraded};
 }

@@ -19,11 +19,12 @@ use super::error::{Result, ServiceBackupError};
 use super::format::{Body, Value};
 use super::location::directory::{entries, write_atomically};
 use super::names::Id;
+use super::upgraded::UPGRADED;
 use crate::{AppendError, Expected, Journal, NewEvent, Scan, Store};
 
 /// The journal whose state is the [`RestoreSource`]. Its revision is 1 during the restore.
 pub(super) const MARKER: &str = "$restore";
-const MARKER_FORMAT: (&str, u32) = ("restore", 1);
+pub(super) const MARKER_FORMAT: (&str, u32) = ("restore", 1);
 /// The file in a data directory that asks an app to restore a backup.
 const REQUEST_FILE: &str = "restore.txt";
 /// The number of parts that are restored into one store at a time.
@@ -199,10 +200,13 @@ impl RestoreState {
         let Some(marker) = marker.map_err(ServiceBackupError::unavailable)? else {
             return Ok(None);
         };
-        let is_known = (&*marker.name, marker.version) == MARKER_FORMAT;
+        let is_known = *marker.name == *MARKER_FORMAT.0 && marker.version <= UPGRADED;
+        if is_known && marker.version == UPGRADED && marker.payload.is_empty() {
+            return Ok(None);
+        }
         let text = str::from_utf8(&marker.payload).ok().filter(|_| is_known);
         let source = text.and_then(RestoreSource::decode).ok_or_else(|| {
-            ServiceBackupError::unavailable("the store was restored by a newer release")
+            ServiceBackupError::unavailable("the store was restored or upgraded by a newer release")
         })?;
         let is_finished = marker.sequence > 1;
         Ok(Some(Self {
@@ -231,9 +235,15 @@ impl ServiceBackup {
             source.continuing(&state.source).await?;
             return Ok(state);
         }
-        let any = store.scan(Scan::prefix("", 1)).await;
-        if !any.map_err(ServiceBackupError::unavailable)?.is_empty() {
-            return Err(source.refusal("already has data"));
+        let any = store.scan(Scan::prefix("", 2)).await;
+        match &any.map_err(ServiceBackupError::unavailable)?[..] {
+            [] => {}
+            // An app has created the store, and has stored nothing in it.
+            [only] if **only == *MARKER => {
+                let deleted = store.journal(MARKER).delete(Expected::Any).await;
+                deleted.map_err(unwritten)?;
+            }
+            _ => return Err(source.refusal("already has data")),
         }
         self.mark(store, 0).await?;
         let is_finished = false;
@@ -272,7 +282,12 @@ impl ServiceBackup {
 
     async fn mark(&self, store: &Store, revision: u64) -> Result<()> {
         let text = self.source().encode()?;
-        let state = NewEvent::new(MARKER_FORMAT.0, MARKER_FORMAT.1, text.as_bytes());
+        // Release 0.1.2 must not serve newer journals, even if the process ends after this write.
+        let version = match revision > 0 && self.newest().1.is_upgraded {
+            true => UPGRADED,
+            false => MARKER_FORMAT.1,
+        };
+        let state = NewEvent::new(MARKER_FORMAT.0, version, text.as_bytes());
         let put = store.journal(MARKER).put(Expected::At(revision), state);
         put.await.map(drop).map_err(unwritten)
     }
@@ -280,7 +295,7 @@ impl ServiceBackup {
     async fn restore_part(&self, store: &Store, part: usize) -> Result<()> {
         let journals = self.fold(part).await?;
         for (number, (pack, block)) in self.blocks(part).into_iter().enumerate() {
-            let mut writes = Vec::new();
+            let (mut writes, mut handles) = (Vec::new(), Vec::new());
             for (change, mut body) in self.read_block(pack, block).await? {
                 let folded = journals.get(&change.journal);
                 if let Some(folded) = folded.filter(|folded| folded.since <= number) {
@@ -288,21 +303,29 @@ impl ServiceBackup {
                         body.snapshots.clear();
                     }
                     let journal = store.journal(change.journal);
-                    journal
-                        .load()
-                        .await
-                        .map_err(ServiceBackupError::unavailable)?;
+                    handles.push(journal.clone());
                     writes.push(write(journal, folded, body));
                 }
             }
+            store
+                .load_all(&handles)
+                .await
+                .map_err(ServiceBackupError::unavailable)?;
             try_join_all(writes).await.map_err(unwritten)?;
         }
         let (name, manifest) = self.newest();
         let part = &manifest.parts[part];
         let mut is_whole = journals.len() as u64 == part.journals;
-        for (name, folded) in &journals {
-            let last = store.journal(name.as_str()).load().await;
-            is_whole &= last.map_err(ServiceBackupError::unavailable)? == folded.summary.end();
+        for page in Vec::from_iter(&journals).chunks(super::frozen::PAGE) {
+            let handles = Vec::from_iter(page.iter().map(|(name, _)| store.journal(name.as_str())));
+            store
+                .load_all(&handles)
+                .await
+                .map_err(ServiceBackupError::unavailable)?;
+            is_whole &= handles
+                .iter()
+                .map(Journal::last_sequence)
+                .eq(page.iter().map(|(_, it)| it.summary.end()));
             tokio::task::coop::consume_budget().await;
         }
         if !is_whole {

@@ -19,6 +19,7 @@ use super::error::{Result, ServiceBackupError};
 use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, PartId, Summary};
 use super::frozen::{Listed, PAGE, Piece, Request, Want};
 use super::names::{Id, Kind, Name};
+use super::upgraded::is_upgraded_journal;
 
 /// The number of parts that are copied at a time.
 const CONCURRENCY: usize = 8;
@@ -161,6 +162,7 @@ impl Taking<'_> {
             service: self.service.to_owned(),
             packs: Vec::new(),
             parts: marks.into_keys().enumerate().map(part).collect(),
+            is_upgraded: parent.is_some_and(|parent| parent.is_upgraded),
         }
     }
 
@@ -192,6 +194,7 @@ impl Taking<'_> {
             cut,
             progress: self.progress,
             has_failed: AtomicBool::new(false),
+            is_upgraded: AtomicBool::new(draft.is_upgraded),
             packer: Mutex::new(Packer {
                 name: *name,
                 written: draft.packs.clone(),
@@ -201,11 +204,12 @@ impl Taking<'_> {
         let parts = stream::iter(marks.into_values().enumerate());
         let parts = parts.map(|(index, mark)| copying.part(index, mark));
         let results: Vec<_> = parts.buffer_unordered(CONCURRENCY).collect().await;
+        let is_upgraded = copying.is_upgraded.into_inner();
         let mut packer = copying.packer.into_inner();
         packer.flush(self.archive).await?;
 
         let (_, draft) = backup.links.last_mut().expect("the draft is the last link");
-        draft.packs = packer.written;
+        (draft.packs, draft.is_upgraded) = (packer.written, is_upgraded);
         let mut outcome = Ok(());
         for result in results {
             match result {
@@ -224,6 +228,7 @@ struct Copying<'a> {
     cut: &'a dyn Cut,
     progress: &'a Progress,
     has_failed: AtomicBool,
+    is_upgraded: AtomicBool,
     packer: Mutex<Packer>,
 }
 
@@ -253,6 +258,9 @@ impl Copying<'_> {
             let page: Vec<Listed> = self.call(&part.id, &request).await?;
             let (is_last, mut wants) = (page.len() < PAGE, VecDeque::new());
             for listed in page {
+                if is_upgraded_journal(&listed.journal) {
+                    self.is_upgraded.store(true, Relaxed);
+                }
                 part.journals += 1;
                 part.events += listed.last - listed.deleted;
                 let known = known.remove(&listed.journal).map(|folded| folded.summary);

@@ -619,3 +619,23 @@ fn chains_expire_as_a_whole_but_never_the_newest() {
         assert_eq!(Name::parse(id(1), text), None);
     }
 }
+
+#[tokio::test]
+async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
+    let service = Service::start(64 << 10).await;
+    for (journal, is_newer) in [("$range/1/timers", false), ("$range/1/timers@2", true)] {
+        service.append(journal, &[b"x"]).await;
+        service.backups().take().await.unwrap();
+        let (backup, store) = (
+            service.archive().open(None).await,
+            open(&SimulatedDisk::seeded(2)).await,
+        );
+        backup
+            .unwrap()
+            .restore_into(&store, |_, _| true)
+            .await
+            .unwrap();
+        assert_eq!(internal::is_upgraded(&store).await.unwrap(), is_newer);
+        assert!(RestoreState::of(&store).await.unwrap().unwrap().is_finished);
+    }
+}

@@ -9,7 +9,7 @@ use treewarden_base::sync::MutexExt;
 use super::files::{Files, OnMiss};
 use super::paging::Missing;
 use super::usage::{Sign, Usage};
-use super::{Index, Journal, PAGE, Run, is_resident};
+use super::{Index, Journal, Located, PAGE, Run, is_resident};
 use crate::Scan;
 use crate::log::scrub::Pacer;
 use crate::log::{Binding, Shared};
@@ -108,6 +108,22 @@ impl Shared {
         };
         let journal = Box::pin(complete(files, number, journal, wanted)).await?;
         Ok(journal.as_ref().map(read))
+    }
+
+    /// Returns the location of a journal's state or newest snapshot, without loading the journal.
+    pub(crate) async fn locate_state(&self, name: &str) -> Result<Option<Located>, StorageError> {
+        let files = {
+            let index = self.index();
+            if let Some(journal) = index.find(name).and_then(|number| index.journal(number)) {
+                return Ok(journal.snapshots[0]);
+            }
+            match &index.paging.files {
+                Some(files) if !index.paging.erased_names.contains(name) => files.clone(),
+                _ => return Ok(None),
+            }
+        };
+        let found = files.named(name).await?;
+        Ok(found.and_then(|(_, journal)| journal.snapshots[0]))
     }
 
     /// Returns the name of a journal, if it exists.

@@ -35,7 +35,7 @@ pub(crate) struct Paging {
     pub(super) evicted: usize,
     held: HashMap<Arc<str>, Held>,
     pub(super) erased: BTreeSet<u64>,
-    erased_names: BTreeSet<Arc<str>>,
+    pub(super) erased_names: BTreeSet<Arc<str>>,
     opened_groups: Vec<Vec<u8>>,
     /// The approximate memory that a checkpoint would free.
     pub(crate) changed_bytes: usize,

@@ -172,8 +172,13 @@ impl Model {
         {
             self.journals.insert(name, new);
         }
-        for (name, expected) in &self.journals {
+        let names = self.journals.keys().map(|name| name.as_str().into());
+        let states = store.states(names.collect()).await.unwrap();
+        assert_eq!(states.len(), self.journals.len());
+        for ((name, expected), state) in self.journals.iter().zip(states) {
             assert_eq!(content(store, name).await.unwrap(), *expected, "{name}");
+            let state = state.map(|it| (it.sequence, it.payload[0]));
+            assert_eq!(state, expected.snapshot, "{name}");
         }
         let (mut scan, mut names) = (Scan::prefix("", 1 + random.below(9) as usize), Vec::new());
         scan.is_backward = random.one_in(2);
@@ -363,7 +368,8 @@ fn long_history_keeps_few_runs_in_memory() {
             .wait()
             .unwrap();
     }
-    assert!(journal.index().journal(0).unwrap().runs.len() < 10);
+    assert_eq!(journal.number(), Some(0));
+    assert!(store.inner.shared.index().journal(0).unwrap().runs.len() < 10);
     let check = |first| {
         let events = block_on(content(&store, "long")).unwrap().events;
         assert!(events.iter().map(|(_, byte)| *byte).eq(first..200));

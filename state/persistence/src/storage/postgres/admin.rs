@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::failure::Failure;
 use super::link::{Attempt, Link};
+use super::rows::tables::ROW_TABLES;
 use super::schema::{Format, Schema, TABLES};
 use super::{Postgres, block_on, format1, format2};
 use crate::storage::{StorageError, StorageErrorKind};
@@ -18,6 +19,20 @@ impl Postgres {
     ///
     /// Fails if the name of the [schema](Self::schema) or of the role is invalid.
     pub fn schema_sql(schema: &str, role: Option<&str>) -> Result<String, StorageError> {
+        Self::script(schema, role, TABLES)
+    }
+
+    /// Like [`schema_sql`](Self::schema_sql), for a schema of format 2 that lacks the tables in which
+    /// an app keeps rows. The script changes no data, and earlier releases can still use the schema.
+    ///
+    /// # Errors
+    ///
+    /// See [`schema_sql`](Self::schema_sql).
+    pub fn upgrade_sql(schema: &str, role: Option<&str>) -> Result<String, StorageError> {
+        Self::script(schema, role, "")
+    }
+
+    fn script(schema: &str, role: Option<&str>, log_tables: &str) -> Result<String, StorageError> {
         let invalid = |text| Failure::Refused(text).into_storage("write the schema's SQL".into());
         let schema = Schema::new(schema).map_err(invalid)?;
         let grants = match role {
@@ -31,13 +46,16 @@ impl Postgres {
                     "GRANT USAGE ON SCHEMA {schema} TO {role};\n\
                      GRANT SELECT ON store TO {role};\n\
                      GRANT SELECT, INSERT, UPDATE, DELETE ON log, file, chunk TO {role};\n\
+                     GRANT SELECT, INSERT, UPDATE, DELETE ON store_head, store_journal, store_entry TO {role};\n\
+                     GRANT SELECT ON store_history TO {role};\n\
+                     GRANT EXECUTE ON FUNCTION rows_write, rows_read, rows_delete TO {role};\n\
                      GRANT EXECUTE ON FUNCTION log_append, log_change, log_list, log_read TO {role};\n\n"
                 )
             }
         };
         Ok(format!(
             "BEGIN;\nCREATE SCHEMA IF NOT EXISTS {schema};\nSET LOCAL search_path = {schema};\n\n\
-             {TABLES}\n{grants}COMMIT;\n"
+             {log_tables}\n{ROW_TABLES}\n{grants}COMMIT;\n"
         ))
     }
 

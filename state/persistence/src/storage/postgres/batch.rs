@@ -36,17 +36,31 @@ const LARGE: usize = 512 << 10;
 /// The next batch starts after this time even if the previous one is still in flight.
 const OVERLAP: Duration = Duration::from_millis(5);
 
-/// The functions of `schema.sql`.
+/// The functions of `schema.sql` and `rows.sql`.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Function {
     Append,
     Change,
     List,
     Read,
+    WriteRows,
+    ReadRows,
+    /// Long reads, which have their own queue so that activations do not wait for them.
+    SearchRows,
+    DeleteRows,
 }
 
 impl Function {
-    const ALL: [Self; 4] = [Self::Append, Self::Change, Self::List, Self::Read];
+    const ALL: [Self; 8] = [
+        Self::Append,
+        Self::Change,
+        Self::List,
+        Self::Read,
+        Self::WriteRows,
+        Self::ReadRows,
+        Self::SearchRows,
+        Self::DeleteRows,
+    ];
 
     fn name(self) -> &'static str {
         match self {
@@ -54,6 +68,9 @@ impl Function {
             Self::Change => "log_change",
             Self::List => "log_list",
             Self::Read => "log_read",
+            Self::WriteRows => "rows_write",
+            Self::ReadRows | Self::SearchRows => "rows_read",
+            Self::DeleteRows => "rows_delete",
         }
     }
 
@@ -74,16 +91,22 @@ pub(super) enum Argument {
     Number(i64),
     Text(Arc<str>),
     Bytes(Arc<[u8]>),
+    /// Any number of elements.
+    Numbers(Vec<i64>),
+    ByteStrings(Vec<Arc<[u8]>>),
+    /// The index of this call in `requests`, this many times.
+    Index(usize),
 }
 
 /// One store's request.
+#[derive(Clone)]
 pub(super) struct Call {
     pub(super) function: Function,
     pub(super) schema: Schema,
     /// An SQL condition. If it is false, the statement fails.
     pub(super) guard: Option<Arc<str>>,
     /// One element for each array that follows the function's parameter `requests`.
-    pub(super) arguments: Vec<Argument>,
+    pub(super) arguments: Arc<[Argument]>,
     /// The approximate number of bytes that the server writes, reads or deletes.
     pub(super) bytes: usize,
 }
@@ -111,7 +134,12 @@ pub(super) struct Batches {
 impl Batches {
     pub(super) fn start(pool: &Arc<Pool>, runtime: &Handle) -> Self {
         let share = (pool.limits.connections / 3).max(1);
-        let queues = Function::ALL.map(|_| {
+        let queues = Function::ALL.map(|function| {
+            let share = if let Function::DeleteRows = function {
+                1
+            } else {
+                share
+            };
             let (queue, calls) = mpsc::channel(4 * CALLS_MAX);
             runtime.spawn(collect(pool.clone(), calls, share));
             queue
@@ -271,15 +299,24 @@ enum Array<'c> {
 impl<'c> Array<'c> {
     fn of(calls: &[&'c Call], index: usize) -> Self {
         let mut array = match calls[0].arguments[index] {
-            Argument::Number(_) => Self::Numbers(Vec::new()),
+            Argument::Number(_) | Argument::Numbers(_) | Argument::Index(_) => {
+                Self::Numbers(Vec::new())
+            }
             Argument::Text(_) => Self::Texts(Vec::new()),
-            Argument::Bytes(_) => Self::Bytes(Vec::new()),
+            Argument::Bytes(_) | Argument::ByteStrings(_) => Self::Bytes(Vec::new()),
         };
-        for call in calls {
+        for (nth, call) in (1..).zip(calls) {
             match (&mut array, &call.arguments[index]) {
                 (Self::Numbers(array), Argument::Number(number)) => array.push(*number),
                 (Self::Texts(array), Argument::Text(text)) => array.push(text),
                 (Self::Bytes(array), Argument::Bytes(bytes)) => array.push(bytes),
+                (Self::Numbers(array), Argument::Numbers(numbers)) => array.extend(numbers),
+                (Self::Numbers(array), Argument::Index(count)) => {
+                    array.resize(array.len() + count, nth)
+                }
+                (Self::Bytes(array), Argument::ByteStrings(all)) => {
+                    array.extend(all.iter().map(|it| &**it))
+                }
                 _ => unreachable!("all calls of a function have arguments of the same types"),
             }
         }

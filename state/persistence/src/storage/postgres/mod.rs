@@ -25,6 +25,7 @@ mod pool;
 mod reading;
 mod registry;
 mod right;
+mod rows;
 mod schema;
 mod server;
 mod service;
@@ -89,6 +90,7 @@ pub struct Postgres {
     retry_timeout: Duration,
     limits: Limits,
     service: Option<PostgresService>,
+    rows: Option<crate::rows::RowOptions>,
     /// Created on first use, or the reason why the options are invalid.
     link: OnceLock<Result<Arc<Link>, Failure>>,
     writer: Writer,
@@ -111,6 +113,7 @@ impl Postgres {
             retry_timeout: RETRY_TIMEOUT,
             limits: LIMITS,
             service: None,
+            rows: None,
             link: OnceLock::new(),
             writer: Writer::default(),
         }

@@ -152,9 +152,13 @@ impl Schema {
         let text = match row.map(|row| row.try_get::<_, i32>(0)).transpose()? {
             Some(1) => return Ok(Some(Format::One)),
             Some(2) => return Ok(Some(Format::Two)),
+            // Format 3 adds rows. The stores that have a log keep format 2.
+            Some(3) if super::rows::tables::exist(client, self).await? => {
+                return Ok(Some(Format::Two));
+            }
             Some(format) => format!(
                 "the tables in the schema {self} need a version that reads format {format}; \
-                 this one reads 1 and 2"
+                 this one reads 1 and 2, and 3 with the table store_head"
             ),
             None => format!("the table {self}.store is empty; restore a backup"),
         };

@@ -298,6 +298,14 @@ impl Storage for Postgres {
         std::sync::Arc::new(super::reading::PostgresReader(self.linked().clone()))
     }
 
+    fn row_backend(&self) -> Option<std::sync::Arc<dyn crate::rows::RowBackend>> {
+        let (options, link) = (self.rows?, self.link().ok()?.clone());
+        Some(std::sync::Arc::new(super::rows::PostgresRows {
+            link,
+            options,
+        }))
+    }
+
     fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
         Some(self)
     }

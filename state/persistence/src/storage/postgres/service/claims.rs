@@ -29,6 +29,8 @@ pub(super) struct Acknowledged {
     /// The file of the last append, and its length. The length is 0 if the file may have shrunk.
     pub(super) file: i64,
     length: i64,
+    /// The number of commits of rows.
+    pub(super) commits: i64,
 }
 
 /// What the server has. The epoch of a missing store is 0.
@@ -98,6 +100,7 @@ mod tests {
                 pending,
                 file: 1,
                 length: 100,
+                commits: 0,
             };
             let found = Found {
                 right: Right { epoch, stamp },

@@ -6,7 +6,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::claims::{Acknowledged, Tracked};
 use super::{Guard, PostgresService};
-use crate::storage::StorageErrorKind::Fenced;
+use crate::storage::StorageErrorKind::{Failed, Fenced};
 use crate::storage::postgres::batch::Function;
 use crate::storage::postgres::failure::Failure;
 use crate::storage::postgres::operations::Change;
@@ -121,6 +121,22 @@ impl Member {
         if let Some(claim) = self.claim.get() {
             claim.acknowledged.locked().changed(change, right);
         }
+    }
+
+    /// Returns the right of the claim, which must have been made, and the known commits of rows.
+    pub(in super::super) fn acknowledged(&self) -> (Right, i64) {
+        let known = self.claim().acknowledged.locked();
+        (known.right, known.commits)
+    }
+
+    /// Records that the server has at least this many commits of the store's rows.
+    pub(in super::super) fn has_commits(&self, commits: u64) {
+        let mut acknowledged = self.claim().acknowledged.locked();
+        acknowledged.commits = acknowledged.commits.max(commits.cast_signed());
+    }
+
+    pub(in super::super) fn revoke(&self, cause: &str) {
+        self.service.0.revoke(self.claim(), Failed, cause);
     }
 
     /// Returns the claim, once there is one.

@@ -118,6 +118,17 @@ impl PostgresService {
         storage.unlinked()
     }
 
+    /// Like [`attach`](Self::attach), for a store that may keep its journals in rows.
+    #[must_use]
+    pub fn attach_with_rows(
+        &self,
+        mut storage: Postgres,
+        options: crate::rows::RowOptions,
+    ) -> Postgres {
+        storage.rows = Some(options);
+        self.attach(storage)
+    }
+
     /// Returns a refusal if the schema belongs to a service of another name. It changes nothing.
     pub async fn conflict(&self) -> Result<Option<String>, StorageError> {
         let reading = self.0.link.request(|Attempt { link, .. }| async move {

@@ -9,7 +9,7 @@
 //! | `mark` | The [`Owner`], and then a line for each store that was confirmed after a restart |
 //! | `epoch` | A contender for the schema makes it odd, and a running owner makes it even |
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio_postgres::Client;
@@ -22,6 +22,7 @@ use crate::storage::postgres::failure::Failure;
 use crate::storage::postgres::format1::{DURABLY, here};
 use crate::storage::postgres::link::Link;
 use crate::storage::postgres::right::{Right, new_stamp};
+use crate::storage::postgres::rows::tables;
 use crate::storage::postgres::schema::Schema;
 
 /// The name of the row.
@@ -157,7 +158,15 @@ impl<'a> Tables<'a> {
             "SELECT FROM pg_catalog.pg_index WHERE indisprimary AND indrelid IN \
              (to_regclass('{schema}.log'), to_regclass('{schema}.file'), to_regclass('{schema}.chunk'))"
         );
-        Ok(self.execute(keys, &[]).await? == 3)
+        Ok(self.execute(keys, &[]).await? == 3
+            && !tables::lack_indexes(self.client, schema).await?)
+    }
+
+    /// Returns the number of commits of each store that has rows.
+    pub(super) async fn commits(&self) -> Result<BTreeMap<String, i64>, Failure> {
+        Ok(BTreeMap::from_iter(
+            tables::commits(self.client, self.schema).await?,
+        ))
     }
 
     pub(super) async fn are_empty(&self) -> Result<bool, Failure> {

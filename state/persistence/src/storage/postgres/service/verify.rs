@@ -243,8 +243,13 @@ impl Service {
             .map(|(name, claim)| (&**name, *claim.acknowledged.locked()))
             .collect();
         let (found, mut lost) = (tables.find(&stores).await?, 0);
-        for ((claim, (_, acknowledged)), found) in claims.values().zip(stores).zip(found) {
-            lost += usize::from(acknowledged.is_lost(found));
+        let commits = match stores.iter().any(|(_, it)| it.commits > 0) {
+            true => tables.commits().await?,
+            false => Default::default(),
+        };
+        for ((claim, (name, acknowledged)), found) in claims.values().zip(stores).zip(found) {
+            let lacks_rows = commits.get(name).copied().unwrap_or(0) < acknowledged.commits;
+            lost += usize::from(lacks_rows || acknowledged.is_lost(found));
             // A process that was replaced must not reopen the store and fence its successor.
             if found.right.epoch > acknowledged.right.epoch {
                 self.revoke(claim, Fenced, FENCED);

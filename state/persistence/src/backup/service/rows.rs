@@ -1,0 +1,241 @@
+//! [`FrozenRows`]: reads the journals of a store with rows as they were at one position.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex};
+
+use bytes::Bytes;
+use treewarden_base::sync::MutexExt;
+
+use super::format::Value;
+use super::frozen::{BLOCK_BYTES, Contents, Listed, Outline, PAGE, Piece, Want, read_piece};
+use super::restoring::MARKER;
+use crate::log::{ReadError, Shared};
+use crate::rows::head::Head;
+use crate::rows::read::{RESPONSE_BYTES, ReadAhead, heads, missing};
+use crate::rows::{Entry, JournalRow, Select, Span, Table};
+
+/// The assumed size of an event, because a head does not have the sizes.
+const EVENT_BYTES: u64 = 1024;
+
+/// Returns what stands for the segment of a position in a backup. It never falls as positions rise.
+pub(super) fn age_class(position: u64) -> u32 {
+    (position >> 6).try_into().unwrap_or(u32::MAX)
+}
+
+pub(super) struct FrozenRows {
+    shared: Arc<Shared>,
+    table: Arc<Table>,
+    pub(super) position: u64,
+    /// Whether the store has all ranges.
+    is_divided: bool,
+    listings: Mutex<BTreeMap<u16, Listing>>,
+}
+
+#[derive(Default)]
+struct Listing {
+    /// The journal number at which the page with each offset starts.
+    starts: BTreeMap<usize, u64>,
+    /// The last page, from which the backup reads.
+    page: Arc<HashMap<Arc<str>, Head>>,
+}
+
+impl FrozenRows {
+    pub(super) fn new(shared: &Arc<Shared>, table: &Arc<Table>, is_divided: bool) -> Self {
+        let position = shared.index().position;
+        Self {
+            shared: shared.clone(),
+            table: table.clone(),
+            position,
+            is_divided,
+            listings: Mutex::default(),
+        }
+    }
+
+    pub(super) async fn list(&self, range: u16, offset: usize) -> Result<Vec<Listed>, String> {
+        let start = self
+            .listings
+            .locked()
+            .entry(range)
+            .or_default()
+            .starts
+            .get(&offset)
+            .copied();
+        let mut first = start
+            .or((offset == 0).then_some(0))
+            .ok_or("a page of journals was skipped")?;
+        let mut page = Vec::new();
+        while page.len() < PAGE {
+            let limit = (PAGE - page.len()).max(PAGE / 4);
+            let select = match self.is_divided {
+                true => Select::Part {
+                    first,
+                    limit,
+                    part: range,
+                },
+                false => Select::Page {
+                    first,
+                    limit,
+                    prefix: "".into(),
+                },
+            };
+            let found = heads(&*self.table.backend, select, self.position).await;
+            let found = found.map_err(|error| format!("failed to list the journals: {error}"))?;
+            let last = found
+                .get(limit - 1)
+                .filter(|(row, _)| row.created < self.position);
+            let next = last.map(|(row, _)| row.number + 1);
+            page.extend(
+                found.into_iter().filter(|(row, head)| {
+                    (head.last > 0 || !head.has_entries) && self.includes(row)
+                }),
+            );
+            let Some(next) = next else { break };
+            first = next;
+        }
+        if self.shared.floor() > self.position {
+            return Err("the store has changed too much since the backup began".into());
+        }
+        if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
+            return Err(missing(&row.name, 1).to_string());
+        }
+        page.truncate(PAGE);
+        let mut listings = self.listings.locked();
+        let listing = listings.entry(range).or_default();
+        listing.starts.extend(
+            page.last()
+                .map(|(row, _)| (offset + page.len(), row.number + 1)),
+        );
+        listing.page = Arc::new(
+            page.iter()
+                .map(|(row, head)| (row.name.clone(), *head))
+                .collect(),
+        );
+        Ok(page.iter().map(|(row, head)| listed(row, head)).collect())
+    }
+
+    fn includes(&self, row: &JournalRow) -> bool {
+        let is_local = *row.name == *MARKER || row.name.starts_with("$follower/");
+        let placement = self.table.backend.options().placement;
+        !is_local
+            && row.created < self.position
+            && !row.is_erased_before(self.position)
+            && placement(&row.name).is_some()
+    }
+
+    pub(super) async fn read(&self, range: u16, wants: &[Want]) -> Result<Piece, String> {
+        let page = self
+            .listings
+            .locked()
+            .entry(range)
+            .or_default()
+            .page
+            .clone();
+        let mut upcoming = Vec::new();
+        for want in wants {
+            let head = page
+                .get(&*want.journal)
+                .ok_or("a journal is not on the current page")?;
+            let Outline { deleted, last, .. } = outline(head);
+            upcoming.push(Span::events(
+                head.number,
+                want.skipped().max(deleted) + 1,
+                last,
+            ));
+            upcoming.extend(head.values());
+        }
+        read_piece(
+            &mut Excerpt {
+                frozen: self,
+                page,
+                ahead: ReadAhead::new(upcoming),
+            },
+            wants,
+        )
+        .await
+    }
+}
+
+fn outline(head: &Head) -> Outline {
+    let (deleted, last) = match head.state() {
+        None => (head.deleted(), head.last),
+        // A journal that was migrated to a state still has its events.
+        Some(state) => {
+            let deleted = head.deleted().min(state.first - 1);
+            (deleted, head.last_event.max(deleted))
+        }
+    };
+    let bytes = (last - deleted).saturating_mul(EVENT_BYTES);
+    Outline {
+        number: head.number,
+        deleted,
+        last,
+        is_state: head.state().is_some(),
+        bytes,
+    }
+}
+
+fn listed(row: &JournalRow, head: &Head) -> Listed {
+    let Outline { deleted, last, .. } = outline(head);
+    Listed {
+        journal: row.name.to_string(),
+        deleted,
+        last,
+        snapshots: head
+            .values()
+            .map(|it| (it.first, it.position.map_or(u32::MAX, age_class)))
+            .collect(),
+        oldest_segment: Some(age_class(row.created)),
+    }
+}
+
+/// The journals of one request.
+struct Excerpt<'a> {
+    frozen: &'a FrozenRows,
+    page: Arc<HashMap<Arc<str>, Head>>,
+    ahead: ReadAhead,
+}
+
+impl Excerpt<'_> {
+    async fn values(&mut self, span: Span, spent: usize) -> Result<Vec<Value>, ReadError> {
+        let FrozenRows { shared, table, .. } = self.frozen;
+        let bytes = BLOCK_BYTES
+            .saturating_sub(spent)
+            .clamp(RESPONSE_BYTES / 16, RESPONSE_BYTES);
+        let entries = self
+            .ahead
+            .read(shared, &*table.backend, span, bytes)
+            .await?;
+        let value = |it: Entry| Value {
+            name: it.name.to_string(),
+            version: it.version,
+            payload: Bytes::copy_from_slice(&it.payload),
+        };
+        Ok(entries.into_iter().map(value).collect())
+    }
+}
+
+impl Contents for Excerpt<'_> {
+    async fn open(&mut self, journal: &str, _: usize) -> Result<Option<Outline>, ReadError> {
+        Ok(self.page.get(journal).map(outline))
+    }
+
+    async fn events(&mut self, span: Span, spent: usize) -> Result<Vec<Value>, ReadError> {
+        self.values(span, spent).await
+    }
+
+    async fn snapshots(
+        &mut self,
+        journal: &str,
+        spent: usize,
+    ) -> Result<Vec<(u64, Value)>, ReadError> {
+        let mut values = Vec::new();
+        for span in Vec::from_iter(self.page[journal].values()) {
+            let value = self.values(span, spent).await?.pop();
+            values.push((
+                span.first,
+                value.ok_or_else(|| missing(&journal.into(), span.first))?,
+            ));
+        }
+        Ok(values)
+    }
+}

@@ -1,0 +1,253 @@
+//! Follows a store that has rows: first its journals as they were when the reader began, and then
+//! its changes by position.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+
+use super::batch::Batch;
+use super::selection::Filter;
+use super::tail::{gone, segment_at};
+use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
+use crate::ReadError;
+use crate::log::Shared;
+use crate::rows::read::{PAGE, ReadAhead, heads, missing};
+use crate::rows::{END, EntryKind, Query, Request, Select, Span, Table};
+
+/// Returns the segment of a position, unless the sweep may have deleted entries that a reader at
+/// that position needs.
+pub(super) fn retained(shared: &Shared, position: u64) -> Result<u32, FollowError> {
+    Ok(segment_at(shared, position)
+        .ok_or_else(|| gone(shared, position))?
+        .0)
+}
+
+/// Adds whole transactions from `position` on to a batch, and returns the position after them.
+pub(super) async fn read_changes(
+    shared: &Shared,
+    table: &Table,
+    filter: &mut Filter,
+    position: u64,
+    batch: &mut Batch,
+) -> Result<u64, FollowError> {
+    let end = shared.index().position;
+    if position >= end {
+        return Ok(position);
+    }
+    let changes = Request::Changes {
+        positions: position..end,
+        prefix: filter.follow.prefix(),
+        bytes: BATCH_BYTES,
+    };
+    let mut found = table
+        .backend
+        .read(Query(changes))
+        .await
+        .map_err(ReadError::from)?;
+    retained(shared, position)?;
+    found.entries.sort_by_key(|it| (it.position, it.ordinal));
+    found
+        .journals
+        .retain(|it| filter.follow.has_journal(&it.name));
+    let names: HashMap<_, _> = found
+        .journals
+        .iter()
+        .map(|it| (it.number, &it.name))
+        .collect();
+    for entry in &found.entries {
+        let Some(&name) = names.get(&entry.journal) else {
+            continue;
+        };
+        entry.verify(shared)?;
+        if entry.kind == EntryKind::Erased {
+            if filter.follow.with_deletions {
+                batch.add_deletion((entry.journal, name), (entry.position, entry.sequence + 1));
+            }
+        } else if entry.kind == EntryKind::Event || filter.has_states(shared).await? {
+            let place = (entry.position, entry.sequence);
+            batch.add(
+                shared,
+                filter,
+                (entry.journal, name),
+                place,
+                &entry.record(shared),
+            );
+        }
+        if batch.written_ms == 0 && !batch.is_empty() {
+            batch.written_ms = entry.written_ms;
+        }
+    }
+    Ok(found.reached)
+}
+
+/// The events and states that existed at the position `begun`, and are still to be read.
+#[derive(Debug)]
+pub(super) struct ExistingRows {
+    begun: u64,
+    listed: VecDeque<(Arc<str>, Span)>,
+    /// The journal and the sequence number at which the next page starts.
+    unlisted: Option<(u64, u64)>,
+    /// The estimated number of events in the unlisted journals.
+    estimate: u64,
+    ahead: ReadAhead,
+}
+
+impl ExistingRows {
+    pub(super) fn new(begun: u64, next: (u64, u64)) -> Self {
+        Self {
+            begun,
+            listed: VecDeque::new(),
+            unlisted: Some(next),
+            estimate: 0,
+            ahead: ReadAhead::default(),
+        }
+    }
+
+    pub(super) fn next(&self) -> Option<(u64, u64)> {
+        self.listed
+            .front()
+            .map(|(_, span)| (span.journal, span.first))
+            .or(self.unlisted)
+    }
+
+    pub(super) fn left(&self) -> u64 {
+        self.estimate
+            + self
+                .listed
+                .iter()
+                .map(|(_, span)| span.last + 1 - span.first)
+                .sum::<u64>()
+    }
+
+    pub(super) async fn read(
+        &mut self,
+        shared: &Shared,
+        table: &Table,
+        filter: &mut Filter,
+        batch: &mut Batch,
+    ) -> Result<(), FollowError> {
+        self.list(shared, table, filter).await?;
+        let mut seen = 0;
+        while seen < BATCH_EVENTS
+            && batch.size() < BATCH_BYTES
+            && let Some((name, span)) = self.listed.front_mut()
+        {
+            let entries = self
+                .ahead
+                .read(shared, &*table.backend, *span, BATCH_BYTES)
+                .await?;
+            for entry in &entries {
+                let place = (entry.journal, entry.sequence);
+                batch.add(
+                    shared,
+                    filter,
+                    (entry.journal, name),
+                    place,
+                    &entry.record(shared),
+                );
+            }
+            seen += entries.len();
+            span.first += entries.len() as u64;
+            if entries.is_empty() {
+                retained(shared, self.begun)?;
+                span.first = after_gap(table, filter, name, *span).await?;
+            }
+            if span.first > span.last {
+                self.listed.pop_front();
+            }
+        }
+        self.list(shared, table, filter).await
+    }
+
+    /// Lists the next journals with something to read, unless some are listed.
+    async fn list(
+        &mut self,
+        shared: &Shared,
+        table: &Table,
+        filter: &mut Filter,
+    ) -> Result<(), FollowError> {
+        while self.listed.is_empty()
+            && let Some((first, sequence)) = self.unlisted
+        {
+            let select = Select::Page {
+                first,
+                limit: PAGE,
+                prefix: filter.follow.prefix(),
+            };
+            let page = heads(&*table.backend, select, self.begun)
+                .await
+                .map_err(ReadError::from)?;
+            let end = shared.index().next_number;
+            let last = page
+                .last()
+                .filter(|(row, _)| row.created < self.begun && row.number + 1 < end);
+            (self.unlisted, self.estimate) = (last.map(|(row, _)| (row.number + 1, 0)), 0);
+            for (row, head) in page {
+                if row.is_erased_before(self.begun) || !filter.follow.has_journal(&row.name) {
+                    continue;
+                }
+                if !head.has_entries && (1..self.begun).contains(&row.created) {
+                    retained(shared, self.begun)?;
+                    return Err(missing(&row.name, 1).into());
+                }
+                let mut span = head
+                    .state()
+                    .unwrap_or(Span::events(row.number, 1, head.last));
+                if row.number == first {
+                    span.first = span.first.max(sequence);
+                }
+                let is_followed =
+                    span.kind == EntryKind::Event || filter.has_states(shared).await?;
+                if span.kind == EntryKind::Event {
+                    span.first = after_deleted(filter, &row.name, span.first, head.deleted())?;
+                }
+                if is_followed && span.first <= span.last {
+                    self.listed.push_back((row.name, span));
+                }
+            }
+            if let Some((next, _)) = self.unlisted {
+                self.estimate = self.left().saturating_mul(end - next) / (next - first);
+            }
+            self.ahead = ReadAhead::new(self.listed.iter().map(|(_, span)| *span));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the event at which a reader continues that needs the event `next`.
+fn after_deleted(
+    filter: &Filter,
+    journal: &Arc<str>,
+    next: u64,
+    deleted: u64,
+) -> Result<u64, FollowError> {
+    match next > deleted || filter.follow.without_deleted {
+        true => Ok(next.max(deleted + 1)),
+        false => Err(FollowError::Deleted {
+            journal: journal.clone(),
+            first: deleted + 1,
+        }),
+    }
+}
+
+/// Explains a missing entry. A converted log may have dropped what was deleted or replaced after the
+/// reader began.
+async fn after_gap(
+    table: &Table,
+    filter: &Filter,
+    name: &Arc<str>,
+    span: Span,
+) -> Result<u64, FollowError> {
+    let current = heads(&*table.backend, Select::Named(vec![name.clone()]), END).await;
+    match current
+        .map_err(ReadError::from)?
+        .pop()
+        .filter(|(row, _)| row.number == span.journal)
+    {
+        None => Ok(END),
+        Some((_, head)) if head.state().is_some_and(|it| it.first > span.last) => Ok(END),
+        Some((_, head)) if head.deleted() >= span.first => {
+            after_deleted(filter, name, span.first, head.deleted())
+        }
+        Some(_) => Err(missing(name, span.first).into()),
+    }
+}

@@ -1,0 +1,430 @@
+//! [`RowWriter`]: turns many transactions into one commit. Readers see nothing before it is durable.
+
+use std::borrow::Borrow;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::{Duration, Instant};
+
+use treewarden_base::env;
+use treewarden_base::sync::MutexExt;
+
+use super::head::Head;
+use super::header::{Header, Segment};
+use super::old_log::OldLog;
+use super::{Commit, Entry, EntryKind, JournalRow, Table};
+use crate::log::compose::{Kept, check_expected};
+use crate::log::format::entry::{Kind, Record};
+use crate::log::{
+    AppendError, Binding, Committed, Ended, Outcome, Shared, Target, Transaction, Write, now_ms,
+};
+use crate::storage::{Epoch, StorageError, StorageErrorKind};
+
+/// A segment also ends with the first commit after this time, so that a quiet store is swept.
+const SEGMENT_AGE_MAX: Duration = Duration::from_secs(600);
+
+/// Beyond this many segments, each has at least that fraction of the retained bytes. This keeps the
+/// header small.
+const SEGMENTS: usize = 16;
+
+pub(crate) struct RowWriter {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) epoch: Epoch,
+    pub(crate) ended: Option<Ended>,
+    pub(crate) is_sweep_due: bool,
+    table: Arc<Table>,
+    header: Header,
+    segment_begun: Instant,
+    old_log: OldLog,
+}
+
+/// The entries of a commit, in the order of their transactions.
+#[derive(Default)]
+pub(super) struct NewEntries {
+    pub(super) entries: Vec<Entry>,
+    pub(super) position: u64,
+    pub(super) written_ms: u64,
+}
+
+impl NewEntries {
+    /// Adds an entry without a payload.
+    pub(super) fn mark(&mut self, journal: u64, kind: EntryKind, sequence: u64) {
+        self.push((journal, kind, sequence), Arc::default(), 0, &[]);
+    }
+
+    /// Adds an entry for each record. Returns `None` if the records are malformed.
+    pub(super) fn add(
+        &mut self,
+        shared: &Shared,
+        (journal, kind, mut sequence): (u64, EntryKind, u64),
+        mut records: &[u8],
+    ) -> Option<()> {
+        let types = shared.types();
+        while !records.is_empty() {
+            let record = Record::take(&mut records)?;
+            let name = types.name(record.kind)?.clone();
+            self.push(
+                (journal, kind, sequence),
+                name,
+                record.version,
+                record.payload,
+            );
+            sequence += 1;
+        }
+        Some(())
+    }
+
+    fn push(
+        &mut self,
+        (journal, kind, sequence): (u64, EntryKind, u64),
+        name: Arc<str>,
+        version: u32,
+        payload: &[u8],
+    ) {
+        let previous = self
+            .entries
+            .last()
+            .filter(|it| it.position == self.position);
+        let mut entry = Entry {
+            journal,
+            kind,
+            sequence,
+            position: self.position,
+            ordinal: previous.map_or(0, |it| it.ordinal + 1),
+            written_ms: self.written_ms,
+            name,
+            version,
+            checksum: 0,
+            payload: payload.into(),
+        };
+        entry.checksum = entry.expected_checksum();
+        self.entries.push(entry);
+    }
+}
+
+/// A commit that is being composed.
+struct Draft<'w, 't> {
+    writer: &'w RowWriter,
+    header: Header,
+    heads: HashMap<&'t Arc<str>, Option<Head>>,
+    journals: BTreeMap<u64, JournalRow>,
+    new: NewEntries,
+    kept: Vec<Kept<'t>>,
+}
+
+impl RowWriter {
+    pub(super) fn new(
+        shared: Arc<Shared>,
+        table: Arc<Table>,
+        epoch: Epoch,
+        header: Header,
+        old_log: OldLog,
+    ) -> Self {
+        let writer = Self {
+            shared,
+            epoch,
+            ended: None,
+            is_sweep_due: true,
+            table,
+            header,
+            segment_begun: env::now(),
+            old_log,
+        };
+        writer.publish(HashMap::new(), Vec::new());
+        writer
+    }
+
+    pub(crate) fn position(&self) -> u64 {
+        self.header.position
+    }
+
+    pub(crate) fn has_old_log(&self) -> bool {
+        self.ended.is_none() && !self.old_log.is_empty()
+    }
+
+    /// Removes at least this many bytes of a converted log.
+    pub(crate) async fn remove_old_log(&mut self, bytes: u64) {
+        if self.has_old_log()
+            && let Err(error) = Box::pin(self.old_log.remove(bytes)).await
+        {
+            self.ended = Some(Ended::new(error));
+        }
+    }
+
+    /// Writes the transactions that pass their checks, and returns one outcome for each.
+    pub(crate) async fn commit<T: Borrow<Transaction>>(&mut self, all: &[T]) -> Vec<Outcome> {
+        let all: Vec<&Transaction> = all.iter().map(T::borrow).collect();
+        let is_requested = all
+            .iter()
+            .any(|it| matches!(it, Transaction::InNewSegment(_)));
+        // A purge requests a segment, and must leave no file of the log.
+        if is_requested || self.old_log.is_due() {
+            self.remove_old_log(if is_requested { u64::MAX } else { 1 })
+                .await;
+        }
+        if self.ended.is_none()
+            && let Err(error) = self.load(&all).await
+        {
+            self.ended = Some(Ended::new(error));
+        }
+        if let Some(error) = self.ended.as_ref().map(Ended::refusal) {
+            return all.iter().map(|it| it.refuse(&error)).collect();
+        }
+        if all.iter().all(|it| it.writes().is_empty()) {
+            return vec![Ok(Committed::NOTHING); all.len()];
+        }
+
+        let mut draft = Draft {
+            writer: self,
+            header: self.header.clone(),
+            heads: HashMap::with_capacity(all.len()),
+            journals: BTreeMap::new(),
+            new: NewEntries {
+                written_ms: now_ms(),
+                ..NewEntries::default()
+            },
+            kept: Vec::new(),
+        };
+        let mut outcomes = Vec::from_iter(
+            all.iter()
+                .map(|it| draft.add(it).or_else(|error| it.refuse(&error))),
+        );
+        let Draft {
+            mut header,
+            heads,
+            journals,
+            new,
+            kept,
+            ..
+        } = draft;
+        if header == self.header {
+            return outcomes;
+        }
+        let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
+        header.swept = self.table.swept.load(Relaxed);
+        let commit = Commit {
+            journals: journals.into_values().collect(),
+            entries: new.entries,
+            ..header.next_commit()
+        };
+
+        if let Err(error) = self.table.backend.write(commit).await {
+            // Handles have seen the numbers of the new journals.
+            self.header.next_journal = header.next_journal;
+            let error = self.fail(error);
+            for (outcome, transaction) in outcomes.iter_mut().zip(all) {
+                if outcome.is_ok() && (self.ended.is_some() || !transaction.writes().is_empty()) {
+                    *outcome = transaction.refuse(&error);
+                }
+            }
+            return outcomes;
+        }
+        if ends_segment || env::since(self.segment_begun) >= SEGMENT_AGE_MAX {
+            (self.is_sweep_due, self.segment_begun) = (true, env::now());
+        }
+        self.header = header;
+        self.publish(heads, kept);
+        outcomes
+    }
+
+    async fn load(&self, all: &[&Transaction]) -> Result<(), StorageError> {
+        if let Some(error) = self.table.fenced.get() {
+            return Err(error.clone());
+        }
+        let bindings = all
+            .iter()
+            .flat_map(|it| named(it))
+            .map(|(binding, _)| binding)
+            .collect();
+        self.table.load(&self.shared, bindings).await
+    }
+
+    fn fail(&mut self, error: StorageError) -> AppendError {
+        if error.kind == StorageErrorKind::Full {
+            return AppendError::Full(error);
+        }
+        match self.ended.insert(Ended::new(error.clone())) {
+            Ended::Fenced(_) => AppendError::Fenced(error),
+            _ => AppendError::Unknown(error),
+        }
+    }
+
+    /// Counts entries toward the current segment. Returns whether a new segment follows them.
+    fn extend_segment(&self, header: &mut Header, entries: &[Entry], is_requested: bool) -> bool {
+        let retained: u64 = header.segments.iter().map(|it| it.bytes).sum();
+        let bytes_min = if header.segments.len() > SEGMENTS {
+            retained / SEGMENTS as u64
+        } else {
+            0
+        };
+        let current = header
+            .segments
+            .last_mut()
+            .expect("an open store has a segment");
+        current.bytes += entries.iter().map(|it| it.size() as u64).sum::<u64>();
+        let is_due = current.bytes >= self.table.backend.options().segment_bytes
+            || env::since(self.segment_begun) >= SEGMENT_AGE_MAX;
+        let ends = is_requested || is_due && current.bytes > bytes_min;
+        if ends {
+            let number = current.number + 1;
+            header.segments.push(Segment::new(number, header.position));
+        }
+        ends
+    }
+
+    fn publish(&self, changed: HashMap<&Arc<str>, Option<Head>>, kept: Vec<Kept<'_>>) {
+        let (mut heads, header) = (self.table.heads.locked(), &self.header);
+        let mut index = self.shared.index();
+        changed
+            .into_iter()
+            .for_each(|(name, head)| heads.set(name, head));
+        kept.into_iter()
+            .for_each(|(recent, write, last)| recent.locked().add(write, last));
+        (heads.total, index.position, index.next_number) =
+            (header.journals, header.position, header.next_journal);
+        if !index
+            .begun()
+            .keys()
+            .eq(header.segments.iter().map(|it| &it.number))
+        {
+            header
+                .segments
+                .iter()
+                .for_each(|it| index.begin(it.number, it.first));
+            header
+                .segments
+                .iter()
+                .rev()
+                .skip(1)
+                .for_each(|it| index.finish(it.number, it.garbage));
+            index.oldest = header.segments[0].number.into();
+            index.take_retired();
+        }
+    }
+}
+
+/// Estimates the size of the entries that a write makes obsolete.
+fn garbage_of(write: &Write, head: &Head) -> u64 {
+    let events = |last: u64| {
+        last.saturating_sub(head.deleted())
+            .saturating_mul(Entry::OVERHEAD as u64)
+    };
+    match write.kind {
+        Kind::State | Kind::Snapshot if head.values().next().is_some() => {
+            (Entry::OVERHEAD + write.records.len()) as u64
+        }
+        Kind::Deleted => events(write.sequence),
+        Kind::Erased => events(head.last_event) + 2 * Entry::OVERHEAD as u64,
+        _ => 0,
+    }
+}
+
+fn named(transaction: &Transaction) -> impl Iterator<Item = (&Binding, &Write)> {
+    transaction
+        .writes()
+        .iter()
+        .filter_map(|write| match &write.target {
+            Target::Named(binding) => Some((&**binding, write)),
+            _ => None,
+        })
+}
+
+impl<'t> Draft<'_, 't> {
+    fn head(&mut self, name: &'t Arc<str>) -> &mut Option<Head> {
+        self.heads
+            .entry(name)
+            .or_insert_with(|| self.writer.table.head(name))
+    }
+
+    fn add(&mut self, transaction: &'t Transaction) -> Outcome {
+        transaction.check()?;
+        match transaction.writes() {
+            [] => return Ok(Committed::NOTHING),
+            [
+                Write {
+                    kind: Kind::Retired,
+                    sequence: oldest @ 1..,
+                    ..
+                },
+            ] => {
+                self.header
+                    .segments
+                    .retain(|it| u64::from(it.number) >= *oldest);
+                return Ok(Committed::NOTHING);
+            }
+            _ => {}
+        }
+        for (binding, write) in named(transaction) {
+            let found = self
+                .head(&binding.name)
+                .map(|head| (head.number, head.last));
+            check_expected(found, binding, write)?;
+        }
+        let (position, mut sequence) = (self.header.position, 0);
+        (self.new.position, self.header.position) = (position, position + 1);
+        for (binding, write) in named(transaction) {
+            sequence = self.write(binding, write);
+            if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
+                self.kept.push((recent, write, sequence));
+            }
+        }
+        Ok(Committed { position, sequence })
+    }
+
+    /// Adds a write that has passed its check, and returns the last sequence number of its journal.
+    fn write(&mut self, binding: &'t Binding, write: &Write) -> u64 {
+        let found = *self.head(&binding.name);
+        let mut head = found.unwrap_or(Head::new(self.header.next_journal));
+        let (number, position, start) = (head.number, self.new.position, self.new.entries.len());
+        let row = || JournalRow {
+            number,
+            name: binding.name.clone(),
+            created: position,
+            erased: None,
+        };
+        if found.is_none() {
+            self.header.next_journal += 1;
+            self.header.journals += 1;
+            self.journals.insert(number, row());
+            binding.see(number);
+        }
+        if let Some(current) = self.header.segments.last_mut() {
+            current.garbage = current.garbage.saturating_add(garbage_of(write, &head));
+        }
+        let mut add = |kind, first| {
+            let added = self
+                .new
+                .add(&self.writer.shared, (number, kind, first), &write.records);
+            added.expect("this store has encoded the records");
+        };
+        match write.kind {
+            Kind::Events => add(EntryKind::Event, head.last + 1),
+            Kind::State => add(EntryKind::State, head.last + 1),
+            Kind::Snapshot => add(EntryKind::Snapshot, write.sequence),
+            Kind::Deleted if write.sequence <= head.deleted() => {}
+            Kind::Journal if write.count == 0 => {
+                self.new.mark(number, EntryKind::Reached, write.sequence)
+            }
+            Kind::Deleted | Kind::Journal => {
+                self.new.mark(number, EntryKind::Trimmed, write.sequence)
+            }
+            Kind::Erased => {
+                self.new.mark(number, EntryKind::Erased, head.last);
+                self.journals.entry(number).or_insert_with(row).erased = Some(position);
+                self.header.journals = self.header.journals.saturating_sub(1);
+                *self.head(&binding.name) = None;
+                return 0;
+            }
+            Kind::Type | Kind::Retired => unreachable!("they belong to no journal"),
+        }
+        // A journal without entries would look damaged.
+        if found.is_none() && self.new.entries.len() == start {
+            self.new.mark(number, EntryKind::Reached, 0);
+        }
+        self.new.entries[start..]
+            .iter()
+            .for_each(|entry| head.apply(entry));
+        *self.head(&binding.name) = Some(head);
+        head.last
+    }
+}

@@ -1,0 +1,422 @@
+//! Converts the log of a running store to rows.
+//!
+//! 1. Copy the log from its start, like a follower. Each commit records how far the copy is.
+//! 2. Compare every journal, through the log's index, with its rows.
+//! 3. Copy what was appended in the meantime, and read it back.
+//! 4. Stop the log, copy the rest, and create the marker. Until then, only the log counts.
+//! 5. The next opening deletes the log.
+//!
+//! The ID, histories, positions, segments and journal numbers stay the same, so cursors stay valid.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use treewarden_base::env;
+
+use super::commit::NewEntries;
+use super::header::{Header, Segment};
+use super::read::RESPONSE_BYTES;
+use super::verify::verify;
+use super::{Commit, Entry, EntryKind, Garbage, JournalRow, Query, Request, RowBackend, Span};
+use crate::Store;
+use crate::follow::FollowError;
+use crate::follow::tail::{Frame, Tail, Visit};
+use crate::log::format::entry::Kind;
+use crate::log::format::varint;
+use crate::log::index::pinned::Pinned;
+use crate::log::{ReadError, Shared};
+use crate::storage::{StorageError, StorageErrorKind};
+
+/// Appends continue until this many positions are left.
+const LAST_POSITIONS: u64 = 256;
+
+const REPORT_EVERY: Duration = Duration::from_secs(5);
+
+/// The reason why a conversion has not finished. No data is lost.
+#[derive(Debug, thiserror::Error)]
+pub enum ConvertError {
+    /// A retry continues the conversion.
+    #[error("{0}")]
+    Interrupted(String),
+    /// The log is damaged, or the rows differed from it. The rows have been deleted.
+    #[error("{0}")]
+    Rejected(String),
+}
+
+impl From<StorageError> for ConvertError {
+    fn from(error: StorageError) -> Self {
+        Self::Interrupted(error.to_string())
+    }
+}
+
+impl From<ReadError> for ConvertError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Storage(error) => error.into(),
+            error => Self::Rejected(error.to_string()),
+        }
+    }
+}
+
+impl From<FollowError> for ConvertError {
+    fn from(error: FollowError) -> Self {
+        match error {
+            FollowError::Read(error) => error.into(),
+            error => Self::Interrupted(error.to_string()),
+        }
+    }
+}
+
+/// Not part of the public API.
+#[doc(hidden)]
+impl Store {
+    /// Returns whether the journals are stored as rows.
+    #[must_use]
+    pub fn has_rows(&self) -> bool {
+        self.inner.shared.rows.is_some()
+    }
+
+    /// Returns whether this is a log whose storage can also hold rows.
+    #[must_use]
+    pub fn can_convert_to_rows(&self) -> bool {
+        self.inner.convertible.is_some()
+    }
+
+    /// Converts the store while it serves, and then revokes this opening. The appends that are
+    /// pending at that moment fail with `Closed`. The future may be dropped at any time.
+    pub async fn convert_to_rows(&self) -> Result<(), ConvertError> {
+        let (store, Some(backend)) = (self.clone(), self.inner.convertible.clone()) else {
+            return Ok(());
+        };
+        self.run_compaction(async move {
+            backend
+                .create_tables()
+                .await?
+                .map_err(ConvertError::Interrupted)?;
+            let _compacting = store.inner.shared.compacting.lock().await;
+            let converted = Conversion::resume(&store, &*backend).await?.run().await;
+            if let Err(ConvertError::Rejected(_)) = converted {
+                discard(&*backend).await?;
+            }
+            converted
+        })
+        .await
+    }
+}
+
+/// Returns the header of an unfinished conversion. Finished rows may be newer than the log, so only
+/// an operator may delete them.
+async fn unfinished(backend: &dyn RowBackend) -> Result<Option<Header>, StorageError> {
+    let attempt = "use the tables for rows, which have another version of this log, as after a \
+                   restore over a converted schema; restore into an empty schema";
+    match Header::read(backend).await? {
+        Some(header) if !header.segments.is_empty() => {
+            Err(StorageError::new(StorageErrorKind::Failed, attempt))
+        }
+        header => Ok(header),
+    }
+}
+
+/// Deletes the rows of an unfinished conversion. Returns the number of commits so far.
+pub(crate) async fn discard(backend: &dyn RowBackend) -> Result<u64, StorageError> {
+    let Some(mut header) = unfinished(backend).await? else {
+        return Ok(0);
+    };
+    // No conversion continues these rows now, and the next one has another key.
+    header.store = 0;
+    backend.write(header.next_commit()).await?;
+    while backend
+        .delete(Garbage {
+            key: header.key,
+            spans: None,
+        })
+        .await?
+        == 0
+    {}
+    Ok(header.version)
+}
+
+/// Logs how far a long conversion is.
+pub(super) struct Progress(Instant);
+
+impl Progress {
+    pub(super) fn report(&mut self, shared: &Shared, step: &str, done: u64, total: u64) {
+        if env::since(self.0) >= REPORT_EVERY {
+            self.0 = env::now();
+            let percent = 100 * done / total.max(1);
+            tracing::info!(store = %shared.store, step, percent, "converting a store to rows");
+        }
+    }
+}
+
+struct Conversion<'a> {
+    store: &'a Store,
+    backend: &'a dyn RowBackend,
+    header: Header,
+    tail: Tail,
+    progress: Progress,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    Bulk,
+    CatchingUp,
+    /// The caller has paused the writer.
+    Paused,
+}
+
+/// Ends the opening also if the outcome of the last commit is unknown.
+struct RevokeOnDrop<'a>(&'a dyn RowBackend);
+
+impl Drop for RevokeOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.revoke("the store is switching to rows");
+    }
+}
+
+impl<'a> Conversion<'a> {
+    async fn resume(store: &'a Store, backend: &'a dyn RowBackend) -> Result<Self, ConvertError> {
+        let shared = &store.inner.shared;
+        let retained = shared.floor()..=store.position();
+        let header = match unfinished(backend).await? {
+            Some(it) if it.store == shared.store.0 && retained.contains(&it.position) => it,
+            _ => {
+                let new = Header::new(shared.store, *retained.start());
+                let new = new.map_err(|error| ConvertError::Interrupted(error.to_string()))?;
+                Header {
+                    version: discard(backend).await?,
+                    ..new
+                }
+            }
+        };
+        let tail = Tail::before(shared, header.position)?;
+        Ok(Self {
+            store,
+            backend,
+            header,
+            tail,
+            progress: Progress(env::now()),
+        })
+    }
+
+    async fn run(mut self) -> Result<(), ConvertError> {
+        let (store, shared) = (self.store, &self.store.inner.shared);
+        let pinned = {
+            let _paused = store.inner.queue.committing.lock().await;
+            Pinned::new(shared)
+        };
+        self.copy(pinned.position, Phase::Bulk).await?;
+        verify(shared, &pinned, self.backend, &mut self.progress).await?;
+        drop(pinned);
+        self.catch_up().await?;
+
+        let _paused = store.inner.queue.committing.lock().await;
+        // A failed log may have a commit that this opening does not know.
+        if store.has_failed() || store.is_closed() {
+            return Err(ConvertError::Interrupted(
+                "the store has failed or was closed".into(),
+            ));
+        }
+        self.copy(store.position(), Phase::Paused).await?;
+        self.describe(shared);
+        let _revoke = RevokeOnDrop(self.backend);
+        store.stop_writing();
+        Ok(self
+            .backend
+            .write(Commit {
+                creates_marker: true,
+                is_beside_log: true,
+                ..self.header.next_commit()
+            })
+            .await?)
+    }
+
+    /// Copies until little is left. It slows the writer down if the backlog does not shrink.
+    async fn catch_up(&mut self) -> Result<(), ConvertError> {
+        let (store, mut previous) = (self.store, u64::MAX);
+        loop {
+            let backlog = store.position().saturating_sub(self.header.position);
+            if backlog <= LAST_POSITIONS {
+                return Ok(());
+            }
+            if backlog > previous / 2 {
+                break;
+            }
+            previous = backlog;
+            self.copy(store.position(), Phase::CatchingUp).await?;
+        }
+        let mut end = store.position();
+        while self.header.position < end {
+            let _paused = store.inner.queue.committing.lock().await;
+            let added = store.position() - end;
+            end += added;
+            let target = self.header.position + 2 * added + LAST_POSITIONS;
+            self.copy(target.min(end), Phase::Paused).await?;
+        }
+        Ok(())
+    }
+
+    /// Completes the header.
+    fn describe(&mut self, shared: &Shared) {
+        let (index, header) = (shared.index(), &mut self.header);
+        header.segments = Vec::from_iter(
+            index
+                .begun()
+                .iter()
+                .map(|(number, first)| Segment::new(*number, *first)),
+        );
+        header.histories.clone_from(&shared.histories);
+        header.next_journal = header.next_journal.max(index.next_number);
+        (header.journals, header.position) = (index.len() as u64, header.position.max(1));
+    }
+
+    async fn copy(&mut self, end: u64, phase: Phase) -> Result<(), ConvertError> {
+        let (shared, queue) = (&self.store.inner.shared, &self.store.inner.queue);
+        while self.header.position < end {
+            let Translated { journals, new, .. } = self.read(end).await?;
+            let entries = self.without_duplicates(new.entries).await?;
+            let expected = (phase != Phase::Bulk).then(|| entries.clone());
+            let next_journal = journals.keys().next_back().map_or(0, |last| last + 1);
+            self.header.next_journal = self.header.next_journal.max(next_journal);
+            let commit = Commit {
+                journals: journals.into_values().collect(),
+                entries,
+                ..self.header.next_commit()
+            };
+            // The log's commits lock the same row, and would otherwise poll for it.
+            let turn = match phase {
+                Phase::Paused => None,
+                _ => Some(queue.committing.lock().await),
+            };
+            self.backend.write(commit).await?;
+            drop(turn);
+            if let Some(expected) = expected
+                && self.find(&expected).await? != expected
+            {
+                return Err(ConvertError::Rejected(
+                    "new rows differ from the log".into(),
+                ));
+            }
+            let Header {
+                swept: start,
+                position,
+                ..
+            } = self.header;
+            self.progress
+                .report(shared, "copying", position - start, end - start);
+        }
+        Ok(())
+    }
+
+    /// Translates the next frames, and advances the header past them.
+    async fn read(&mut self, end: u64) -> Result<Translated, ConvertError> {
+        let (shared, start) = (&self.store.inner.shared, self.header.position);
+        let (mut rows, mut is_valid) = (Translated::default(), true);
+        let mut visit = |frame: &Frame<'_>| {
+            if frame.head.position >= start {
+                is_valid &= rows.add(shared, frame).is_some();
+            }
+            match rows.bytes + rows.new.entries.len() * Entry::OVERHEAD < RESPONSE_BYTES {
+                true => Visit::Continue,
+                false => Visit::Stop,
+            }
+        };
+        self.tail.read(shared, end, &mut visit).await?;
+        self.header.position = self.tail.position();
+        let malformed =
+            || ConvertError::Rejected(format!("an entry after position {start} is malformed"));
+        is_valid.then_some(rows).ok_or_else(malformed)
+    }
+
+    /// Removes the copies whose originals an unfinished compaction has left in the log.
+    async fn without_duplicates(
+        &self,
+        mut entries: Vec<Entry>,
+    ) -> Result<Vec<Entry>, StorageError> {
+        let copies = Vec::from_iter(entries.iter().filter(|it| it.position == 0).cloned());
+        let identity = |it: &Entry| (it.journal, it.kind, it.sequence);
+        let mut known = BTreeSet::from_iter(self.find(&copies).await?.iter().map(identity));
+        let is_replacement = |it: &Entry| it.kind == EntryKind::Snapshot && it.position > 0;
+        entries.retain(|it| known.insert(identity(it)) || is_replacement(it));
+        Ok(entries)
+    }
+
+    /// Returns the stored rows with the keys of these entries. Position 0 matches any position.
+    async fn find(&self, entries: &[Entry]) -> Result<Vec<Entry>, StorageError> {
+        if entries.is_empty() {
+            return Ok(Vec::new());
+        }
+        let spans = Vec::from_iter(entries.iter().map(|it| Span {
+            kind: it.kind,
+            position: (it.position > 0).then_some(it.position),
+            ..Span::events(it.journal, it.sequence, it.sequence)
+        }));
+        Ok(self
+            .backend
+            .read(Query(Request::Entries(spans, usize::MAX)))
+            .await?
+            .entries)
+    }
+}
+
+/// The rows for some frames of a log.
+#[derive(Default)]
+struct Translated {
+    journals: BTreeMap<u64, JournalRow>,
+    new: NewEntries,
+    bytes: usize,
+}
+
+impl Translated {
+    fn add(&mut self, shared: &Shared, frame: &Frame<'_>) -> Option<()> {
+        let (new, mut open) = (&mut self.new, None);
+        self.bytes += frame.head.length;
+        for (position, entry) in frame.entries() {
+            let transaction = open.unwrap_or(position);
+            open = entry.is_more.then_some(transaction);
+            (new.position, new.written_ms) = match entry.is_copy {
+                true => (0, 0),
+                false => (transaction.max(1), frame.head.time_ms),
+            };
+            let (number, sequence, mut records) = (entry.subject, entry.sequence, entry.records);
+            let mut name = |name, erased| {
+                let name = str::from_utf8(name).ok()?.into();
+                self.journals.insert(
+                    number,
+                    JournalRow {
+                        number,
+                        name,
+                        created: 0,
+                        erased,
+                    },
+                );
+                Some(())
+            };
+            match entry.kind {
+                Kind::Events if entry.count == 0 => new.mark(number, EntryKind::Reached, 0),
+                Kind::Events => new.add(shared, (number, EntryKind::Event, sequence), records)?,
+                Kind::State => new.add(shared, (number, EntryKind::State, sequence), records)?,
+                Kind::Snapshot => {
+                    new.add(shared, (number, EntryKind::Snapshot, sequence), records)?
+                }
+                Kind::Deleted => new.mark(number, EntryKind::Trimmed, sequence),
+                Kind::Erased => {
+                    name(records, Some(new.position))?;
+                    new.mark(number, EntryKind::Erased, sequence);
+                }
+                Kind::Journal => {
+                    let deleted = varint::take(&mut records)?;
+                    name(records, None)?;
+                    if deleted > 0 {
+                        new.mark(number, EntryKind::Trimmed, deleted);
+                    }
+                    if sequence > 0 || !entry.is_more {
+                        new.mark(number, EntryKind::Reached, sequence);
+                    }
+                }
+                Kind::Type | Kind::Retired => {}
+            }
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,124 @@
+//! [`Head`]: the highest entries of a journal, from which all its numbers follow. Sans-I/O.
+
+use super::{END, Entry, EntryKind, Span};
+
+/// The sequence number and the position of an entry.
+type Version = (u64, u64);
+
+/// The result does not depend on the order in which entries are applied.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Head {
+    pub(crate) number: u64,
+    /// Every journal has an entry, unless rows are missing.
+    pub(crate) has_entries: bool,
+    pub(crate) last: u64,
+    /// The highest event that has a row, or 0.
+    pub(crate) last_event: u64,
+    state: Option<Version>,
+    snapshots: [Option<Version>; 2],
+    trimmed: Version,
+}
+
+impl Span {
+    pub(crate) fn events(journal: u64, first: u64, last: u64) -> Self {
+        Self {
+            journal,
+            kind: EntryKind::Event,
+            first,
+            last,
+            position: None,
+        }
+    }
+}
+
+impl Head {
+    pub(super) fn new(number: u64) -> Self {
+        Self {
+            number,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn apply(&mut self, entry: &Entry) {
+        let version = (entry.sequence, entry.position);
+        self.has_entries = true;
+        self.last = self.last.max(entry.sequence);
+        match entry.kind {
+            EntryKind::Event => self.last_event = self.last_event.max(entry.sequence),
+            EntryKind::State => self.state = self.state.max(Some(version)),
+            EntryKind::Trimmed => self.trimmed = self.trimmed.max(version),
+            EntryKind::Snapshot => {
+                let all = self.snapshots.into_iter().flatten().chain([version]);
+                let newest = all.clone().fold(version, Ord::max);
+                self.snapshots = [Some(newest), all.filter(|it| it.0 < newest.0).max()];
+            }
+            EntryKind::Reached | EntryKind::Erased => {}
+        }
+    }
+
+    /// Returns the sequence number up to which events are deleted.
+    pub(crate) fn deleted(&self) -> u64 {
+        self.trimmed.0
+    }
+
+    /// Returns the state or the last two snapshots, the newest first.
+    pub(crate) fn values(&self) -> impl Iterator<Item = Span> + use<> {
+        let (journal, state) = (self.number, self.state);
+        let snapshots = self.snapshots.into_iter().flatten();
+        let snapshots = snapshots.filter(move |it| state.is_none_or(|state| it.0 >= state.0));
+        let state = state.filter(|state| snapshots.clone().all(|it| it.0 != state.0));
+        let all = snapshots
+            .map(|it| (EntryKind::Snapshot, it))
+            .chain(state.map(|it| (EntryKind::State, it)));
+        all.take(2).map(move |(kind, (sequence, position))| Span {
+            kind,
+            position: Some(position),
+            ..Span::events(journal, sequence, sequence)
+        })
+    }
+
+    /// Returns the state, unless the journal has none or has a newer snapshot.
+    pub(crate) fn state(&self) -> Option<Span> {
+        self.values()
+            .next()
+            .filter(|it| it.kind == EntryKind::State)
+    }
+
+    /// Returns what no reader needs from the position `floor` on, if this is the head at `floor`.
+    pub(super) fn garbage(&self, floor: u64) -> Vec<Span> {
+        let mut garbage = Vec::new();
+        let mut add = |kind, first, last, below| {
+            garbage.push(Span {
+                kind,
+                position: Some(below),
+                ..Span::events(self.number, first, last)
+            });
+        };
+        if let (deleted @ 1.., position) = self.trimmed {
+            add(EntryKind::Event, 0, deleted, END);
+            add(EntryKind::Trimmed, 0, deleted, position);
+        }
+        if self.snapshots[0].is_some() {
+            for kept in self.values().filter(|it| it.kind == EntryKind::Snapshot) {
+                add(
+                    EntryKind::Snapshot,
+                    kept.first,
+                    kept.last,
+                    kept.position.unwrap_or(0),
+                );
+            }
+            if let Some(oldest) = self.values().last().filter(|it| it.first > 0) {
+                add(EntryKind::Snapshot, 0, oldest.first - 1, floor);
+            }
+        }
+        // The state goes last, because it hides the snapshots before it.
+        let is_kept = self.values().any(|it| it.kind == EntryKind::State);
+        if let Some(replaced @ 1..) = self
+            .state
+            .map(|(revision, _)| revision - u64::from(is_kept))
+        {
+            add(EntryKind::State, 0, replaced, floor);
+        }
+        garbage
+    }
+}

@@ -1,0 +1,138 @@
+//! [`Header`]: all that a new owner needs to continue a store. Each commit replaces it.
+//!
+//! It is encoded as a checksum and a sequence of varints, the first of which is the format.
+
+use super::{Commit, Query, Request, RowBackend};
+use crate::log::format::varint;
+use crate::log::{History, OpenError, StoreId, random};
+use crate::storage::{StorageError, StorageErrorKind};
+
+const FORMAT: u64 = 1;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Header {
+    pub(super) store: u128,
+    /// See [`Commit`].
+    pub(super) key: u64,
+    pub(super) version: u64,
+    /// The position of the next transaction.
+    pub(super) position: u64,
+    pub(super) next_journal: u64,
+    /// The number of journals that are not erased.
+    pub(super) journals: u64,
+    /// The garbage of the entries below this position has been deleted.
+    pub(super) swept: u64,
+    pub(super) histories: Vec<History>,
+    /// The oldest first. The list is empty until a conversion has finished.
+    pub(super) segments: Vec<Segment>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Segment {
+    pub(super) number: u32,
+    pub(super) first: u64,
+    pub(super) bytes: u64,
+    /// The estimated size of what its entries have replaced or deleted. Only this counts against
+    /// the limit of a hold, because the other entries stay anyway.
+    pub(super) garbage: u64,
+}
+
+impl Segment {
+    pub(super) fn new(number: u32, first: u64) -> Self {
+        Self {
+            number,
+            first,
+            bytes: 0,
+            garbage: 0,
+        }
+    }
+}
+
+impl Header {
+    pub(super) fn new(store: StoreId, position: u64) -> Result<Self, OpenError> {
+        Ok(Self {
+            store: store.0,
+            key: random()? >> 1,
+            position,
+            swept: position,
+            ..Self::default()
+        })
+    }
+
+    pub(super) async fn read(backend: &dyn RowBackend) -> Result<Option<Self>, StorageError> {
+        let attempt = "decode the store's row in store_head, which is damaged or of a later \
+                       release; restore a backup, or deploy that release";
+        let unreadable = || StorageError::new(StorageErrorKind::Failed, attempt);
+        let found = backend.read(Query(Request::Header)).await?.header;
+        found
+            .map(|bytes| Self::decode(&bytes).ok_or_else(unreadable))
+            .transpose()
+    }
+
+    /// Counts a commit, and returns it without any rows.
+    pub(super) fn next_commit(&mut self) -> Commit {
+        self.version += 1;
+        Commit {
+            key: self.key,
+            version: self.version,
+            header: self.encode(),
+            is_beside_log: self.segments.is_empty(),
+            ..Commit::default()
+        }
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        let mut bytes = vec![0; 4];
+        let mut put = |numbers: &[u64]| numbers.iter().for_each(|it| varint::put(&mut bytes, *it));
+        put(&[
+            FORMAT,
+            (self.store >> 64) as u64,
+            self.store as u64,
+            self.key,
+            self.version,
+        ]);
+        put(&[self.position, self.next_journal, self.journals, self.swept]);
+        put(&[self.histories.len() as u64]);
+        self.histories.iter().for_each(|it| put(&[it.id, it.first]));
+        put(&[self.segments.len() as u64]);
+        self.segments
+            .iter()
+            .for_each(|it| put(&[it.number.into(), it.first, it.bytes, it.garbage]));
+        let checksum = crc32c::crc32c(&bytes[4..]);
+        bytes[..4].copy_from_slice(&checksum.to_le_bytes());
+        bytes
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let (checksum, mut bytes) = bytes.split_first_chunk()?;
+        let is_intact = *checksum == crc32c::crc32c(bytes).to_le_bytes();
+        let mut take = || varint::take(&mut bytes);
+        if !is_intact || take()? != FORMAT {
+            return None;
+        }
+        let mut header = Self {
+            store: u128::from(take()?) << 64 | u128::from(take()?),
+            key: take()?,
+            version: take()?,
+            position: take()?,
+            next_journal: take()?,
+            journals: take()?,
+            swept: take()?,
+            ..Self::default()
+        };
+        for _ in 0..take()? {
+            let (id, first) = (take()?, take()?);
+            header.histories.push(History { id, first });
+        }
+        for _ in 0..take()? {
+            let (number, first, bytes) = (take()?.try_into().ok()?, take()?, take()?);
+            header.segments.push(Segment {
+                number,
+                first,
+                bytes,
+                garbage: take()?,
+            });
+        }
+        Some(header)
+    }
+}

@@ -1,0 +1,286 @@
+//! [`MemoryRows`]: the tables of one store in memory, for simulations. Sans-I/O.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
+
+use super::EntryKind::{self, Erased, Event, Snapshot, State};
+use super::{
+    Commit, END, Entry, Found, Garbage, JournalRow, Query, Request, RowOptions, Select, Span,
+};
+use crate::Scan;
+use crate::log::index::is_resident;
+use crate::storage::{StorageError, StorageErrorKind};
+
+/// A small limit makes a small workload delete in several steps.
+const DELETED_MAX: usize = 64;
+/// The same for a search by position.
+const SEARCHED_MAX: usize = 64;
+
+type Key = (u64, EntryKind, u64, u64);
+
+/// Executes the operations of a [`RowBackend`](super::RowBackend). The caller adds the claim, the
+/// marker, delays and faults. A clone is a backup of the database.
+#[derive(Clone, Debug, Default)]
+pub struct MemoryRows {
+    key: u64,
+    version: u64,
+    header: Option<Vec<u8>>,
+    /// Each journal with its part.
+    journals: BTreeMap<u64, (JournalRow, Option<u16>)>,
+    names: BTreeMap<Arc<str>, u64>,
+    entries: BTreeMap<Key, Entry>,
+    positions: BTreeSet<(u64, Key)>,
+}
+
+impl MemoryRows {
+    /// Returns the number of journals and entries.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.journals.len() + self.entries.len()
+    }
+
+    /// Applies a commit.
+    ///
+    /// # Panics
+    ///
+    /// Panics where PostgreSQL would report a duplicate key.
+    pub fn write(&mut self, commit: Commit, options: RowOptions) -> Result<(), StorageError> {
+        if commit.version != self.version + 1 {
+            return Err(StorageError::new(
+                StorageErrorKind::Failed,
+                "commit out of order",
+            ));
+        }
+        assert!(
+            commit.key == self.key || self.count() == 0,
+            "rows would be left behind"
+        );
+        (self.key, self.version, self.header) = (commit.key, commit.version, Some(commit.header));
+        for new in commit.journals {
+            let with_part = || (new.clone(), (options.placement)(&new.name));
+            let (row, _) = self.journals.entry(new.number).or_insert_with(with_part);
+            row.erased = new.erased.or(row.erased);
+            if row.erased.is_none() {
+                assert_eq!(
+                    *self.names.entry(new.name).or_insert(new.number),
+                    new.number
+                );
+            } else if self.names.get(&new.name) == Some(&new.number) {
+                self.names.remove(&new.name);
+            }
+        }
+        for entry in commit.entries {
+            self.positions.insert((entry.position, entry.key()));
+            assert_eq!(self.entries.insert(entry.key(), entry), None);
+        }
+        Ok(())
+    }
+
+    /// Runs a query.
+    #[must_use]
+    pub fn read(&self, mut query: Query) -> Found {
+        let (mut found, mut size) = (Found::default(), 0);
+        if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
+            &mut query.0
+        {
+            positions.end = self
+                .at(positions.clone())
+                .nth(SEARCHED_MAX)
+                .map_or(positions.end, |last| last.position + 1);
+            found.reached = positions.end;
+        }
+        match query.0 {
+            Request::Header => found.header.clone_from(&self.header),
+            Request::Heads(select, before) => {
+                for number in self.select(select) {
+                    found.journals.extend(self.journal(number).cloned());
+                    found.entries.extend(self.head(number, before));
+                }
+            }
+            Request::Names(scan) => found.journals = self.scan(&scan),
+            Request::Entries(spans, bytes) => {
+                let selected = spans.into_iter().flat_map(|span| {
+                    let entries = self.within(span);
+                    entries.filter(move |it| span.position.is_none_or(|at| at == it.position))
+                });
+                for entry in selected {
+                    found.entries.push(entry.clone());
+                    size += entry.size();
+                    if size >= bytes {
+                        break;
+                    }
+                }
+            }
+            Request::Changes {
+                positions,
+                prefix,
+                bytes,
+            } => {
+                for entry in self
+                    .at(positions)
+                    .filter(|it| [Event, State, Erased].contains(&it.kind))
+                {
+                    if size >= bytes
+                        && found
+                            .entries
+                            .last()
+                            .is_some_and(|it| it.position < entry.position)
+                    {
+                        found.reached = entry.position;
+                        break;
+                    }
+                    if let Some(row) = self
+                        .journal(entry.journal)
+                        .filter(|it| it.name.starts_with(&*prefix))
+                    {
+                        found.journals.push(row.clone());
+                        found.entries.push(entry.clone());
+                        size += entry.size();
+                    }
+                }
+            }
+        }
+        found
+    }
+
+    /// Deletes some of the garbage, and returns how many of its items are now gone.
+    pub fn delete(&mut self, garbage: Garbage) -> usize {
+        let Some(spans) = garbage.spans else {
+            if garbage.key == self.key {
+                (self.journals, self.names, self.entries, self.positions) = Default::default();
+            }
+            return 1;
+        };
+        let mut left = DELETED_MAX;
+        for (done, span) in spans.iter().enumerate() {
+            let entries: Vec<_> = match span.kind {
+                Erased => self.of(span.journal).take(left).collect(),
+                _ => self
+                    .within(*span)
+                    .filter(|it| Some(it.position) < span.position)
+                    .take(left)
+                    .collect(),
+            };
+            for key in Vec::from_iter(entries.into_iter().map(Entry::key)) {
+                self.entries.remove(&key);
+                self.positions.remove(&(key.3, key));
+                left -= 1;
+            }
+            if span.kind == Erased && self.of(span.journal).next().is_none() {
+                self.journals.remove(&span.journal);
+            }
+            if left == 0 {
+                return done;
+            }
+        }
+        spans.len()
+    }
+
+    fn journal(&self, number: u64) -> Option<&JournalRow> {
+        self.journals.get(&number).map(|(row, _)| row)
+    }
+
+    fn of(&self, journal: u64) -> impl Iterator<Item = &Entry> {
+        self.entries
+            .range((journal, Event, 0, 0)..(journal + 1, Event, 0, 0))
+            .map(|(_, it)| it)
+    }
+
+    fn within(
+        &self,
+        Span {
+            journal,
+            kind,
+            first,
+            last,
+            ..
+        }: Span,
+    ) -> impl DoubleEndedIterator<Item = &Entry> {
+        self.entries
+            .range((journal, kind, first, 0)..=(journal, kind, last, END))
+            .map(|(_, it)| it)
+    }
+
+    fn at(&self, positions: Range<u64>) -> impl Iterator<Item = &Entry> {
+        let keys = self
+            .positions
+            .range((positions.start.max(1), (0, Event, 0, 0))..);
+        keys.take_while(move |(at, _)| *at < positions.end)
+            .map(|(_, key)| &self.entries[key])
+    }
+
+    fn head(&self, journal: u64, before: u64) -> Vec<Entry> {
+        let mut head = Vec::new();
+        for kind in EntryKind::ALL.into_iter().filter(|kind| *kind != Erased) {
+            let all = self.within(Span {
+                kind,
+                ..Span::events(journal, 0, END)
+            });
+            let mut visible = all.rev().filter(|it| it.position < before);
+            if let Some(newest) = visible.next() {
+                head.push(newest.clone());
+                if kind == Snapshot {
+                    head.extend(visible.find(|it| it.sequence < newest.sequence).cloned());
+                }
+            }
+        }
+        head
+    }
+
+    fn select(&self, select: Select) -> Vec<u64> {
+        match select {
+            Select::Named(names) => names
+                .iter()
+                .filter_map(|it| self.names.get(it).copied())
+                .collect(),
+            Select::Resident => self
+                .names
+                .iter()
+                .filter(|it| is_resident(it.0))
+                .map(|it| *it.1)
+                .collect(),
+            Select::Page {
+                first,
+                limit,
+                prefix,
+            } => {
+                let page = self
+                    .journals
+                    .range(first..)
+                    .take(limit)
+                    .map(|(_, (row, _))| row);
+                let last = page.clone().last().map(|it| it.number);
+                let page =
+                    page.filter(|it| it.name.starts_with(&*prefix) || Some(it.number) == last);
+                page.map(|it| it.number).collect()
+            }
+            Select::Part { first, limit, part } => {
+                let journals = self
+                    .journals
+                    .range(first..)
+                    .filter(|(_, it)| it.1 == Some(part));
+                journals.take(limit).map(|(number, _)| *number).collect()
+            }
+            Select::Changed(positions) => {
+                let changes = self
+                    .at(positions)
+                    .filter(|it| it.kind != Event && (it.kind, it.sequence) != (State, 1));
+                Vec::from_iter(BTreeSet::from_iter(changes.map(|it| it.journal)))
+            }
+        }
+    }
+
+    fn scan(&self, scan: &Scan) -> Vec<JournalRow> {
+        let numbers = self
+            .names
+            .range::<str, _>(scan.bounds())
+            .map(|(_, number)| *number);
+        let written = numbers.filter(|number| self.of(*number).any(|it| it.sequence > 0));
+        let rows = written.filter_map(|number| self.journal(number).cloned());
+        match scan.is_backward {
+            true => rows.rev().take(scan.limit).collect(),
+            false => rows.take(scan.limit).collect(),
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! The row engine: a store whose journals are indexed rows of a database. Not part of the public API.
+//!
+//! Each event, state, snapshot and deletion is one *entry*. The store's only writer assigns the
+//! positions, and has one commit in flight, so entries become visible in the order of their positions.
+//! Entries never change. A reader can therefore see the store as it was at any retained position,
+//! without keeping a transaction open.
+//!
+//! The positions are divided into *segments*, which take the place of a log's files in holds and
+//! bookmarks. The first position of the oldest segment is the *floor*. The sweep deletes the entries
+//! that were replaced or deleted below the floor.
+//!
+//! The claim, the fencing token and the [`MARKER`] are those of the store's [`Storage`].
+//!
+//! | file | subject |
+//! |---|---|
+//! | `backend` | the operations of a database |
+//! | `memory` | those operations in memory (pure) |
+//! | `header` | what a new owner needs to continue (pure) |
+//! | `head` | the latest entries of a journal, and its garbage (pure) |
+//! | `table` | the heads that are in memory |
+//! | `read` | events, snapshots and pages of journals |
+//! | `opening` | chooses the engine, and opens a store |
+//! | `commit` | group commit |
+//! | `sweep` | deletes garbage |
+//! | `convert`, `verify` | copies a running log into rows |
+//! | `old_log` | deletes a converted log |
+//!
+//! [`Storage`]: crate::storage::Storage
+
+mod backend;
+mod commit;
+pub(crate) mod convert;
+pub(crate) mod head;
+mod header;
+mod memory;
+mod old_log;
+mod opening;
+pub(crate) mod read;
+pub(crate) mod sweep;
+mod table;
+mod verify;
+
+pub use self::backend::{Commit, Found, Garbage, Query, RowBackend, RowOptions};
+pub(crate) use self::backend::{Entry, EntryKind, JournalRow, Request, Select, Span};
+pub(crate) use self::commit::RowWriter;
+pub use self::convert::ConvertError;
+pub use self::memory::MemoryRows;
+pub(crate) use self::opening::refuse_as_log;
+pub(crate) use self::table::Table;
+
+/// The name of an empty file. If a store has it, its data is in rows and its log is obsolete.
+pub const MARKER: &str = "rows-format-1";
+
+/// Exceeds every position and sequence number, and fits into a signed column.
+pub(crate) const END: u64 = i64::MAX as u64;

@@ -1,0 +1,51 @@
+//! [`OldLog`]: the files that a conversion has made obsolete.
+//!
+//! The writer deletes them between its commits, because a removal changes the stamp of the claim.
+
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use treewarden_base::env;
+
+use crate::storage::{FileInfo, Storage, StorageError};
+
+/// The time that a busy writer has for its commits between two removals.
+const PAUSE: Duration = Duration::from_secs(1);
+
+pub(super) struct OldLog {
+    /// It is never locked, and only makes the writer `Sync`.
+    storage: Mutex<Box<dyn Storage>>,
+    files: Vec<FileInfo>,
+    removed_at: Instant,
+}
+
+impl OldLog {
+    pub(super) fn new(storage: Box<dyn Storage>, files: Vec<FileInfo>) -> Self {
+        Self {
+            storage: storage.into(),
+            files,
+            removed_at: env::now(),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        !self.is_empty() && env::since(self.removed_at) >= PAUSE
+    }
+
+    /// Removes files until at least this many bytes are gone.
+    pub(super) async fn remove(&mut self, mut bytes: u64) -> Result<(), StorageError> {
+        let storage = self.storage.get_mut().expect("it is never locked");
+        while bytes > 0
+            && let Some(file) = self.files.last()
+        {
+            storage.io().remove(&file.name).await?;
+            (bytes, self.removed_at) = (bytes.saturating_sub(file.length), env::now());
+            self.files.pop();
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,154 @@
+//! Opens a store that has rows, or creates one. It reads the header and the resident journals.
+
+use std::sync::Arc;
+
+use treewarden_base::lease::Token;
+
+use super::header::{Header, Segment};
+use super::old_log::OldLog;
+use super::read::heads;
+use super::table::Heads;
+use super::{Commit, END, MARKER, RowBackend, RowWriter, Select, Table};
+use crate::log::format::header::HISTORIES_MAX;
+use crate::log::{
+    self, History, OpenError, Shared, StoreId, file_of, new_store_id, random, segment_of, token,
+};
+use crate::storage::StorageErrorKind::{Failed, InUse, NotFound};
+use crate::storage::closing::{Cancellation, claim_unless};
+use crate::storage::{DurableEnd, FileInfo, Storage, StorageError};
+
+fn has_marker(files: &[FileInfo]) -> bool {
+    files.iter().any(|file| file.name.as_str() == MARKER)
+}
+
+fn is_of_log(file: &FileInfo) -> bool {
+    segment_of(&file.name).is_some() || file.name.is_index()
+}
+
+/// Fails if these are the files of a store with rows.
+pub(crate) fn refuse_as_log(files: &[FileInfo]) -> Result<(), StorageError> {
+    let attempt = "read the store as a log, because its app keeps it in rows; query the view \
+                   store_history, or use `treewarden backup`";
+    match has_marker(files) {
+        true => Err(StorageError::new(Failed, attempt)),
+        false => Ok(()),
+    }
+}
+
+fn incomplete(table: &str) -> OpenError {
+    let attempt = format!(
+        "open the store, because its rows in the table {table} are missing; restore a backup"
+    );
+    StorageError::new(Failed, attempt).into()
+}
+
+impl RowWriter {
+    /// Returns whether the store has rows, or is new and should get them. It needs no claim.
+    pub(crate) async fn is_chosen(
+        storage: &mut dyn Storage,
+        backend: &dyn RowBackend,
+        token: Option<Token>,
+    ) -> Result<bool, OpenError> {
+        let files = match storage.io().list().await {
+            Err(error) if error.kind == NotFound => Vec::new(),
+            files => files?,
+        };
+        token.map_or(Ok(()), |token| token::check(&files, token))?;
+        if has_marker(&files) {
+            return Ok(true);
+        }
+        log::check(&files)?;
+        // A store with a recorded end has lost its files, which the log reports.
+        if !backend.options().is_default
+            || files.iter().any(is_of_log)
+            || storage.io().recorded_end().await?.is_some()
+        {
+            return Ok(false);
+        }
+        let created = backend.create_tables().await?;
+        if let Err(reason) = &created {
+            crate::log_limited!(warn, reason, "a new store gets a log instead of rows");
+        }
+        Ok(created.is_ok())
+    }
+
+    pub(crate) async fn open(
+        cancellation: &Cancellation,
+        mut storage: Box<dyn Storage>,
+        backend: Arc<dyn RowBackend>,
+        token: Option<Token>,
+    ) -> Result<Self, OpenError> {
+        let epoch = claim_unless(cancellation, &mut *storage, log::epoch_floor(token)).await?;
+        let files = storage.io().list().await?;
+        if let Some(token) = token {
+            token::check(&files, token)?;
+            token::leave(&mut *storage, &files, token).await?;
+        }
+        let is_new = !has_marker(&files);
+        if is_new && files.iter().any(is_of_log) {
+            let attempt = "create the store, because another process has created it; retry";
+            return Err(StorageError::new(InUse, attempt).into());
+        }
+        let mut header = match Header::read(&*backend).await? {
+            Some(_) if is_new => return Err(incomplete("file")),
+            Some(header) if !header.segments.is_empty() => header,
+            None if is_new => Header {
+                segments: vec![Segment::new(1, 1)],
+                ..Header::new(new_store_id()?, 1)?
+            },
+            _ => return Err(incomplete("store_head")),
+        };
+        let heads = resident(&*backend, &header).await?;
+        if is_new || storage.is_copy() {
+            header.histories.push(History {
+                id: random()?,
+                first: header.position,
+            });
+            header
+                .histories
+                .drain(..header.histories.len().saturating_sub(HISTORIES_MAX));
+            backend
+                .write(Commit {
+                    creates_marker: is_new,
+                    ..header.next_commit()
+                })
+                .await?;
+        }
+        if is_new {
+            // A release that ignores the marker then reports a lost log instead of starting one.
+            storage
+                .io()
+                .record_end(&DurableEnd::new(file_of(1), 1))
+                .await?;
+        }
+        storage.io().settle().await?;
+
+        let mut shared = Shared::new(StoreId(header.store), storage.reader());
+        shared.histories.clone_from(&header.histories);
+        let table = Arc::new(Table {
+            backend,
+            key: header.key,
+            heads: heads.into(),
+            swept: header.swept.into(),
+            fenced: Default::default(),
+        });
+        shared.rows = Some(table.clone());
+        // The conversion has verified the rows before it created the marker. A small log goes at once.
+        let mut old_log = OldLog::new(storage, files.into_iter().filter(is_of_log).collect());
+        old_log
+            .remove(4 * table.backend.options().segment_bytes)
+            .await?;
+        Ok(Self::new(Arc::new(shared), table, epoch, header, old_log))
+    }
+}
+
+async fn resident(backend: &dyn RowBackend, header: &Header) -> Result<Heads, OpenError> {
+    let mut loaded = Heads::default();
+    if header.journals > 0 {
+        let found = heads(backend, Select::Resident, END).await?;
+        found
+            .into_iter()
+            .for_each(|(row, head)| loaded.set(&row.name, Some(head)));
+    }
+    Ok(loaded)
+}

@@ -1,0 +1,288 @@
+//! Reads heads and entries. A row that should exist and does not is an error.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
+
+use super::head::Head;
+use super::{
+    END, Entry, Found, JournalRow, MARKER, Query, Request, RowBackend, Select, Span, Table,
+};
+use crate::abbreviated::Abbreviated;
+use crate::log::format::entry::Record;
+use crate::log::{Damage, ReadError, Shared};
+use crate::storage::{FileName, StorageError, StorageErrorKind};
+use crate::{Scan, Snapshot, SnapshotError};
+
+/// The number of journals or spans in one query.
+pub(crate) const PAGE: usize = 1024;
+
+/// The usual size of a response.
+pub(crate) const RESPONSE_BYTES: usize = 512 << 10;
+
+/// Returns journals with their heads below a position, sorted by number.
+pub(crate) async fn heads(
+    backend: &dyn RowBackend,
+    select: Select,
+    before: u64,
+) -> Result<Vec<(JournalRow, Head)>, StorageError> {
+    heads_in(
+        backend.read(Query(Request::Heads(select, before))).await?,
+        before,
+    )
+}
+
+pub(super) fn heads_in(found: Found, before: u64) -> Result<Vec<(JournalRow, Head)>, StorageError> {
+    let (mut heads, mut journals) = (HashMap::new(), BTreeMap::new());
+    for entry in &found.entries {
+        heads
+            .entry(entry.journal)
+            .or_insert(Head::new(entry.journal))
+            .apply(entry);
+    }
+    for row in found.journals {
+        let head = heads.get(&row.number).copied();
+        if head.is_none() && before == END && row.erased.is_none() {
+            let attempt = format!(
+                "load the journal {:?}, whose rows in store_entry are missing; restore a backup",
+                Abbreviated(&row.name)
+            );
+            return Err(StorageError::new(StorageErrorKind::Failed, attempt));
+        }
+        let head = head.unwrap_or(Head::new(row.number));
+        journals.insert(row.number, (row, head));
+    }
+    Ok(journals.into_values().collect())
+}
+
+impl JournalRow {
+    pub(crate) fn is_erased_before(&self, position: u64) -> bool {
+        self.erased.is_some_and(|erased| erased < position)
+    }
+}
+
+impl Entry {
+    pub(crate) fn verify(&self, shared: &Shared) -> Result<(), ReadError> {
+        if self.checksum == self.expected_checksum() {
+            return Ok(());
+        }
+        let Self {
+            journal, sequence, ..
+        } = self;
+        let what = format!(
+            "the row of store_entry with journal {journal} and sequence {sequence} has a wrong checksum"
+        );
+        let file = FileName::new(MARKER).expect("a valid name");
+        let damage = Damage::in_file(file, self.position, &what);
+        shared.found(&damage);
+        Err(ReadError::Damaged(damage))
+    }
+
+    /// Returns the entry as a log would. The numbers of types exist only in memory.
+    pub(crate) fn record(&self, shared: &Shared) -> Record<'_> {
+        let known = shared.types().find(&self.name);
+        let kind = known.unwrap_or_else(|| shared.types_mut().number(&self.name));
+        Record {
+            kind,
+            version: self.version,
+            payload: &self.payload,
+        }
+    }
+
+    fn starts(&self, span: &Span) -> bool {
+        (self.journal, self.kind, self.sequence) == (span.journal, span.kind, span.first)
+    }
+
+    fn into_snapshot(self) -> Snapshot {
+        let Self {
+            sequence,
+            name,
+            version,
+            payload,
+            ..
+        } = self;
+        Snapshot {
+            sequence,
+            name,
+            version,
+            payload: payload.to_vec(),
+        }
+    }
+}
+
+/// Reads spans of many journals with few queries.
+#[derive(Debug, Default)]
+pub(crate) struct ReadAhead {
+    /// What the caller is likely to read, in the order in which it will.
+    upcoming: VecDeque<Span>,
+    fetched: VecDeque<Entry>,
+}
+
+impl ReadAhead {
+    pub(crate) fn new(upcoming: impl IntoIterator<Item = Span>) -> Self {
+        let upcoming = upcoming
+            .into_iter()
+            .filter(|it| it.first <= it.last)
+            .collect();
+        Self {
+            upcoming,
+            ..Self::default()
+        }
+    }
+
+    /// Returns consecutive entries from the start of `span`, or none if the first one is missing.
+    /// A query fetches about `bytes`.
+    pub(crate) async fn read(
+        &mut self,
+        shared: &Shared,
+        backend: &dyn RowBackend,
+        mut span: Span,
+        bytes: usize,
+    ) -> Result<Vec<Entry>, ReadError> {
+        if let Some(skipped) = self.fetched.iter().position(|it| it.starts(&span)) {
+            self.fetched.drain(..skipped);
+        } else {
+            let includes = |it: &Span| {
+                (it.journal, it.kind) == (span.journal, span.kind)
+                    && (it.first..=it.last).contains(&span.first)
+            };
+            let mut spans = vec![span];
+            if let Some(passed) = self.upcoming.iter().position(includes) {
+                self.upcoming.drain(..passed);
+                spans[0].last = span.last.max(self.upcoming[0].last);
+                spans.extend(self.upcoming.iter().skip(1).take(PAGE / 4));
+            }
+            self.fetched = backend
+                .read(Query(Request::Entries(spans, bytes)))
+                .await?
+                .entries
+                .into();
+        }
+        let mut entries = Vec::new();
+        while let Some(entry) = self
+            .fetched
+            .front()
+            .filter(|it| it.starts(&span) && span.first <= span.last)
+        {
+            entry.verify(shared)?;
+            entries.extend(self.fetched.pop_front());
+            span.first += 1;
+        }
+        Ok(entries)
+    }
+}
+
+pub(crate) fn missing(journal: &Arc<str>, sequence: u64) -> ReadError {
+    ReadError::Missing {
+        journal: journal.clone(),
+        sequence,
+    }
+}
+
+impl Shared {
+    /// Returns the lowest position at which the store can still be read. The sweep can overtake a
+    /// reader, so the reader must check this after its query.
+    pub(crate) fn floor(&self) -> u64 {
+        self.index()
+            .begun()
+            .values()
+            .next()
+            .copied()
+            .unwrap_or_default()
+    }
+}
+
+impl Table {
+    pub(crate) async fn scan(&self, scan: Scan) -> Result<Vec<JournalRow>, StorageError> {
+        Ok(self
+            .backend
+            .read(Query(Request::Names(scan)))
+            .await?
+            .journals)
+    }
+
+    /// Returns the first events of a span of a loaded journal, or none at its end.
+    pub(crate) async fn events(
+        &self,
+        shared: &Shared,
+        name: &Arc<str>,
+        mut span: Span,
+    ) -> Result<Vec<Entry>, ReadError> {
+        let current = move || match self.head(name).filter(|head| head.number == span.journal) {
+            None => Err(ReadError::JournalDeleted),
+            Some(head) if span.first <= head.deleted() => Err(ReadError::Gone {
+                first: head.deleted() + 1,
+            }),
+            Some(head) => Ok(head),
+        };
+        if span.first > span.last || span.first > current()?.last {
+            return Ok(Vec::new());
+        }
+        span.last = span.last.min(current()?.last);
+        let events = ReadAhead::default()
+            .read(shared, &*self.backend, span, RESPONSE_BYTES)
+            .await?;
+        match events.is_empty() && current()?.state().is_none() {
+            true => Err(missing(name, span.first)),
+            false => Ok(events),
+        }
+    }
+
+    /// Returns the newest state or snapshot up to a sequence number of each loaded journal.
+    pub(crate) async fn values(
+        &self,
+        shared: &Shared,
+        names: &[Arc<str>],
+        up_to: u64,
+    ) -> Result<Vec<Option<Snapshot>>, SnapshotError> {
+        let locate = |name: &Arc<str>| self.head(name)?.values().find(|it| it.first <= up_to);
+        let spans = Vec::from_iter(names.iter().map(locate));
+        let mut ahead = ReadAhead::new(spans.iter().flatten().copied());
+        let mut values = Vec::new();
+        for (name, mut next) in names.iter().zip(spans) {
+            values.push(loop {
+                let Some(span) = next else { break None };
+                let failed = |error| SnapshotError {
+                    sequence: span.first,
+                    error,
+                };
+                let read = ahead
+                    .read(shared, &*self.backend, span, RESPONSE_BYTES)
+                    .await;
+                if let Some(entry) = read.map_err(failed)?.pop() {
+                    break Some(entry.into_snapshot());
+                }
+                // It may have been replaced and swept in the meantime.
+                next = locate(name);
+                if next == Some(span) {
+                    return Err(failed(missing(name, span.first)));
+                }
+            });
+        }
+        Ok(values)
+    }
+
+    /// Returns the first journal with a prefix that passes a test.
+    pub(crate) async fn find(
+        &self,
+        prefix: Arc<str>,
+        test: &(dyn Fn(&str, &Head) -> bool + Sync),
+    ) -> Result<Option<(Arc<str>, Head)>, StorageError> {
+        let mut first = 0;
+        loop {
+            let select = Select::Page {
+                first,
+                limit: PAGE,
+                prefix: prefix.clone(),
+            };
+            let page = heads(&*self.backend, select, END).await?;
+            let Some((last, _)) = page.last() else {
+                return Ok(None);
+            };
+            first = last.number + 1;
+            let mut live = page.into_iter().filter(|(row, _)| row.erased.is_none());
+            if let Some((row, head)) = live.find(|(row, head)| test(&row.name, head)) {
+                return Ok(Some((row.name, head)));
+            }
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Compares the journals of a log with their rows, byte for byte. It reads the log through its
+//! index, so it shares no code with the copy.
+
+use std::ops::Range;
+
+use super::convert::{ConvertError, Progress};
+use super::head::Head;
+use super::read::{PAGE, RESPONSE_BYTES, ReadAhead, heads};
+use super::{END, EntryKind, JournalRow, RowBackend, Select, Span};
+use crate::abbreviated::Abbreviated;
+use crate::log::index::Journal;
+use crate::log::index::pinned::Pinned;
+use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
+use crate::log::read::{Batch, Cursor, read_snapshot_with};
+use crate::log::{ReadError, Shared};
+use crate::storage::StorageError;
+
+/// The rows must have been copied exactly up to the pin.
+pub(super) async fn verify(
+    live: &Shared,
+    pinned: &Pinned,
+    backend: &dyn RowBackend,
+    progress: &mut Progress,
+) -> Result<(), ConvertError> {
+    let (total, mut done, mut next) = (live.index().len() as u64, 0, Some(0));
+    while let Some(first) = next {
+        let mut journals = Vec::new();
+        next = pinned
+            .page(first, &mut |number, it| journals.push((number, it.clone())))
+            .await?;
+        journals.retain(|(_, it)| it.last > 0);
+        let rows = written(backend, first..next.unwrap_or(END)).await?;
+        if !rows
+            .iter()
+            .map(|(row, _)| (row.number, &row.name))
+            .eq(journals.iter().map(|(number, it)| (*number, &it.name)))
+        {
+            return Err(ConvertError::Rejected(
+                "the rows have other journals than the log".into(),
+            ));
+        }
+        let upcoming = Vec::from_iter(journals.iter().map(|(number, it)| Upcoming {
+            journal: *number,
+            events: it.deleted + 1..u64::MAX,
+            snapshots: it.snapshots,
+        }));
+        let mut sides = Sides {
+            log: pinned.excerpt(journals.iter().cloned()),
+            prefetched: Prefetched::default(),
+            backend,
+            rows: ReadAhead::new(rows.iter().flat_map(|(_, head)| {
+                let events = Span::events(head.number, head.deleted() + 1, head.last_event);
+                [events].into_iter().chain(head.values())
+            })),
+        };
+        let mut covered = 0;
+        for (at, (_, head)) in rows.iter().enumerate() {
+            if at == covered {
+                let prefetch = Prefetch::new(&sides.log, &upcoming[at..], RESPONSE_BYTES).await?;
+                covered += prefetch.covered;
+                sides.prefetched = prefetch.run(&sides.log).await?;
+            }
+            let journal = &journals[at].1;
+            if !sides.have_same_events(journal, head).await?
+                || !sides.have_same_values(journal, head).await?
+            {
+                let name = Abbreviated(&journal.name);
+                return Err(ConvertError::Rejected(format!(
+                    "the rows of the journal {name:?} differ from the log"
+                )));
+            }
+            done += 1;
+            progress.report(live, "verifying", done, total);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the journals with these numbers that have data.
+async fn written(
+    backend: &dyn RowBackend,
+    mut numbers: Range<u64>,
+) -> Result<Vec<(JournalRow, Head)>, StorageError> {
+    let mut journals = Vec::new();
+    while !numbers.is_empty() {
+        let limit = (numbers.end - numbers.start).min(PAGE as u64) as usize;
+        let select = Select::Page {
+            first: numbers.start,
+            limit,
+            prefix: "".into(),
+        };
+        // Below `END`, a journal without entries is a difference and not an error.
+        let page = heads(backend, select, END - 1).await?;
+        numbers.start = page.get(limit - 1).map_or(END, |(row, _)| row.number + 1);
+        journals.extend(page.into_iter().filter(|(row, head)| {
+            row.number < numbers.end && row.erased.is_none() && head.last > 0
+        }));
+    }
+    Ok(journals)
+}
+
+struct Sides<'a> {
+    log: Shared,
+    prefetched: Prefetched,
+    backend: &'a dyn RowBackend,
+    rows: ReadAhead,
+}
+
+impl Sides<'_> {
+    async fn have_same_events(
+        &mut self,
+        journal: &Journal,
+        head: &Head,
+    ) -> Result<bool, ReadError> {
+        for run in &journal.runs {
+            let mut span =
+                Span::events(head.number, run.first.max(journal.deleted + 1), run.end - 1);
+            while span.first <= span.last {
+                let rows = self
+                    .rows
+                    .read(&self.log, self.backend, span, RESPONSE_BYTES)
+                    .await?;
+                let (mut cursor, mut events) = (
+                    Cursor::new(head.number, span.first).with(&self.prefetched),
+                    Batch::default(),
+                );
+                cursor
+                    .read(&self.log, &mut events, usize::MAX, rows.len())
+                    .await?;
+                span.first += rows.len() as u64;
+                events.truncate_at(span.first);
+                if rows.is_empty()
+                    || !events
+                        .events()
+                        .eq(rows.iter().map(|it| (it.sequence, it.record(&self.log))))
+                {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok((journal.last, journal.deleted) == (head.last, head.deleted()))
+    }
+
+    async fn have_same_values(
+        &mut self,
+        journal: &Journal,
+        head: &Head,
+    ) -> Result<bool, ReadError> {
+        let located = Vec::from_iter(journal.snapshots.into_iter().flatten());
+        let spans = Vec::from_iter(head.values());
+        for (located, span) in located.iter().zip(&spans) {
+            let (kind, version, payload) =
+                read_snapshot_with(&self.log, &self.prefetched, *located).await?;
+            let row = self
+                .rows
+                .read(&self.log, self.backend, *span, RESPONSE_BYTES)
+                .await?
+                .pop();
+            let record = row.as_ref().map(|it| it.record(&self.log));
+            if (located.sequence, located.is_state) != (span.first, span.kind == EntryKind::State)
+                || record
+                    .is_none_or(|it| (it.kind, it.version, it.payload) != (kind, version, &payload))
+            {
+                return Ok(false);
+            }
+        }
+        Ok(located.len() == spans.len())
+    }
+}

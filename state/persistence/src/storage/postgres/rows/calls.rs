@@ -1,0 +1,277 @@
+//! The arguments and the results of the functions in `rows.sql`. Each list of arguments comes with
+//! the approximate number of bytes that the call moves.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use crate::log::index::is_resident;
+use crate::rows::read::RESPONSE_BYTES;
+use crate::rows::{
+    Commit, END, Entry, EntryKind, Found, Garbage, JournalRow, Request, RowOptions, Select, Span,
+};
+use crate::storage::StorageErrorKind::Failed;
+use crate::storage::postgres::batch::Argument::{
+    self, ByteStrings, Bytes, Index, Number, Numbers, Text,
+};
+use crate::storage::postgres::failure::Failure;
+use crate::storage::postgres::right::{Right, lost};
+
+/// The assumed cost of a row that is read or deleted, in bytes.
+const ROW_BYTES: usize = 512;
+
+fn signed(number: u64) -> i64 {
+    number.min(END).cast_signed()
+}
+
+fn optional(number: Option<u64>) -> i64 {
+    number.map_or(-1, signed)
+}
+
+fn numbers_of(span: &Span) -> [i64; 5] {
+    [
+        signed(span.journal),
+        span.kind as i64,
+        signed(span.first),
+        signed(span.last),
+        optional(span.position),
+    ]
+}
+
+fn unexpected(what: &str) -> Failure {
+    Failure::found(Failed, format!("the server has returned {what}"))
+}
+
+pub(super) fn write(
+    store: &Arc<str>,
+    right: Right,
+    commit: &Commit,
+    tag: i64,
+    options: RowOptions,
+) -> (Vec<Argument>, usize) {
+    let Commit {
+        journals, entries, ..
+    } = commit;
+    let of_journals =
+        |field: &dyn Fn(&JournalRow) -> i64| Numbers(journals.iter().map(field).collect());
+    let of_entries = |field: fn(&Entry) -> i64| Numbers(entries.iter().map(field).collect());
+    let arguments = vec![
+        Text(store.clone()),
+        Number(right.epoch),
+        Number(if commit.is_beside_log {
+            -1
+        } else {
+            right.stamp
+        }),
+        Number(signed(commit.key)),
+        Number(signed(commit.version)),
+        Number(tag),
+        Bytes(commit.header[..].into()),
+        Number(commit.creates_marker.into()),
+        Index(journals.len()),
+        of_journals(&|it| signed(it.number)),
+        of_journals(&|it| signed(it.created)),
+        of_journals(&|it| optional(it.erased)),
+        of_journals(&|it| optional((options.placement)(&it.name).map(u64::from))),
+        of_journals(&|it| is_resident(&it.name).into()),
+        ByteStrings(journals.iter().map(|it| it.name.clone().into()).collect()),
+        Index(entries.len()),
+        of_entries(|it| signed(it.journal)),
+        of_entries(|it| signed(it.sequence)),
+        of_entries(|it| signed(it.position)),
+        of_entries(|it| signed(it.written_ms)),
+        of_entries(|it| it.ordinal.into()),
+        of_entries(|it| it.version.cast_signed().into()),
+        of_entries(|it| it.checksum.cast_signed().into()),
+        of_entries(|it| it.kind as i64),
+        ByteStrings(entries.iter().map(|it| it.name.clone().into()).collect()),
+        ByteStrings(entries.iter().map(|it| it.payload.clone()).collect()),
+    ];
+    (arguments, entries.iter().map(Entry::size).sum())
+}
+
+pub(super) fn written(rows: &[Row], right: Right) -> Result<(), Failure> {
+    let row = rows.first().ok_or_else(|| unexpected("no outcome"))?;
+    Err(match row.try_get(1)? {
+        "done" => return Ok(()),
+        "locked" => Failure::Locked,
+        "stale" => right.superseded(row.try_get(2)?),
+        "lost" => lost("commits of the store"),
+        "overtaken" => Failure::found(
+            Failed,
+            "a commit that seemed to have failed has taken effect",
+        ),
+        other => unexpected(other),
+    })
+}
+
+pub(super) fn read(
+    store: &Arc<str>,
+    (right, commits): (Right, i64),
+    request: Request,
+) -> (Vec<Argument>, usize) {
+    let (mut names, mut spans) = (Vec::<Arc<[u8]>>::new(), Vec::new());
+    let (action, numbers, rows) = match request {
+        Request::Header => ("header", vec![], 1),
+        Request::Heads(Select::Resident, before) => ("resident", vec![before], 1),
+        Request::Heads(Select::Named(named), before) => {
+            names.extend(named.into_iter().map(Arc::from));
+            ("named", vec![before], names.len())
+        }
+        Request::Heads(
+            Select::Page {
+                first,
+                limit,
+                prefix,
+            },
+            before,
+        ) => {
+            names.push(prefix.into());
+            ("page", vec![before, first, limit as u64], limit)
+        }
+        Request::Heads(Select::Part { first, limit, part }, before) => (
+            "part",
+            vec![before, first, limit as u64, part.into()],
+            limit,
+        ),
+        Request::Heads(Select::Changed(positions), before) => (
+            "changed",
+            vec![before, positions.start, positions.end],
+            usize::MAX,
+        ),
+        Request::Names(scan) => {
+            // No UTF-8 text has this byte.
+            let end = scan.end.as_ref().map_or(&[0xff][..], String::as_bytes);
+            names.extend([scan.start.as_bytes(), end].map(Arc::from));
+            let action = if scan.is_backward {
+                "backward"
+            } else {
+                "forward"
+            };
+            (action, vec![scan.limit as u64], scan.limit / 8)
+        }
+        Request::Entries(wanted, bytes) => {
+            spans = wanted;
+            let rows = spans
+                .iter()
+                .map(|it| (it.last + 1).saturating_sub(it.first) as usize);
+            (
+                "entries",
+                vec![bytes as u64],
+                rows.fold(0, usize::saturating_add),
+            )
+        }
+        Request::Changes {
+            positions,
+            prefix,
+            bytes,
+        } => {
+            names.push(prefix.into());
+            (
+                "changes",
+                vec![bytes as u64, positions.start, positions.end],
+                (positions.end - positions.start) as usize,
+            )
+        }
+    };
+    let numbers = Vec::from_iter(
+        numbers
+            .into_iter()
+            .map(signed)
+            .chain(spans.iter().flat_map(numbers_of)),
+    );
+    let arguments = vec![
+        Text(store.clone()),
+        Number(right.epoch),
+        Number(commits),
+        Text(action.into()),
+        Number(numbers.len() as i64),
+        Numbers(numbers),
+        Number(names.len() as i64),
+        ByteStrings(names),
+    ];
+    // Reads always join a batch, which keeps them from taking the connections of commits.
+    (
+        arguments,
+        rows.saturating_mul(ROW_BYTES).min(RESPONSE_BYTES),
+    )
+}
+
+/// Also returns the number of commits of the store if the rows have it, or 0.
+pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure> {
+    let (mut found, mut commits) = (Found::default(), 0);
+    for row in rows {
+        let long = |column: usize| {
+            row.try_get(column)
+                .map(|it: Option<i64>| it.map(i64::cast_unsigned))
+        };
+        let short = |column: usize| {
+            row.try_get(column)
+                .map(|it: Option<i32>| it.unwrap_or(0).cast_unsigned())
+        };
+        let bytes = |column: usize| row.try_get(column).map(Option::<&[u8]>::unwrap_or_default);
+        let (journal, sequence, position) =
+            (long(2)?.unwrap_or(0), long(3)?, long(4)?.unwrap_or(0));
+        let name = str::from_utf8(bytes(5)?)
+            .map_err(|_| unexpected("a name that is not UTF-8"))?
+            .into();
+        match row.try_get::<_, i16>(1)? {
+            -4 => {
+                let text = "the store's rows in store_journal are missing; restore a backup";
+                return Err(Failure::found(Failed, text));
+            }
+            -3 => found.reached = position,
+            -2 => return Err(right.superseded(sequence.map_or(0, signed))),
+            -1 => (found.header, commits) = (Some(bytes(6)?.into()), sequence.unwrap_or(0)),
+            0 => found.journals.push(JournalRow {
+                number: journal,
+                name,
+                created: position,
+                erased: sequence,
+            }),
+            kind => found.entries.push(Entry {
+                journal,
+                kind: *EntryKind::ALL
+                    .get(kind as usize - 1)
+                    .ok_or_else(|| unexpected("an unknown kind of entry"))?,
+                sequence: sequence.unwrap_or(0),
+                position,
+                name,
+                payload: bytes(6)?.into(),
+                written_ms: long(7)?.unwrap_or(0),
+                ordinal: short(8)?,
+                version: short(9)?,
+                checksum: short(10)?,
+            }),
+        }
+    }
+    Ok((found, commits))
+}
+
+pub(super) fn delete(
+    store: &Arc<str>,
+    (right, commits): (Right, i64),
+    Garbage { key, spans }: Garbage,
+) -> (Vec<Argument>, usize) {
+    let count = spans.as_ref().map_or(-1, |spans| spans.len() as i64);
+    let numbers = spans.iter().flatten().flat_map(numbers_of).collect();
+    (
+        vec![
+            Text(store.clone()),
+            Number(right.epoch),
+            Number(commits),
+            Number(signed(key)),
+            Number(count),
+            Numbers(numbers),
+        ],
+        RESPONSE_BYTES,
+    )
+}
+
+pub(super) fn deleted(rows: &[Row], right: Right) -> Result<usize, Failure> {
+    let row = rows.first().ok_or_else(|| unexpected("no outcome"))?;
+    match row.try_get::<_, Option<i64>>(1)? {
+        Some(done) => Ok(done as usize),
+        None => Err(right.superseded(row.try_get(2)?)),
+    }
+}

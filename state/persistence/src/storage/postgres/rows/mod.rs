@@ -1,0 +1,146 @@
+//! [`PostgresRows`]: the rows of one store of a service.
+//!
+//! Its requests share the pool, the batches, the retries and the guards of the log's requests. A
+//! commit carries a random tag, so a repeated one is recognized and has no effect.
+
+mod calls;
+pub(super) mod tables;
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use super::batch::{Argument, Call, Function};
+use super::failure::Failure;
+use super::link::{Attempt, Link};
+use super::right::new_stamp;
+use super::service::Member;
+use crate::rows::{Commit, Found, Garbage, Query, Request, RowBackend, RowOptions, Select};
+use crate::storage::StorageFuture;
+
+pub(super) struct PostgresRows {
+    pub(super) link: Arc<Link>,
+    pub(super) options: RowOptions,
+}
+
+impl PostgresRows {
+    fn member(&self) -> &Member {
+        self.link.member.as_ref().expect("only a service has rows")
+    }
+
+    fn run<'a, T>(
+        &'a self,
+        attempt: &'a str,
+        work: impl Future<Output = Result<T, Failure>> + Send + 'a,
+    ) -> StorageFuture<'a, T> {
+        let describe = move |failure: Failure| {
+            failure.into_storage(format!("{attempt}, in {}", self.link.place()))
+        };
+        Box::pin(async move { work.await.map_err(describe) })
+    }
+
+    /// Makes an idempotent call, and repeats it while the server is unavailable.
+    async fn call<T: Send + 'static>(
+        &self,
+        function: Function,
+        (arguments, bytes): (Vec<Argument>, usize),
+        decode: impl Fn(Vec<Row>) -> Result<T, Failure> + Copy + Send + Sync + 'static,
+    ) -> Result<T, Failure> {
+        let call = Call {
+            function,
+            schema: self.link.schema.clone(),
+            guard: None,
+            arguments: arguments.into(),
+            bytes,
+        };
+        // The first attempt nearly always succeeds, and needs no task.
+        let mut first = match self
+            .link
+            .call_if_batched(call.clone())
+            .await
+            .map(|rows| decode(rows?))
+        {
+            Some(Ok(result)) => return Ok(result),
+            Some(Err(failure)) => Some(failure),
+            None => None,
+        };
+        let repeating = self.link.request(move |Attempt { link, .. }| {
+            let (call, first) = (call.clone(), first.take());
+            async move {
+                match first {
+                    Some(failure) => Err(failure),
+                    None => decode(link.call(call).await?),
+                }
+            }
+        });
+        repeating.await
+    }
+}
+
+impl RowBackend for PostgresRows {
+    fn options(&self) -> RowOptions {
+        self.options
+    }
+
+    fn has_tables(&self) -> StorageFuture<'_, bool> {
+        let finding = self.link.request(|Attempt { link, .. }| async move {
+            let client = link.server.pool.get().await?;
+            client.watch(tables::exist(&client, &link.schema)).await
+        });
+        self.run("find the tables for rows", finding)
+    }
+
+    fn create_tables(&self) -> StorageFuture<'_, Result<(), String>> {
+        let creating = self
+            .link
+            .request(|Attempt { link, .. }| tables::create(link));
+        self.run("create the tables for rows", creating)
+    }
+
+    fn read(&self, query: Query) -> StorageFuture<'_, Found> {
+        self.run("read rows", async move {
+            let (right, known) = self.member().acknowledged();
+            let function = match query.0 {
+                Request::Changes { .. }
+                | Request::Heads(
+                    Select::Changed(_) | Select::Page { .. } | Select::Part { .. },
+                    _,
+                ) => Function::SearchRows,
+                _ => Function::ReadRows,
+            };
+            let arguments = calls::read(&self.link.store, (right, known), query.0);
+            let (found, commits) = self
+                .call(function, arguments, move |rows| calls::found(&rows, right))
+                .await?;
+            self.member().has_commits(commits);
+            Ok(found)
+        })
+    }
+
+    fn write(&self, commit: Commit) -> StorageFuture<'_, ()> {
+        self.run("commit rows", async move {
+            let (right, _) = self.member().acknowledged();
+            let arguments =
+                calls::write(&self.link.store, right, &commit, new_stamp()?, self.options);
+            self.call(Function::WriteRows, arguments, move |rows| {
+                calls::written(&rows, right)
+            })
+            .await?;
+            self.member().has_commits(commit.version);
+            Ok(())
+        })
+    }
+
+    fn delete(&self, garbage: Garbage) -> StorageFuture<'_, usize> {
+        let (right, known) = self.member().acknowledged();
+        let arguments = calls::delete(&self.link.store, (right, known), garbage);
+        let deleting = self.call(Function::DeleteRows, arguments, move |rows| {
+            calls::deleted(&rows, right)
+        });
+        self.run("delete obsolete rows", deleting)
+    }
+
+    fn revoke(&self, cause: &str) {
+        self.member().revoke(cause);
+    }
+}

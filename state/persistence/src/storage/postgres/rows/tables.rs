@@ -1,0 +1,98 @@
+//! Finds and creates the tables of `rows.sql`.
+
+use std::sync::Arc;
+
+use tokio_postgres::Client;
+use tokio_postgres::types::Type;
+
+use crate::storage::postgres::failure::Failure;
+use crate::storage::postgres::format1::{DURABLY, transaction};
+use crate::storage::postgres::link::Link;
+use crate::storage::postgres::schema::{Format, Schema};
+
+/// Adds the tables to the first schema of the search path.
+pub(in super::super) const ROW_TABLES: &str = include_str!("rows.sql");
+
+const INDEXES: [&str; 7] = [
+    "store_head_pkey",
+    "store_journal_pkey",
+    "store_journal_name",
+    "store_journal_part",
+    "store_journal_resident",
+    "store_entry_pkey",
+    "store_entry_position",
+];
+
+async fn has_all(client: &Client, schema: &Schema, names: &[&str]) -> Result<bool, Failure> {
+    let select = "SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
+                  WHERE n.nspname = $1 AND c.relname = ANY ($2::name[])";
+    let values = [
+        (&schema.name() as _, Type::TEXT),
+        (&names as _, Type::TEXT_ARRAY),
+    ];
+    Ok(client.execute_typed(select, &values).await? == names.len() as u64)
+}
+
+pub(in super::super) async fn exist(client: &Client, schema: &Schema) -> Result<bool, Failure> {
+    has_all(client, schema, &["store_head"]).await
+}
+
+/// Returns whether a dump is being restored, which adds the indexes after the rows.
+pub(in super::super) async fn lack_indexes(
+    client: &Client,
+    schema: &Schema,
+) -> Result<bool, Failure> {
+    Ok(exist(client, schema).await? && !has_all(client, schema, &INDEXES).await?)
+}
+
+/// Returns the number of commits of each store that has rows.
+pub(in super::super) async fn commits(
+    client: &Client,
+    schema: &Schema,
+) -> Result<Vec<(String, i64)>, Failure> {
+    if !exist(client, schema).await? {
+        return Ok(Vec::new());
+    }
+    let rows = client
+        .query_typed(
+            &format!("SELECT name, commits FROM {schema}.store_head"),
+            &[],
+        )
+        .await?;
+    rows.iter()
+        .map(|row| Ok((row.try_get(0)?, row.try_get(1)?)))
+        .collect()
+}
+
+pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failure> {
+    let (schema, name) = (&link.schema, link.schema.name());
+    if link.layout.current(&link).await? == Some(Format::One) {
+        return Ok(Err(format!(
+            "the schema has tables of format 1; run `treewarden store migrate --schema {name}`"
+        )));
+    }
+    let client = link.server.pool.get().await?;
+    if client.watch(exist(&client, schema)).await? {
+        return Ok(Ok(()));
+    }
+    let creating = transaction(&client, async {
+        let lock = format!(
+            "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.store_head', 0)), {DURABLY}"
+        );
+        client.batch_execute(&lock).await?;
+        if !exist(&client, schema).await? {
+            client
+                .batch_execute(&format!("SET LOCAL search_path = {schema}; {ROW_TABLES}"))
+                .await?;
+        }
+        Ok(())
+    });
+    match client.watch(creating).await {
+        Err(failure) if failure.is_rejection() && !failure.may_pass() => Ok(Err(format!(
+            "failed to create the tables for rows: {}; apply the output of `treewarden store schema \
+             --upgrade --schema {name} --role ROLE` as an administrator",
+            failure.text()
+        ))),
+        created => created.map(Ok),
+    }
+}
