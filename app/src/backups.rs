@@ -13,7 +13,8 @@ pub(super) const STORES: &str = "$ranges";
 /// The journals that an app writes again by itself, and which would be wrong in another deployment.
 const DERIVED: [&str; 3] = ["$entity-type/", "$sharding/", "$skipped/"];
 
-/// Returns the range of a journal, or `None` if a backup leaves it out.
+/// Returns the range of a journal, or `None` if a backup leaves it out. PostgreSQL stores the result,
+/// so it must not change for an existing name.
 pub(super) fn placement(journal: &str) -> Option<u16> {
     match Range::of_journal(journal) {
         // Views are rebuilt from the entities.

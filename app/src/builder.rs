@@ -12,6 +12,7 @@ use super::config::{AppConfig, check_name};
 use super::deployment::Deployment;
 use super::entity::{self, Blueprint, DurableEntity, Entities, EntityOptions};
 use super::error::AppError;
+use super::formats::Formats;
 use super::ranges::RangeServices;
 use super::read_models::ReadModels;
 use super::shared::{Registry, Shared};
@@ -50,11 +51,17 @@ impl App {
 
     async fn check_and_open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
         config.check()?;
+        config.formats = Formats::new(config.settings.format_level);
         super::disk::make_room_to_start(&config);
         let deployment = Deployment::open(system, &mut config).await?;
         let call_timeout = config.settings.call_timeout;
         Ok(Self {
-            shared: Shared::new(config.name.clone(), system.clone(), call_timeout),
+            shared: Shared::new(
+                config.name.clone(),
+                system.clone(),
+                call_timeout,
+                config.formats.clone(),
+            ),
             config,
             deployment,
             registry: Registry::default(),
@@ -138,6 +145,8 @@ impl App {
         super::admin::install(&mut self);
         #[cfg(feature = "cluster")]
         super::clocks::install(&mut self);
+        super::formats::install(&mut self);
+        super::deployment::conversion::install(&mut self);
         super::disk::install(&mut self);
         super::subscriptions::install(&mut self);
         let services = std::mem::take(&mut self.range_services);

@@ -13,6 +13,7 @@ use treewarden_persistence::backup::service::{Archive, BackupConfig};
 use treewarden_supervisor::config::{self, Config, Sources};
 
 use super::error::AppError;
+use super::formats::{self, Formats};
 
 const PREFIX: &str = "TREEWARDEN";
 /// The variable that names a configuration file.
@@ -59,6 +60,8 @@ const NAME_BYTES_MAX: usize = 48;
 pub struct AppConfig {
     pub(super) name: String,
     pub(super) settings: Settings,
+    /// It follows the settings once the app is being opened.
+    pub(super) formats: Formats,
     #[cfg(feature = "cluster")]
     pub(super) node: Option<NodeConfig>,
     /// What was read, including the settings for the supervision tree.
@@ -79,6 +82,7 @@ pub(super) struct Settings {
     pub(super) handler_timeout: Option<Time>,
     pub(super) entity_memory_mib: Option<u64>,
     pub(super) index_cache_kib: u64,
+    pub(super) format_level: u32,
     #[serde(with = "config::time")]
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
@@ -123,6 +127,7 @@ impl Default for Settings {
             handler_timeout: None,
             entity_memory_mib: None,
             index_cache_kib: 128 << 10,
+            format_level: formats::NEWEST,
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: isize::MAX as usize,
             backlog_max: 1_000_000,
@@ -164,6 +169,7 @@ impl AppConfig {
         Self {
             name: name.into(),
             settings: Settings::default(),
+            formats: Formats::new(formats::NEWEST),
             #[cfg(feature = "cluster")]
             node: None,
             read: None,
@@ -284,6 +290,15 @@ impl AppConfig {
     /// is 128 MiB. A smaller cache causes more reads, and more and smaller files.
     pub fn index_cache_kib(mut self, kibibytes: u64) -> Self {
         self.settings.index_cache_kib = kibibytes;
+        self
+    }
+
+    /// Sets the format level with which a new or restored service starts. The default is 2. With 1
+    /// on all nodes, release 0.1.2 can run the service too.
+    ///
+    /// An existing service keeps its level until it is [upgraded](crate::Admin::upgrade_formats).
+    pub fn format_level(mut self, level: u32) -> Self {
+        self.settings.format_level = level;
         self
     }
 
@@ -475,6 +490,9 @@ impl AppConfig {
             }
             _ if settings.idempotency_keys_max == 0 => {
                 "idempotency_keys_max is 0; it must be positive"
+            }
+            _ if !(formats::OLDEST..=formats::NEWEST).contains(&settings.format_level) => {
+                "format_level must be 1 or 2"
             }
             _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
             _ if settings.subscriptions_max == 0 => "subscriptions_max is 0; it must be positive",

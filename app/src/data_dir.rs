@@ -13,9 +13,9 @@ use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::text;
 
 use super::error::AppError;
+use super::formats::{NEWEST, OLDEST};
 
 const FILE: &str = "app.json";
-const FORMAT: u32 = 1;
 /// The subdirectories of the single store, of the Raft store and of the volumes.
 pub(super) const STORE: &str = "store";
 pub(super) const CONSENSUS: &str = "consensus";
@@ -53,6 +53,7 @@ impl Mode {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Record {
+    /// The format level of the service.
     format: u32,
     app: String,
     mode: Mode,
@@ -75,7 +76,7 @@ impl DataDir {
         node: Option<&str>,
     ) -> Result<Self, AppError> {
         let record = Record {
-            format: FORMAT,
+            format: OLDEST,
             app: app.to_owned(),
             mode,
             node: node.map(str::to_owned),
@@ -100,7 +101,7 @@ impl DataDir {
             Err(error) => return Err(AppError::Io { path, error }),
         };
         let problem = match serde_json::from_str::<Record>(&text) {
-            Ok(record) if record.format == FORMAT => return Ok(Some(record)),
+            Ok(record) if (OLDEST..=NEWEST).contains(&record.format) => return Ok(Some(record)),
             Ok(record) => format!("has format {}; use a newer release", record.format),
             Err(error) => format!(
                 "is damaged: {error}; if the settings are those of the last start, delete this file"
@@ -186,6 +187,18 @@ impl DataDir {
         let written = written.unwrap_or_else(|error| Err(io::Error::other(error)));
         written.map_err(|error| AppError::Io { path, error })
     }
+}
+
+/// Raises the level in the record of a directory, so that earlier releases refuse to start in it.
+pub(super) async fn record_level(dir: PathBuf, format: u32) -> io::Result<()> {
+    let raise = move || {
+        let record: Record = serde_json::from_str(&text::read(&dir.join(FILE))?)?;
+        match record.format < format {
+            true => write(&dir, &Record { format, ..record }),
+            false => Ok(()),
+        }
+    };
+    spawn_blocking(raise).await.map_err(io::Error::other)?
 }
 
 fn write(dir: &Path, record: &Record) -> io::Result<()> {

@@ -36,6 +36,7 @@ mod deployment;
 mod disk;
 mod entity;
 mod error;
+mod formats;
 mod gauge;
 mod messaging;
 pub mod prelude;
@@ -69,6 +70,7 @@ pub use self::entity::{
     Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey, Presence,
 };
 pub use self::error::AppError;
+pub use self::formats::FormatStatus;
 pub use self::messaging::activities::{
     ActivityContext, ActivityError, ActivityFn, ActivityOptions, Outcome, ProgressError,
 };

@@ -10,6 +10,7 @@ use treewarden_runtime::{Failure, System};
 
 use super::disk::WriteGate;
 use super::entity::Requests;
+use super::formats::Formats;
 use super::messaging::schedules::Schedules;
 use super::messaging::{Messaging, Outboxes};
 use super::ranges::{Range, RangeCalls};
@@ -23,6 +24,7 @@ pub(super) struct Shared {
     pub(super) system: System,
     pub(super) home: Home,
     pub(super) call_timeout: Duration,
+    pub(super) formats: Formats,
     pub(super) write_gate: Arc<WriteGate>,
     pub(super) subscriptions: Subscriptions,
     registry: OnceLock<Registry>,
@@ -45,12 +47,18 @@ pub(super) struct Registry {
 }
 
 impl Shared {
-    pub(super) fn new(name: String, system: System, call_timeout: Duration) -> Arc<Self> {
+    pub(super) fn new(
+        name: String,
+        system: System,
+        call_timeout: Duration,
+        formats: Formats,
+    ) -> Arc<Self> {
         Arc::new(Self {
             name,
             system,
             home: Home::default(),
             call_timeout,
+            formats,
             write_gate: Arc::default(),
             subscriptions: Subscriptions::default(),
             registry: OnceLock::new(),

@@ -29,11 +29,11 @@ use super::shared::Shared;
 /// The operations on all stored data of an app. Clones are cheap.
 #[derive(Clone)]
 pub struct Admin {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     volumes: Option<Volumes>,
 }
 
-fn unavailable(operation: &str, cause: &Failure) -> AdminError {
+pub(crate) fn unavailable(operation: &str, cause: &Failure) -> AdminError {
     AdminError::Unavailable(format!("failed to {operation}: {cause:#}"))
 }
 
@@ -59,6 +59,7 @@ pub(super) fn install(app: &mut App) {
         let mut actions = vec![purge_action(&weak, &path)];
         actions.extend(deliveries::actions(&weak.upgrade()?));
         actions.extend(quarantine::actions(&weak.upgrade()?));
+        actions.extend(crate::formats::actions(&weak.upgrade()?));
         for name in &entity_types {
             actions.extend(entity_actions(&weak, name));
             actions.push(cancel::action(&weak, name));

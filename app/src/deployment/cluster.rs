@@ -8,7 +8,7 @@ use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_runtime::System;
 use treewarden_sharding::{Sharding, ShardingConfig, Stores};
-use treewarden_supervisor::Supervisor;
+use treewarden_supervisor::{Child, Supervisor};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::database::{Database, store_name};
@@ -20,6 +20,7 @@ use crate::config::AppConfig;
 use crate::data_dir::{self, DataDir, Mode};
 use crate::disk;
 use crate::error::AppError;
+use crate::formats::cluster::Agreement;
 
 const REPLICAS: usize = 3;
 /// The Raft log keeps about three files, although a checkpoint soon makes their entries obsolete.
@@ -31,6 +32,7 @@ pub(crate) struct Cluster {
     pub(crate) volumes: Option<Volumes>,
     pub(crate) sharding: Sharding,
     pub(crate) stores: Stores,
+    format_level: Box<Child>,
     database_monitor: Option<(Arc<DatabaseMonitor>, Membership)>,
 }
 
@@ -76,8 +78,10 @@ impl Cluster {
         let dir = DataDir::check(config.dir(), name, mode, Some(node.name()))?;
         let database = Database::of(config, Some(node.cluster_identity().0))?;
         let membership = Membership::of(&node);
+        let mut has_data = false;
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
+            has_data = !database.store_names().await?.is_empty();
         }
         let restore = restore_source(config)?;
         let node = Arc::new(Node::start(system, node).await?);
@@ -113,7 +117,16 @@ impl Cluster {
         if let Some(source) = restore {
             sharding.restore_from(source);
         }
+        let agreement = Agreement {
+            formats: config.formats.clone(),
+            node: node.clone(),
+            consensus: consensus.clone(),
+            sharding: sharding.clone(),
+            volumes: volumes.clone(),
+            has_data,
+        };
         Ok(Self {
+            format_level: Box::new(agreement.child()),
             node,
             consensus,
             volumes,
@@ -133,6 +146,7 @@ impl Cluster {
             .child(self.consensus.child())
             .children(self.volumes.as_ref().map(Volumes::child))
             .children(monitor)
+            .child(*self.format_level)
             .child(self.sharding.child())
     }
 }

@@ -2,14 +2,19 @@
 
 use std::sync::Arc;
 
+use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::Storage;
 
 use super::schema::Schema;
 use crate::config::AppConfig;
 use crate::data_dir::{DataDir, Mode};
 use crate::error::AppError;
+use crate::formats::Formats;
 
 const RANGES: &str = "ranges/";
+
+/// After this many bytes of changes, a single process or a range deletes its replaced rows.
+const SEGMENT_BYTES: (u64, u64) = (2 << 20, 128 << 10);
 
 /// Returns the name of a range's store, in PostgreSQL and in volumes.
 pub(crate) fn store_name(range: u16) -> String {
@@ -19,6 +24,7 @@ pub(crate) fn store_name(range: u16) -> String {
 #[derive(Clone)]
 pub(super) struct Database {
     schema: String,
+    formats: Formats,
     pub(super) service: Arc<dyn Schema>,
 }
 
@@ -28,22 +34,50 @@ impl Database {
         let Some(url) = &config.settings.database_url else {
             return Ok(None);
         };
-        let schema = config.schema();
+        let (schema, formats) = (config.schema(), config.formats.clone());
         #[cfg(feature = "testkit")]
         if let Some(service) = crate::testkit::simulated_schema(url, &schema) {
-            return Ok(Some(Self { schema, service }));
+            return Ok(Some(Self {
+                schema,
+                formats,
+                service,
+            }));
         }
         let service = postgres(url, &schema, &config.name, cluster)?;
-        Ok(Some(Self { schema, service }))
+        Ok(Some(Self {
+            schema,
+            formats,
+            service,
+        }))
     }
 
     /// Returns the storage of a single process, which is the schema's default store.
     pub(super) fn single(&self) -> Box<dyn Storage> {
-        self.service.storage(String::new())
+        self.storage(
+            String::new(),
+            self.formats.starts_upgraded(),
+            SEGMENT_BYTES.0,
+        )
     }
 
     pub(super) fn of_range(&self, range: u16) -> Box<dyn Storage> {
-        self.service.storage(store_name(range))
+        self.storage(
+            store_name(range),
+            self.formats.is_upgraded(),
+            SEGMENT_BYTES.1,
+        )
+    }
+
+    fn storage(&self, name: String, is_default: bool, segment_bytes: u64) -> Box<dyn Storage> {
+        let placement = crate::backups::placement;
+        self.service.storage(
+            name,
+            RowOptions {
+                is_default,
+                placement,
+                segment_bytes,
+            },
+        )
     }
 
     /// Returns the names of the schema's stores. The store of a single process has an empty name.

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "cluster")]
 mod cluster;
+pub(crate) mod conversion;
 mod database;
 mod database_monitor;
 #[cfg(feature = "cluster")]

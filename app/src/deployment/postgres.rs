@@ -1,5 +1,6 @@
 //! [`PostgresSchema`]: the [`Schema`] in a PostgreSQL server.
 
+use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::{
     Postgres, PostgresService, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
@@ -36,8 +37,12 @@ impl PostgresSchema {
 }
 
 impl Schema for PostgresSchema {
-    fn storage(&self, store: String) -> Box<dyn Storage> {
-        Box::new(self.service.attach(self.default_store()).store(store))
+    fn storage(&self, store: String, rows: RowOptions) -> Box<dyn Storage> {
+        Box::new(
+            self.service
+                .attach_with_rows(self.default_store(), rows)
+                .store(store),
+        )
     }
 
     fn store_names(&self) -> StorageFuture<'_, Vec<String>> {

@@ -1,11 +1,12 @@
 //! [`Schema`]: what an app needs of its database, which is PostgreSQL except in a simulation.
 
+use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::{Storage, StorageFuture};
 
 /// One process's use of a schema. `PostgresService` documents the methods of the same names.
 pub(crate) trait Schema: Send + Sync {
     /// Returns the storage of a store. The store of a single process has an empty name.
-    fn storage(&self, store: String) -> Box<dyn Storage>;
+    fn storage(&self, store: String, rows: RowOptions) -> Box<dyn Storage>;
 
     fn store_names(&self) -> StorageFuture<'_, Vec<String>>;
 

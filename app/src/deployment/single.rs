@@ -30,6 +30,7 @@ use crate::config::AppConfig;
 use crate::data_dir::{self, DataDir, Mode};
 use crate::disk;
 use crate::error::AppError;
+use crate::formats::Formats;
 use crate::ranges::{Ranges, range_count};
 
 /// The first and the longest pause before failed work restarts.
@@ -51,6 +52,7 @@ struct SingleStore {
     dir: DataDir,
     database: Option<Database>,
     index_cache: IndexCache,
+    formats: Formats,
     open: watch::Sender<Option<Store>>,
     failure_seen: Notify,
     name: String,
@@ -81,6 +83,7 @@ impl Single {
             dir,
             database,
             index_cache: config.index_cache(),
+            formats: config.formats.clone(),
             open: watch::Sender::default(),
             failure_seen: Notify::new(),
             name: config.name.clone(),
@@ -265,7 +268,6 @@ impl SingleStore {
         self.is_restoring.store(true, Ordering::Relaxed);
         cx.ready();
         backup.restore_into(store, |_, _| true).await?;
-        self.is_restoring.store(false, Ordering::Relaxed);
         tracing::info!(target: "treewarden::app", "the restore has finished");
         Ok(())
     }
@@ -275,6 +277,7 @@ impl SingleStore {
             return Err(taken_over());
         }
         let _withdraw = Withdraw(&self);
+        let is_new = !self.exists().await?;
         let mut store = self.open().await?;
         tokio::select! {
             () = cx.cancelled() => return Ok(store.close().await?),
@@ -284,6 +287,9 @@ impl SingleStore {
                 Err(error) => return Err(Failure::permanent(error)),
             },
         }
+        let is_new = is_new || self.is_restoring.load(Ordering::Relaxed);
+        self.formats.read(&store, is_new).await?;
+        self.is_restoring.store(false, Ordering::Relaxed);
         loop {
             store.register_metrics(cx.system(), "app");
             *self.problem.locked() = None;
@@ -331,7 +337,16 @@ impl SingleStore {
         loop {
             failures += 1;
             sleep(grown(BACKOFF.0, OUTAGE_PAUSE, 2.0, failures)).await;
-            match self.open().await {
+            let opening = async {
+                let store = self.open().await?;
+                // The failed write may have been that of the level, or a database may have lost it.
+                match self.formats.is_upgraded() {
+                    true => self.formats.upgrade(&store).await?,
+                    false => self.formats.read(&store, false).await?,
+                }
+                Ok::<_, Failure>(store)
+            };
+            match opening.await {
                 Ok(store) => {
                     tracing::info!(target: "treewarden::app", "opened the store again");
                     return store;

@@ -9,11 +9,17 @@ use std::path::{Path, PathBuf};
 use fs4::FileExt;
 use treewarden_base::env::fs::{self, File, OpenOptions};
 
-use super::space::Parts;
+use super::space::{MIB, Parts};
+use crate::data_dir::VOLUMES;
+
+/// How much of the volumes' Raft log counts as data. Its entries soon become obsolete, so it needs
+/// space for its next file rather than for a copy of itself.
+const RAFT_LOG_MAX: u64 = 16 * MIB;
 
 pub(super) struct Reserve {
     start: PathBuf,
     work: PathBuf,
+    raft_log: PathBuf,
 }
 
 impl Reserve {
@@ -21,6 +27,7 @@ impl Reserve {
         Self {
             start: dir.join("start.reserve"),
             work: dir.join("work.reserve"),
+            raft_log: dir.join(VOLUMES).join("log"),
         }
     }
 
@@ -69,6 +76,9 @@ impl Reserve {
             let path = entry.path();
             bytes += match entry.metadata() {
                 _ if bytes >= enough => break,
+                Ok(_) if path == self.raft_log => {
+                    self.data_in(&path, RAFT_LOG_MAX).min(RAFT_LOG_MAX)
+                }
                 Ok(it) if it.is_dir() => self.data_in(&path, enough - bytes),
                 Ok(it) if path != self.start && path != self.work => it.len(),
                 _ => 0,

@@ -47,3 +47,16 @@ fn disk_stays_full_until_the_whole_reserve_fits_again() {
         Plan::Keep(parts(16, 240))
     );
 }
+
+#[test]
+fn only_one_file_of_the_raft_log_counts_as_data() {
+    let dir = treewarden_test_support::temp_dir();
+    for (name, size) in [("volumes/log", 48), ("volumes/files", 50)] {
+        let folder = dir.path().join(name);
+        std::fs::create_dir_all(&folder).unwrap();
+        let file = std::fs::File::create(folder.join("1")).unwrap();
+        file.set_len(size * MIB).unwrap();
+    }
+    let reserve = reserve::Reserve::in_dir(dir.path());
+    assert_eq!(reserve.data_in(dir.path(), u64::MAX), 66 * MIB);
+}

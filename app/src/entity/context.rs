@@ -13,12 +13,11 @@ use treewarden_persistence::outbox::{Outgoing, plumbing};
 
 use super::client::{Call, EntityRef, IntoKey};
 use super::{DurableEntity, Transients};
-use crate::messaging::{Effect, PAYLOAD_BYTES_MAX, Timer};
+use crate::messaging::{Effect, PAYLOAD_BYTES_MAX, TIMER_NAME_BYTES_MAX, Timer};
 use crate::shared::Shared;
 
 /// The limit of a journal's name, which an entity's type and key form.
 const ADDRESS_BYTES_MAX: usize = 1024;
-const TIMER_NAME_BYTES_MAX: usize = 255;
 
 /// What does not change while an entity is active.
 pub(super) struct Identity<E: DurableEntity> {
@@ -211,7 +210,7 @@ impl<E: DurableEntity> Context<E> {
     /// `delay`, the entity handles the command exactly once. It is activated for that if necessary.
     ///
     /// The call must be to [this entity](Self::myself). An entity can have 1,000 timers, with names
-    /// of up to 255 bytes. Names that start with `$activity/` or `$schedule/` are reserved.
+    /// of up to 255 bytes.
     pub fn timer(&mut self, name: impl Into<String>, delay: Duration, call: Call<E, ()>) {
         self.set_timer(name.into(), delay, None, call);
     }
@@ -230,15 +229,9 @@ impl<E: DurableEntity> Context<E> {
     /// Cancels a timer, if it exists. It no longer takes effect, even if it is already due.
     pub fn cancel_timer(&mut self, name: impl Into<String>) {
         let name = name.into();
-        self.check_name(&name);
-        self.effects.push(Effect::Timer(name, None));
-    }
-
-    fn check_name(&mut self, name: &str) {
-        if Timer::is_reserved(name) {
-            self.reject(format_args!(
-                "the name {name:?} is reserved; start it with another character"
-            ));
+        // A longer name could be that of an internal timer.
+        if name.len() <= TIMER_NAME_BYTES_MAX {
+            self.effects.push(Effect::Timer(name, None));
         }
     }
 
@@ -326,7 +319,6 @@ impl<E: DurableEntity> Context<E> {
         call: Call<E, ()>,
     ) -> Option<Bytes> {
         let (key, command) = self.stored(call)?;
-        self.check_name(name);
         if name.len() > TIMER_NAME_BYTES_MAX {
             self.reject(format_args!(
                 "the name of the {what} has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",

@@ -47,7 +47,7 @@ impl Guard {
         let holds = &self.range.holds;
         !is_watching()
             && holds.is_loaded()
-            && holds.read(|it| it.stored.paused.is_empty() && it.stored.suspects.is_empty())
+            && holds.read(|it| it.stored.paused.is_empty() && !it.has_suspects())
     }
 
     async fn recover(&mut self, actor: &mut Actor<'_>) -> Result<Result<(), Held>, Failure> {

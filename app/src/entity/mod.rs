@@ -35,7 +35,7 @@ pub use self::context::Context;
 pub use self::error::CallError;
 pub(super) use self::hosted::blueprint;
 pub use self::options::EntityOptions;
-pub(super) use self::request::{NO_REPLY, Refusal, Request, command_name};
+pub(super) use self::request::{NO_REPLY, Refusal, Request, command_name, short_text};
 pub use self::returned::Returned;
 pub use self::transient::Presence;
 use self::transient::Transients;

@@ -81,14 +81,20 @@ pub(super) fn identity(headers: &[u8]) -> &[u8] {
 
 /// Returns the name of an encoded command: that of its method, or of its variant.
 pub(crate) fn command_name(command: &[u8]) -> &str {
-    let name = match command.strip_prefix(&[0xa1]).unwrap_or(command) {
-        [] => return "delete",
-        [head @ 0x60..=0x77, rest @ ..] => rest.get(..usize::from(head - 0x60)),
-        [0x78, len, rest @ ..] => rest.get(..usize::from(*len)),
-        _ => None,
+    match command.strip_prefix(&[0xa1]).unwrap_or(command) {
+        [] => "delete",
+        named => short_text(named).map_or("command", |(name, _)| name),
+    }
+}
+
+/// Splits CBOR after its first item, if that is a text of less than 256 bytes.
+pub(crate) fn short_text(bytes: &[u8]) -> Option<(&str, &[u8])> {
+    let (text, rest) = match bytes {
+        [head @ 0x60..=0x77, rest @ ..] => rest.split_at_checked(usize::from(head - 0x60))?,
+        [0x78, len, rest @ ..] => rest.split_at_checked(usize::from(*len))?,
+        _ => return None,
     };
-    name.and_then(|name| str::from_utf8(name).ok())
-        .unwrap_or("command")
+    Some((str::from_utf8(text).ok()?, rest))
 }
 
 impl crate::deployment::RemoteMessage for Request {

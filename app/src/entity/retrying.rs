@@ -5,12 +5,14 @@
 //! further attempt needs the retry budget, and is postponed while that is spent. A call that was
 //! shed is not repeated.
 
+use std::future::ready;
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::{Instant, sleep_until};
+use futures_util::{FutureExt, StreamExt};
+use tokio::time::{Instant, sleep_until, timeout_at};
 use treewarden_base::backoff::grown;
 use treewarden_runtime::AskError;
 
@@ -39,7 +41,14 @@ where
     let begun = Instant::now();
     calls.earn_retry(begun);
     let silence = ((deadline - begun) / ATTEMPTS).max(BACKOFF.0);
-    let mut pending = FuturesUnordered::from_iter([attempt()]);
+    // Nearly all calls end here, without the allocations and extra polls of a set of attempts.
+    let mut first = pin!(attempt());
+    let first = match timeout_at(begun + silence, &mut first).await {
+        Ok(Ok(Ok(reply))) => return Ok(reply),
+        Ok(ended) => ready(ended).left_future(),
+        Err(_) => first.right_future(),
+    };
+    let mut pending = FuturesUnordered::from_iter([first.left_future()]);
     let (mut next_at, mut pauses, mut crashes) = (begun + silence, 0, 0);
     let mut error = CallError::Ask(AskError::Timeout);
     let (mut is_in_doubt, mut is_refused) = (false, false);
@@ -55,7 +64,7 @@ where
                 if is_refused {
                     break;
                 } else if calls.spend_retry(Instant::now()) {
-                    pending.push(attempt());
+                    pending.push(attempt().right_future());
                     next_at = Instant::now() + silence;
                 } else {
                     next_at = after_pause();

@@ -238,7 +238,7 @@ impl Part {
     }
 
     async fn list(&self) -> Result<Found, Failure> {
-        let (total, stuck) = self.ledger.with(|ledger, _| {
+        let (mut total, stuck) = self.ledger.with(|ledger, _| {
             let line = |(id, error)| {
                 let (target, attempts) = (ledger.target(id), ledger.queue.attempts(id));
                 let range = self.state.range;
@@ -272,6 +272,12 @@ impl Part {
                 "{key} dead letter, attempts: {attempts}: {error:?}{details}"
             ));
         }
+        if Arc::ptr_eq(&self.ledger, &self.state.timers) {
+            let (range, unreadable) = (self.state.range, self.state.distant.unreadable());
+            total += unreadable.len();
+            let line = |(id, error)| format!("{range}:{id} timer on disk, unreadable: {error:?}");
+            lines.extend(unreadable.into_iter().take(PAGE).map(line));
+        }
         Ok((total, lines))
     }
 
@@ -295,6 +301,30 @@ impl Part {
     }
 
     async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+        if !Arc::ptr_eq(&self.ledger, &self.state.timers) {
+            return self.discard_letters(shared, wanted).await;
+        }
+        let distant = &self.state.distant;
+        let _moves = distant.moves.lock().await;
+        let in_memory = self.discard_letters(shared, wanted).await?;
+        let (range, mut count) = (self.state.range, in_memory);
+        let unreadable = distant.unreadable().into_iter().map(|it| it.0);
+        let unreadable =
+            unreadable.filter(|&id| wanted == ALL || parse_id(wanted) == Some((range, id)));
+        let pending = wanted
+            .strip_prefix(PENDING)
+            .and_then(parse_id)
+            .filter(|it| it.0 == range && in_memory == 0);
+        for id in Vec::from_iter(unreadable.chain(pending.map(|it| it.1))) {
+            count += distant.discard_one(id).await?;
+        }
+        if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+            count += distant.discard_entity(entity).await?;
+        }
+        Ok(count)
+    }
+
+    async fn discard_letters(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
         let (range, looping) = (self.state.range, parse_loop(wanted));
         let mut ids: Vec<u64> = self.ledger.with(|ledger, _| {
             let (pending, stuck) = (ledger.queue.ids(), ledger.stuck().map(|(id, _)| id));

@@ -25,7 +25,7 @@ use super::quarantine::{Held, Subject, Suspicion, watched};
 use super::range::Departure;
 use super::receipts::Progress;
 use super::records::{self, Message, Record, TimerSet};
-use super::schedules::DECLARED;
+use super::schedules::declared_name;
 use super::senders::Sender;
 use super::session::{Origin, Sent, Tick};
 use super::trace::outbox_span;
@@ -38,9 +38,6 @@ use crate::{App, CallError};
 const TRIAL: &str = "deliveries/trial";
 /// How long the owner may take to admit and record a suspect.
 const TRIAL_MARGIN: Duration = Duration::from_secs(10);
-/// An activity without a recorded crash is cleared after this time. Otherwise it would be blamed for
-/// any failure of its node during the hours after a deploy.
-const ACTIVITY_TRIAL: Duration = Duration::from_secs(30);
 pub(super) const ERROR_BYTES_MAX: usize = 1024;
 
 /// The codes of refusals that only a message or a timer gets. Earlier releases retry them too.
@@ -250,14 +247,6 @@ impl Attempt {
             work: format!("delivery {key:032x}"),
         };
         let run = self.activity.as_ref().map(|it| &*it.run);
-        let is_cleared_early = run.is_some()
-            && !holds.read(|state| {
-                state
-                    .stored
-                    .suspects
-                    .iter()
-                    .any(|it| it.subject == subject())
-            });
         let admission = async {
             if let Some(outcome) =
                 handover::outcome(&self.shared, holds, name, self.begin.id, run).await
@@ -268,7 +257,7 @@ impl Attempt {
             let trial = holds.admit(&subject, self.suspicion).await;
             Ok((slot, trial.map_err(|held| Refusal::held(&held))?))
         };
-        let (slot, mut trial) = tokio::select! {
+        let (slot, trial) = tokio::select! {
             biased;
             () = messaging.drain.until(|phase| phase >= Phase::Draining) => return Attempted::NotStarted,
             () = self.departure.started() => return Attempted::NotStarted,
@@ -282,14 +271,8 @@ impl Attempt {
         }
         let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
         let call = AssertUnwindSafe(context.scope(call(slot)).instrument(span.clone()));
-        let clear = async {
-            tokio::time::sleep(ACTIVITY_TRIAL).await;
-            std::mem::take(&mut trial).survived();
-            std::future::pending().await
-        };
         let attempted = tokio::select! {
             biased;
-            never = clear, if is_cleared_early => never,
             outcome = watched(holds, subject, call.catch_unwind()) => match outcome {
                 Ok(attempted) => attempted,
                 Err(panic) => failure(Cause::Transient, format!("panic: {}", Panic::from_payload(panic))),
@@ -313,7 +296,7 @@ impl Attempt {
 
     /// Returns whether this is a schedule of an earlier release, whose entity cannot remove it.
     fn is_orphaned(&self, (entity, _, origin): &Request) -> bool {
-        let is_of_app = matches!(origin, Origin::Tick(tick) if tick.name.starts_with(DECLARED));
+        let is_of_app = matches!(origin, Origin::Tick(tick) if declared_name(&tick.name).is_some());
         let is_orphaned = is_of_app && !has_type_of(&self.shared, entity);
         if is_orphaned {
             tracing::warn!(target: "treewarden::app", entity, "removing a schedule that this release does not declare");

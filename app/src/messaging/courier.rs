@@ -20,6 +20,8 @@ use treewarden_runtime::Failure;
 use super::activities::{Link, MOVED_LEASE, without_input};
 use super::attempt::{Attempt, Attempted, Cause, failure};
 use super::backlog::sender_id;
+use super::delivered::Delivered;
+use super::distant::Mover;
 use super::drain::{Busy, Phase};
 use super::handover;
 use super::holds::Holds;
@@ -72,10 +74,13 @@ struct Courier<'a> {
     busy: Option<Busy>,
     kind: Kind,
     journals: Outbox<()>,
+    /// Only the courier of the timers has one.
+    mover: Option<Mover<'a>>,
     dice: Dice,
     /// The attempts of timers or of an outbox. Those of messages are part of `rounds`.
     attempts: JoinSet<(u64, Attempted)>,
     rounds: JoinSet<Step>,
+    delivered: Delivered,
     unwritten: Unwritten,
     /// The first sequence number of the journal, which only the courier changes.
     first: u64,
@@ -103,16 +108,28 @@ pub(super) async fn run(
         departure,
         busy: None,
         journals: state.journals_of(ledger),
+        mover: (kind == Kind::Timers).then(|| Mover::new(shared, state)),
         kind,
         dice: Dice::unseeded(),
         attempts: JoinSet::new(),
         rounds: JoinSet::new(),
+        delivered: Delivered::default(),
         unwritten: Unwritten::default(),
         first: 1,
         delete_at: None,
         check_clock_at: None,
     };
     courier.serve().await
+}
+
+/// Submits the deferred events, so that the next owner need not repeat their messages.
+impl Drop for Courier<'_> {
+    fn drop(&mut self) {
+        let ids = std::mem::take(&mut self.delivered.ids);
+        if !ids.is_empty() {
+            self.write(ids, Instant::now());
+        }
+    }
 }
 
 impl Courier<'_> {
@@ -128,6 +145,7 @@ impl Courier<'_> {
         }
         // Its deadline rarely changes, so it is not registered again in each iteration.
         let mut nap = Box::pin(sleep_until(Instant::now()));
+        let mut upgraded = Box::pin(self.shared.formats.upgraded());
         loop {
             if is_outbox && self.departure.has_started() {
                 return Box::pin(self.hand_over()).await;
@@ -141,7 +159,13 @@ impl Courier<'_> {
             if may_begin {
                 self.begin().await?;
             }
-            plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
+            let now = Instant::now();
+            let delivered = self.delivered.take_due(now);
+            self.write(delivered, now);
+            let (move_at, awaits_upgrade) = match &mut self.mover {
+                Some(mover) => (mover.step(self.dice.roll()).await?, !mover.may_evict),
+                None => (None, false),
+            };
             match self.compact().await {
                 Err(_) if self.has_long_attempts() => self.delete_at = Some(Instant::now() + PAUSE),
                 compacted => compacted?,
@@ -153,6 +177,8 @@ impl Courier<'_> {
             let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
             let times = [
                 next_at,
+                move_at,
+                self.delivered.due_at(),
                 self.unwritten.next_at(),
                 self.delete_at,
                 self.check_clock_at,
@@ -184,11 +210,20 @@ impl Courier<'_> {
                         self.forget_handovers().await;
                     }
                 }
+                () = &mut upgraded, if awaits_upgrade => {}
                 () = &mut nap, if wake_at.is_some() => {}
                 () = self.departure.started(), if is_outbox => {}
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
+    }
+
+    /// Starts to write the pending outcomes, including those of the `delivered` messages.
+    fn write(&mut self, delivered: Vec<u64>, now: Instant) {
+        for id in delivered {
+            self.unwritten.push(DONE, numbers(&[id]));
+        }
+        plumbing::write(&mut self.unwritten, &self.journals, now);
     }
 
     /// Returns whether an error must not end this courier yet, because that would drop activities.
@@ -281,7 +316,7 @@ impl Courier<'_> {
                 tokio::task::coop::consume_budget().await;
                 continue;
             };
-            let queued = match self.payload(begin.id).await {
+            let queued = match payload(self.ledger, begin.id).await {
                 Err(error) if self.has_long_attempts() => {
                     self.ended(begin.id, failure(Cause::Waiting, error)).await?;
                     continue;
@@ -331,7 +366,8 @@ impl Courier<'_> {
         (mut round, ahead): (Round, Vec<Progress>),
     ) -> Result<(), Failure> {
         if round.ahead.is_empty() {
-            let attempt = first.run(progress);
+            // The future is large, and spawning would copy it several times.
+            let attempt = Box::pin(first.run(progress));
             self.rounds.spawn(attempt.map(|ended| (round, ended, None)));
             return Ok(());
         }
@@ -341,7 +377,7 @@ impl Courier<'_> {
             if bytes >= ROUND_BYTES {
                 break;
             }
-            let Some(queued) = self.payload(id).await? else {
+            let Some(queued) = payload(self.ledger, id).await? else {
                 break;
             };
             bytes += queued.len();
@@ -378,30 +414,10 @@ impl Courier<'_> {
         }
     }
 
-    /// Returns the payload of a letter's `queued` event, or `None` if the letter has ended.
-    async fn payload(&mut self, id: u64) -> Result<Option<Arc<[u8]>>, Failure> {
-        let place = match self.ledger.with(|ledger, _| ledger.queue.find(id)) {
-            None => return Ok(None),
-            Some((_, Some(queued))) => return Ok(Some(queued)),
-            Some((place, None)) => place,
-        };
-        let mut replay = self.ledger.journal.replay(place..=place + READ_AHEAD);
-        let events = replay.next().await?;
-        let Some((events, first)) = events.and_then(|it| Some((it, it.iter().next()?))) else {
-            return Err(self.ledger.unreadable(place, &"it is missing".into()));
-        };
-        self.ledger.with(|ledger, _| {
-            for event in events.iter() {
-                ledger.queue.remember(event.sequence, event.payload);
-            }
-        });
-        Ok(Some(first.payload.into()))
-    }
-
     async fn ended(&mut self, id: u64, attempted: Attempted) -> Result<(), Failure> {
         let mut sender = 0;
         if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
-            && let Some(queued) = self.payload(id).await?
+            && let Some(queued) = payload(self.ledger, id).await?
         {
             let message = records::letter(&queued).and_then(|it| Message::of_letter(&it));
             sender = sender_id(&message.map_err(Failure::boxed)?.from);
@@ -421,9 +437,14 @@ impl Courier<'_> {
                         Kind::Outbox(_) => ledger.queue.delivered(id),
                         Kind::Messages | Kind::Timers => ledger.end(id, now),
                     }
-                    // An entity records the end of its timer with its own events.
-                    if *kind != Kind::Timers {
-                        unwritten.push(DONE, numbers(&[id]));
+                    match kind {
+                        // In a cluster each suspect needs a lease, so more would slow a failover.
+                        Kind::Messages if !self.shared.messaging().is_cluster => {
+                            self.delivered.ids.push(id);
+                        }
+                        Kind::Messages | Kind::Outbox(_) => unwritten.push(DONE, numbers(&[id])),
+                        // An entity records the end of its timer with its own events.
+                        Kind::Timers => {}
                     }
                 }
                 Attempted::NotStarted | Attempted::Cancelled => ledger.put_back(id, now),
@@ -461,7 +482,7 @@ impl Courier<'_> {
             None
         });
         if let Some((attempts, error)) = given_up
-            && let Some(queued) = self.payload(id).await?
+            && let Some(queued) = payload(self.ledger, id).await?
         {
             let letter = records::letter(&queued).map_err(Failure::boxed)?;
             let sender = self.ledger.with(|ledger, _| ledger.sender(id));
@@ -499,7 +520,7 @@ impl Courier<'_> {
         let (stale, needless) = self.ledger.with(|ledger, read| {
             let stale = ledger.stale_copies.iter().map(|&id| numbers(&[id]));
             let stale: Vec<_> = stale.collect();
-            (stale, ledger.queue.first_needed(read) - 1)
+            (stale, ledger.first_needed(read) - 1)
         });
         if !stale.is_empty() {
             append(journal, DONE, &stale).await?;
@@ -508,12 +529,12 @@ impl Courier<'_> {
                 .with(|ledger, _| drop(ledger.stale_copies.drain(written)));
         }
         let (count, now) = ((needless + 1).saturating_sub(self.first), Instant::now());
-        let is_purging = self.first <= self.ledger.with(|ledger, _| ledger.purge_to);
+        let is_urgent = self.ledger.with(|ledger, _| {
+            std::mem::take(&mut ledger.distant.has_evicted) || self.first <= ledger.purge_to
+        });
         if count == 0 {
             self.delete_at = None;
-        } else if is_purging
-            || count >= DELETE_AFTER.0
-            || self.delete_at.is_some_and(|at| at <= now)
+        } else if is_urgent || count >= DELETE_AFTER.0 || self.delete_at.is_some_and(|at| at <= now)
         {
             delete_to(journal, needless).await?;
             self.first = journal.first_sequence();
@@ -583,4 +604,27 @@ pub(super) async fn append(
     let events = payloads.iter();
     let events: Vec<_> = events.map(|it| NewEvent::new(name, VERSION, it)).collect();
     journal.append(Expected::Any, &events).await.map(drop)
+}
+
+/// Returns the payload of a letter's `queued` event, or `None` if the letter has ended.
+pub(super) async fn payload(
+    ledger: &Followed<Ledger>,
+    id: u64,
+) -> Result<Option<Arc<[u8]>>, Failure> {
+    let place = match ledger.with(|ledger, _| ledger.queue.find(id)) {
+        None => return Ok(None),
+        Some((_, Some(queued))) => return Ok(Some(queued)),
+        Some((place, None)) => place,
+    };
+    let mut replay = ledger.journal.replay(place..=place + READ_AHEAD);
+    let events = replay.next().await?;
+    let Some((events, first)) = events.and_then(|it| Some((it, it.iter().next()?))) else {
+        return Err(ledger.unreadable(place, &"it is missing".into()));
+    };
+    ledger.with(|ledger, _| {
+        for event in events.iter() {
+            ledger.queue.remember(event.sequence, event.payload);
+        }
+    });
+    Ok(Some(first.payload.into()))
 }

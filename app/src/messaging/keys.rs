@@ -18,6 +18,7 @@ pub(super) use self::sealed::Sealed;
 use self::sealed::{BLOCK_KEYS, Block};
 use super::records::{Record, Replied};
 use super::table::{Now, Table};
+use crate::entity::short_text;
 
 /// The first half of a SHA-256 hash.
 type Digest = [u8; 16];
@@ -129,13 +130,26 @@ impl Table for Keys {
     type Mark = Replied;
 
     fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
+        if (event.name, event.version) == (Replied::NAME, 1)
+            && let Some((entity, key)) = names_in(event.payload)
+        {
+            self.insert(event.sequence, entity, key);
+            return Ok(());
+        }
         let replied = Replied::of_event(event)?;
         self.insert(event.sequence, &replied.entity, &replied.key);
         Ok(())
     }
 }
 
-fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Digest {
+/// Returns the entity and the key of an encoded [`Replied`] without decoding the rest, if they are
+/// its first fields and have less than 256 bytes.
+fn names_in(record: &[u8]) -> Option<(&str, &str)> {
+    let (entity, rest) = short_text(record.get(1..)?.strip_prefix(b"\x66entity")?)?;
+    Some((entity, short_text(rest.strip_prefix(b"\x63key")?)?.0))
+}
+
+pub(super) fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Digest {
     let mut hash = Context::new(&SHA256);
     for part in parts {
         hash.update(&(part.as_ref().len() as u64).to_le_bytes());
@@ -176,7 +190,30 @@ fn sort_maps(value: &mut Value) {
 }
 
 fn encoded(value: &Value) -> Vec<u8> {
-    let mut bytes = Vec::new();
+    let mut bytes = Vec::with_capacity(64);
     cbor::encode(value, &mut bytes).expect("a decoded value can be encoded");
     bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_names_are_read_without_decoding_their_record() {
+        for length in [1, 23, 24, 255, 256] {
+            let [command, reply, outline] = Default::default();
+            let (entity, key) = ("e".repeat(length), "k".repeat(length));
+            let replied = Replied {
+                entity,
+                key,
+                at_ms: 7,
+                command,
+                reply,
+                outline,
+            };
+            let expected = (length < 256).then_some((&*replied.entity, &*replied.key));
+            assert_eq!(names_in(&replied.encode()), expected);
+        }
+    }
 }

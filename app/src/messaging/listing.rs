@@ -181,13 +181,33 @@ impl RangeState {
         has_content: bool,
     ) -> Result<Listing, Failure> {
         self.timers.catch_up().await?;
+        let steady = self.distant.steady().await?;
+        let mut rows = self.distant.rows_of(&steady, entity).await?;
         let ids = self.timers.with(|ledger, _| {
+            rows.retain(|row| row.is_live(ledger));
             let names = ledger.timers_of(entity);
             names
                 .filter_map(|name| ledger.timer(entity, name))
                 .collect()
         });
-        self.list(&self.timers, ids, has_content).await
+        let mut listing = self.list(&self.timers, ids, has_content).await?;
+        rows.sort_by_key(|row| row.place.due_ms);
+        let mut listed = Vec::new();
+        for row in rows.iter().take(LISTED_MAX) {
+            if let Some(letter) = self.distant.letter(row).await? {
+                let described = records::letter(&letter)
+                    .and_then(|it| Listed::of(&Kind::Timers, &it, None, has_content));
+                listed.push(Listed {
+                    id: format!("{}:{}", self.range, row.place.id),
+                    ..described.map_err(Failure::boxed)?
+                });
+            }
+        }
+        listing.add(Listing {
+            total: rows.len(),
+            listed,
+        });
+        Ok(listing)
     }
 
     pub(crate) async fn sent_to(

@@ -9,6 +9,7 @@
 //! |---|---|---|
 //! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
 //! | `activity/NAME` | the same, as the outbox of [`activities`] | [`courier`] |
+//! | `timer/...`, `timer-lanes@2` | none: the [`distant`] timers | [`courier`] |
 //! | `received` | [`receipts`] | [`upkeep`] |
 //! | `idempotency`, `key-digests`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and [`handover`] | |
@@ -20,6 +21,8 @@ pub(super) mod activities;
 mod attempt;
 mod backlog;
 mod courier;
+mod delivered;
+mod distant;
 mod drain;
 mod handover;
 mod holds;
@@ -45,6 +48,7 @@ mod session;
 mod table;
 #[cfg(test)]
 mod tests;
+mod timer_names;
 mod trace;
 mod upkeep;
 
@@ -52,6 +56,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
@@ -72,6 +77,7 @@ use self::schedules::Schedules;
 #[cfg(test)]
 pub(super) use self::session::Sent;
 pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer, Writes};
+pub(super) use self::timer_names::TIMER_NAME_BYTES_MAX;
 pub(super) use self::trace::Trace;
 use super::builder::App;
 use super::config::Settings;
@@ -88,6 +94,7 @@ pub(super) struct Messaging {
     backlog: Arc<Backlog>,
     drain: Arc<Drain>,
     quarantine: Arc<Quarantine>,
+    evictions: Semaphore,
     started: Instant,
     is_cluster: bool,
     /// The number of idempotency keys in the ranges of this process.
@@ -119,6 +126,12 @@ pub(super) fn install(app: &mut App) {
         .clone()
         .child(settings.drain_timeout.min(ledger::DELAY_MAX));
     monitor::register(&shared.system, &shared.name, &messaging);
+    let weak = Arc::downgrade(&messaging);
+    shared
+        .formats
+        .add_step("timers to move to disk", move |store| {
+            weak.upgrade().map_or(0, |it| it.unmigrated_timers(store))
+        });
     actions::install(app, &messaging);
     attempt::serve(app);
     handover::serve(app);
@@ -147,6 +160,7 @@ impl Messaging {
             backlog: Arc::new(Backlog::new(settings.backlog_max)),
             quarantine: Quarantine::new(shared, drain.clone(), settings.suspects_wait),
             drain,
+            evictions: Semaphore::new(distant::EVICTIONS_MAX),
             started: Instant::now(),
             is_cluster,
             keys: Arc::default(),
@@ -171,6 +185,21 @@ impl Messaging {
         state
     }
 
+    /// Returns the number of a store's timers that must still move to disk. It is at least 1 until
+    /// they have been read.
+    fn unmigrated_timers(&self, store: &Store) -> u64 {
+        let states = self.served().filter(|it| is_same_opening(&it.store, store));
+        let counts = states.map(|state| {
+            let journal = &state.timers.journal;
+            let events = (journal.last_sequence() + 1).saturating_sub(journal.first_sequence());
+            state.timers.with(|ledger, _| match ledger.is_loaded() {
+                true => ledger.distant.unmigrated() as u64,
+                false => events,
+            })
+        });
+        counts.reduce(|sum, count| sum + count).unwrap_or(1)
+    }
+
     /// Returns the time by which idempotency keys age.
     fn key_clock(&self) -> Instant {
         #[cfg(feature = "testkit")]
@@ -192,8 +221,13 @@ impl Messaging {
     /// Returns the time until the next timer of this process is due.
     #[cfg(feature = "testkit")]
     pub(super) fn next_timer(&self) -> Option<Duration> {
-        let next = |state: Arc<RangeState>| state.timers.with(|ledger, _| ledger.queue.next_at());
-        let due = self.served().filter_map(next).min()?;
+        let next = |state: Arc<RangeState>| {
+            [
+                state.timers.with(|ledger, _| ledger.queue.next_at()),
+                state.distant.next_at(),
+            ]
+        };
+        let due = self.served().flat_map(next).flatten().min()?;
         Some(due.saturating_duration_since(tokio::time::Instant::now().into_std()))
     }
 

@@ -65,6 +65,10 @@ fn held(messaging: &Messaging) -> Held {
     held
 }
 
+fn timers_on_disk(messaging: &Messaging) -> usize {
+    messaging.served().map(|it| it.distant.count()).sum()
+}
+
 fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
     let mut queues = BTreeMap::<String, Totals>::new();
     for ledger in messaging.served().flat_map(|state| state.ledgers()) {
@@ -84,6 +88,22 @@ fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
                 totals.example = first.map(|(id, error)| format!("{}: {error}", ledger.target(id)));
             }
         });
+    }
+    if let Some(timers) = queues.get_mut(super::records::TIMERS) {
+        for state in messaging.served() {
+            let unreadable = state.distant.unreadable();
+            timers.pending += state.distant.count();
+            timers.stuck += unreadable.len();
+            timers.oldest_ms = timers
+                .oldest_ms
+                .into_iter()
+                .chain(state.distant.oldest_ms())
+                .min();
+            timers.example = timers
+                .example
+                .take()
+                .or(unreadable.into_iter().next().map(|it| it.1));
+        }
     }
     queues
 }
@@ -118,6 +138,10 @@ fn metrics(messaging: &Messaging, app: &str) -> Vec<MetricFamily> {
     families.extend(of_activities.into_iter().chain(of_schedules));
     let (held, backlog) = (held(messaging), &messaging.backlog);
     let gauges = [
+        (
+            MetricFamily::gauge("app_timers_on_disk", "Pending timers that take no memory."),
+            timers_on_disk(messaging),
+        ),
         (
             MetricFamily::gauge(
                 "app_deliveries_paused",

@@ -34,6 +34,8 @@ impl Messaging {
                 receipts.catch_up().await?;
                 upkeep::merge(receipts).await?;
             }
+            // A running move could still write the command of a timer that was just cancelled.
+            let _moves = state.distant.moves.lock().await;
             for ledger in state.ledgers() {
                 // Otherwise the courier could copy a letter whose cancellation it has not read yet.
                 ledger.catch_up().await?;

@@ -17,6 +17,7 @@ use treewarden_persistence::{Journal, Store};
 use treewarden_resilience::backoff::{BackoffConfig, Jitter};
 use treewarden_runtime::Failure;
 
+use super::distant::Distant;
 use super::holds::Holds;
 use super::keys::{Keys, Sealed};
 use super::ledger::{Kind, Ledger};
@@ -64,6 +65,7 @@ pub(crate) struct RangeState {
     pub(super) store: Store,
     pub(super) messages: Arc<Followed<Ledger>>,
     pub(super) timers: Arc<Followed<Ledger>>,
+    pub(super) distant: Distant,
     pub(super) receipts: Arc<Followed<Receipts>>,
     pub(super) keys: Arc<Followed<Keys>>,
     pub(super) sealed: Sealed,
@@ -92,13 +94,15 @@ impl RangeState {
             let (journal, backlog) = (journal(kind.name()), messaging.backlog.clone());
             follow(journal, Ledger::new(kind, entity_rules(), backlog))
         };
+        let timers = ledger(Kind::Timers);
         let keys = Followed::new(journal(records::KEYS), Keys::new(messaging.keys.clone()));
         Self {
             range,
             holds: Holds::new(range, store, messaging.quarantine.clone()),
             store: store.clone(),
             messages: ledger(Kind::Messages),
-            timers: ledger(Kind::Timers),
+            distant: Distant::new(range, &timers),
+            timers,
             receipts: Followed::new(journal(records::RECEIPTS), Receipts::default()),
             sealed: Sealed::new(range, &keys),
             keys,
@@ -158,6 +162,21 @@ impl RangeState {
         self.workers.load(Ordering::Relaxed) > 0
     }
 
+    /// Degrades the health until the problem is removed, and logs it once.
+    pub(super) fn report(&self, journal: &Arc<str>, error: &Failure) {
+        let error = format!("{error:#}");
+        let known = self
+            .problems
+            .locked()
+            .insert(journal.clone(), error.clone());
+        if known.is_none() {
+            tracing::error!(
+                target: "treewarden::app",
+                %journal, error, "failed to process a journal; retrying"
+            );
+        }
+    }
+
     /// Runs `work` once the journal is in use. It restarts after an error, unless the store has
     /// failed, so one unreadable journal does not stop the others.
     async fn keep<'a, T: Table>(
@@ -190,17 +209,7 @@ impl RangeState {
             if self.store.has_failed() || departure.has_started() {
                 return Err(error);
             }
-            let error = format!("{error:#}");
-            let known = self
-                .problems
-                .locked()
-                .insert(journal.clone(), error.clone());
-            if known.is_none() {
-                tracing::error!(
-                    target: "treewarden::app",
-                    %journal, error, "failed to process a journal; retrying"
-                );
-            }
+            self.report(journal, &error);
             failures += 1;
             let pause = grown(RESTART.0, RESTART.1, 2.0, failures);
             let _ = Box::pin(timeout(pause, departure.started())).await;
@@ -285,6 +294,9 @@ pub(super) async fn serve(
             if outbox.journal.last_sequence() > 0 {
                 outbox.wake();
             }
+        }
+        if state.distant.is_used() {
+            state.timers.wake();
         }
         Worker::new(state).run(shared.clone(), departure.clone())
     };

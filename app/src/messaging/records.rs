@@ -28,7 +28,7 @@ pub(super) trait Record: Serialize + DeserializeOwned {
     const NAME: &str;
 
     fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(64);
+        let mut bytes = Vec::with_capacity(192);
         cbor::encode(self, &mut bytes).expect("plain data can be encoded");
         bytes
     }
@@ -110,6 +110,9 @@ pub(super) struct TimerSet {
     pub(super) is_absolute: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) schedule: Option<Recurring>,
+    /// Whether the entity had a timer of this name, which may be on disk.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) replaces: bool,
 }
 
 impl TimerSet {

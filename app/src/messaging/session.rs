@@ -20,13 +20,14 @@ pub(super) use self::schedules::Tick;
 pub(crate) use self::timers::Timer;
 pub(super) use self::timers::stored_timer;
 use super::backlog::Sending;
+use super::distant::Row;
 use super::keys::fingerprint;
 use super::lineage::{Lineage, flow};
 use super::range::RangeState;
 use super::receipts::{Progress, Receiving};
 use super::records::{Message, Received, Record, Replied};
 use super::retries::{Recode, is_repeated, outline};
-use super::schedules::DECLARED;
+use super::schedules::declared_name;
 use super::senders::{Note, Sender, name_of};
 use super::table::{Followed, Table, Writing};
 use super::{Messaging, PAYLOAD_BYTES_MAX, Trace};
@@ -185,6 +186,8 @@ pub(crate) struct Session {
     has_keys: bool,
     has_receipts: bool,
     has_timers: bool,
+    /// The entity's timers on disk, with the revision at which they were listed.
+    rows: Option<Box<(Option<u64>, Vec<Row>)>>,
 }
 
 async fn load<T: Table>(table: &Followed<T>, is_loaded: &mut bool) -> Result<(), Refusal> {
@@ -209,6 +212,7 @@ impl Session {
             has_keys: false,
             has_receipts: false,
             has_timers: false,
+            rows: None,
         }
     }
 
@@ -483,7 +487,7 @@ impl Session {
                 })
                 .await?;
             names.extend(timers.keys().cloned());
-            names.retain(|name| !name.starts_with(DECLARED));
+            names.retain(|name| declared_name(name).is_none());
             timers.extend(names.into_iter().map(|name| (name, None)));
         }
         if !timers.is_empty() {

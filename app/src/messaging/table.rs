@@ -114,6 +114,16 @@ impl<T: Table> Followed<T> {
         start(&mut state.table);
     }
 
+    /// Calls `apply` in place of an unreadable event, unless the table has passed that event.
+    pub(super) async fn substitute(&self, sequence: u64, apply: impl FnOnce(&mut T)) {
+        let _reading = self.reading.lock().await;
+        let mut state = self.state.locked();
+        if state.read < sequence {
+            state.read = sequence;
+            apply(&mut state.table);
+        }
+    }
+
     /// Reads one event from the storage. Returns `None` if it has been deleted.
     pub(super) async fn record<R: Record>(&self, sequence: u64) -> Result<Option<R>, Failure> {
         if sequence < self.journal.first_sequence() {

@@ -11,6 +11,7 @@ use treewarden_test_support::seeds::{Random, for_seeds};
 
 use super::attempt::{Attempted, Cause};
 use super::backlog::{Backlog, Sending};
+use super::distant::RETURNED;
 use super::keys::{Keys, fingerprint};
 use super::ledger::{Kind, Ledger};
 use super::lineage::{Lineage, Tag};
@@ -69,6 +70,7 @@ impl Stored {
         self.ledger = Ledger::new(kind, entity_rules(), self.backlog.clone());
         self.read = self.deleted;
         self.catch_up();
+        self.ledger.distant.replayed.clear();
     }
 
     fn copy_of(&self, id: u64) -> Vec<u8> {
@@ -85,7 +87,7 @@ impl Stored {
         for id in std::mem::take(&mut self.ledger.stale_copies) {
             self.append(DONE, numbers(&[id]));
         }
-        self.deleted = self.ledger.queue.first_needed(self.read) - 1;
+        self.deleted = self.ledger.first_needed(self.read) - 1;
     }
 }
 
@@ -385,7 +387,11 @@ fn compaction_never_revives_or_loses_a_timer() {
                     }
                     match step {
                         4 => stored.crash(),
-                        _ => stored.compact(),
+                        _ => {
+                            stored.catch_up();
+                            stored.ledger.distant.swept(u64::MAX);
+                            stored.compact()
+                        }
                     }
                 }
                 _ => {
@@ -397,6 +403,72 @@ fn compaction_never_revives_or_loses_a_timer() {
                     assert_eq!(ledger.queue.len(), pending.len());
                 }
             }
+        }
+    });
+}
+
+#[test]
+fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
+    for_seeds(200, |seed| {
+        let (mut random, mut stored) = (Random::new(seed), Stored::new(Kind::Timers));
+        let (mut pending, mut rows) = (BTreeMap::new(), BTreeMap::<u64, Vec<u8>>::new());
+        let name_of = |copy: &[u8]| {
+            let timer = TimerSet::of_letter(&records::letter(copy).unwrap()).unwrap();
+            (timer.entity.into(), timer.name.into())
+        };
+        stored.catch_up();
+        for _ in 0..100 {
+            // The courier selects its timers, the entity writes, and then the courier commits.
+            let ids = stored.ledger.queue.ids().filter(|_| random.one_in(2));
+            let copies: BTreeMap<_, _> = ids.map(|id| (id, stored.copy_of(id))).collect();
+            let step = random.below(4);
+            stored.ledger.distant.leaving = copies.keys().copied().filter(|_| step == 0).collect();
+            for _ in 0..random.below(3) {
+                let (entity, name) = ("t/1".to_owned(), random.below(5).to_string());
+                let replaces = pending.remove(&name).is_some();
+                if replaces && random.one_in(2) {
+                    stored.append(TimerEnded::NAME, TimerEnded { entity, name }.encode());
+                } else {
+                    let timer = TimerSet {
+                        entity,
+                        name: name.clone(),
+                        replaces,
+                        ..TimerSet::default()
+                    };
+                    pending.insert(name, stored.append(QUEUED, timer.queued("", 1)));
+                }
+            }
+            let events: Vec<_> = match step {
+                0 => {
+                    rows.extend(copies.clone());
+                    copies.keys().map(|&id| (DONE, numbers(&[id]))).collect()
+                }
+                1 => rows
+                    .extract_if(.., |_, _| random.one_in(2))
+                    .map(|it| (RETURNED, it.1))
+                    .collect(),
+                2 => copies.into_values().map(|it| (QUEUED, it)).collect(),
+                _ => {
+                    rows.retain(|&id, it| stored.ledger.distant.is_live(&name_of(it), id));
+                    stored.ledger.distant.swept(stored.read);
+                    Vec::new()
+                }
+            };
+            stored.events.extend(events);
+            match random.one_in(3) {
+                true => stored.crash(),
+                false => stored.compact(),
+            }
+            let ledger = &stored.ledger;
+            let live = rows
+                .iter()
+                .filter(|(id, it)| ledger.distant.is_live(&name_of(it), **id));
+            let mut found: Vec<_> = live.map(|it| *it.0).chain(ledger.queue.ids()).collect();
+            found.sort_unstable();
+            assert_eq!(
+                found,
+                Vec::from_iter(BTreeSet::from_iter(pending.values().copied()))
+            );
         }
     });
 }

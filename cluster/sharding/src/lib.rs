@@ -98,6 +98,7 @@ mod control;
 mod coordinator;
 mod cycles;
 mod fencing;
+mod formats;
 mod handle;
 mod health;
 mod holdings;

@@ -73,6 +73,9 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         let _ = coordinator_stops.await;
     });
     let sessions = async {
+        if let Some(level) = shared.format_level.get() {
+            let _ = level.clone().wait_for(Option::is_some).await;
+        }
         record_layout(&shared).await;
         backups::until_decided(&shared.catalog).await;
         session::keep(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -36,6 +36,8 @@ pub(crate) struct Shared {
     pub(crate) is_running: AtomicBool,
     pub(crate) findings: Mutex<Findings>,
     pub(crate) related: Related,
+    /// The format level of an app, which the node must know before it opens a store.
+    pub(crate) format_level: OnceLock<tokio::sync::watch::Receiver<Option<u32>>>,
     rates: Mutex<Rates>,
 }
 
@@ -57,6 +59,7 @@ impl Shared {
             is_running: AtomicBool::new(false),
             findings: Mutex::default(),
             related: Related::default(),
+            format_level: OnceLock::new(),
             rates: Mutex::default(),
         }
     }

@@ -12,7 +12,7 @@ use treewarden::testkit::TestCluster;
 use treewarden_base::env::fs;
 use treewarden_test_support::until_async;
 
-const SECRET: &str = "secret-of-alice";
+pub(super) const SECRET: &str = "secret-of-alice";
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -124,7 +124,7 @@ impl Service {
 }
 
 /// Returns the files under `path` that contain the secret.
-fn files_with_secret(path: &Path) -> Vec<String> {
+pub(super) fn files_with_secret(path: &Path) -> Vec<String> {
     if let Ok(entries) = fs::read_dir(path) {
         let paths = entries.flatten().map(|entry| entry.path());
         return paths.flat_map(|path| files_with_secret(&path)).collect();

@@ -8,9 +8,11 @@ mod deletion;
 mod deployments;
 #[cfg(unix)]
 mod disks;
+mod formats;
 mod growth;
 mod imports;
 mod large_values;
+mod live_upgrade;
 mod macros;
 mod messaging;
 mod read_models;

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::ACTIVITY;
 use crate::messaging::Timer;
 use crate::messaging::records::Record;
+use crate::messaging::timer_names::{internal, text_of};
 
 const TIMER_PREFIX: &str = "$activity/";
 
@@ -60,7 +61,7 @@ impl Stage {
     }
 }
 
-/// The name of an activity's timer: `$activity/STAGE/FUNCTION/KEY/NAME`.
+/// The internal name of an activity's timer: `$activity/STAGE/FUNCTION/KEY/NAME`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TimerName<'a> {
     pub(crate) stage: Stage,
@@ -73,7 +74,7 @@ pub(crate) struct TimerName<'a> {
 impl<'a> TimerName<'a> {
     /// Returns `None` for any other timer.
     pub(crate) fn parse(timer: &'a str) -> Option<Self> {
-        let mut parts = timer.strip_prefix(TIMER_PREFIX)?.splitn(4, '/');
+        let mut parts = text_of(timer)?.strip_prefix(TIMER_PREFIX)?.splitn(4, '/');
         let (stage, mut stages) = (
             parts.next()?,
             Stage::OUTCOMES.into_iter().chain([Stage::Running]),
@@ -95,7 +96,7 @@ impl<'a> TimerName<'a> {
         match Self::parse(timer) {
             Some(it) if it.stage == Stage::Running => format!("{} (activity timeout)", it.name),
             Some(it) => format!("{} (activity outcome)", it.name),
-            None => timer.into(),
+            None => text_of(timer).unwrap_or(timer).into(),
         }
     }
 }
@@ -108,11 +109,10 @@ impl fmt::Display for TimerName<'_> {
             key,
             name,
         } = self;
-        write!(
-            f,
+        f.write_str(&internal(&format!(
             "{TIMER_PREFIX}{}/{function}/{key:032x}/{name}",
             stage.name()
-        )
+        )))
     }
 }
 

@@ -66,7 +66,7 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    fn add(&mut self, id: u64, block: &Block) {
+    pub(super) fn add(&mut self, id: u64, block: &Block) {
         let open = self.runs.back().map(|run| run.first_block);
         let first_block = open
             .filter(|first| id < first + RUN_BLOCKS)

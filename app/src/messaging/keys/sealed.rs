@@ -6,12 +6,14 @@
 //! - Blocks are derived data. Release 0.1.2 ignores them, and may add and expire keys in between.
 //! - A key leaves the table only after its block is durable, and a lookup tries the table first.
 //! - The blocks have no gap, except for keys that the journal no longer has.
+//! - An unreadable block is computed from its keys whenever it is needed, until it expires.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::{AppendError, Expected, NewEvent, ReadError};
 use treewarden_runtime::Failure;
 
@@ -49,6 +51,13 @@ pub(in crate::messaging) struct Sealed {
     keys: Arc<Followed<Keys>>,
     blocks: Arc<Followed<Filter>>,
     opened: OnceCell<()>,
+    /// The sequence numbers of the newest block and of its last key, which locate all other blocks.
+    end: Mutex<(u64, u64)>,
+}
+
+/// Returns whether a read has failed for another reason than its data.
+fn is_outage(error: &Failure) -> bool {
+    matches!(error.downcast_ref(), Some(ReadError::Storage(_)))
 }
 
 impl Sealed {
@@ -58,6 +67,7 @@ impl Sealed {
             keys: keys.clone(),
             blocks: Followed::new(journal, Filter::default()),
             opened: OnceCell::new(),
+            end: Mutex::default(),
         }
     }
 
@@ -74,7 +84,7 @@ impl Sealed {
         let (id, block) = match self.newest().await {
             Ok(Some(newest)) if newest.1.last >= first => newest,
             Ok(_) => return Ok(()),
-            Err(error) if matches!(error.downcast_ref(), Some(ReadError::Storage(_))) => {
+            Err(error) if is_outage(&error) => {
                 return Err(error);
             }
             Err(error) => return self.discard(&error.to_string()).await,
@@ -117,7 +127,47 @@ impl Sealed {
 
     async fn newest(&self) -> Result<Option<(u64, Block)>, Failure> {
         let id = self.blocks.journal.last_sequence();
-        Ok(self.blocks.record(id).await?.map(|block| (id, block)))
+        let block = self.block(id).await?;
+        if let Some(block) = &block {
+            *self.end.locked() = (id, block.last);
+        }
+        Ok(block.map(|block| (id, block)))
+    }
+
+    /// Reads or rebuilds a block. Returns `None` if it has expired.
+    async fn block(&self, id: u64) -> Result<Option<Block>, Failure> {
+        let (newest, last) = *self.end.locked();
+        match self.blocks.record(id).await {
+            Err(error) if !is_outage(&error) && id <= newest => {
+                tracing::warn!(target: "treewarden::app", %error, "rebuilding a block of digests from the idempotency keys");
+                self.rebuild(last.saturating_sub((newest - id) * BLOCK_KEYS))
+                    .await
+                    .map(Some)
+            }
+            read => read,
+        }
+    }
+
+    /// Computes the block that ends at the key `last`, without the keys that have expired.
+    async fn rebuild(&self, last: u64) -> Result<Block, Failure> {
+        let (journal, mut digests) = (&self.keys.journal, Vec::new());
+        let first = (last + 1)
+            .saturating_sub(BLOCK_KEYS)
+            .max(journal.first_sequence());
+        if first <= last {
+            let mut replay = journal.replay(first..=last);
+            while let Some(events) = replay.next().await? {
+                for event in events.iter() {
+                    let Replied { entity, key, .. } = Replied::of_event(&event)
+                        .map_err(|cause| self.keys.unreadable(event.sequence, &cause))?;
+                    digests.extend(short(&digest([entity, key])));
+                }
+            }
+        }
+        Ok(Block {
+            last,
+            digests: digests.into(),
+        })
     }
 
     /// Returns the newest record of a key that the table did not have.
@@ -148,6 +198,17 @@ impl Sealed {
             match self.blocks.catch_up().await {
                 // An expiry has overtaken the replay.
                 Err(_) if self.blocks.journal.first_sequence() > first => {}
+                Err(error) if !is_outage(&error) => {
+                    let next = self.blocks.with(|_, read| read + 1).max(first);
+                    // Another lookup can have loaded the rest in the meantime.
+                    if next <= self.blocks.journal.last_sequence()
+                        && let Some(block) = self.block(next).await?
+                    {
+                        self.blocks
+                            .substitute(next, |filter| filter.add(next, &block))
+                            .await;
+                    }
+                }
                 loaded => return loaded,
             }
         }
@@ -159,7 +220,7 @@ impl Sealed {
         wanted: [u8; 8],
         names: (&str, &str),
     ) -> Result<Option<Replied>, Failure> {
-        let Some(block) = self.blocks.record::<Block>(id).await? else {
+        let Some(block) = self.block(id).await? else {
             return Ok(None);
         };
         for (sequence, digest) in (0..=block.last).rev().zip(block.digests().iter().rev()) {
@@ -203,7 +264,10 @@ impl Sealed {
                 .map(|it| NewEvent::new(Block::NAME, 1, it))
                 .collect();
             match self.blocks.journal.append(Expected::Any, &events).await {
-                Ok(_) => self.keys.with(|keys, _| keys.seal(last)),
+                Ok(appended) => {
+                    *self.end.locked() = (appended.sequence, last);
+                    self.keys.with(|keys, _| keys.seal(last));
+                }
                 Err(AppendError::Full(_)) => return Ok(next),
                 Err(error) => return Err(error.into()),
             }
@@ -330,6 +394,32 @@ mod tests {
         let sealed = open(&store, "$a").await;
         sealed.seal().await.unwrap();
         assert!(has(&sealed, 1).await && has(&sealed, 600).await);
+    }
+
+    #[tokio::test]
+    async fn unreadable_older_blocks_lose_no_key() {
+        let (_disk, store) = store(0).await;
+        add(&store, "$a", 4 * BLOCK_KEYS).await;
+        let intact = open(&store, "$a").await;
+        let mut blocks: Vec<_> = intact
+            .keys
+            .with(|keys, _| keys.blocks().map(|it| it.encode()).collect());
+        (blocks[0], blocks[2]) = (vec![0xff], vec![0xff]);
+        let events: Vec<_> = blocks
+            .iter()
+            .map(|it| NewEvent::new(Block::NAME, 1, it))
+            .collect();
+        intact
+            .blocks
+            .journal
+            .append(Expected::Any, &events)
+            .await
+            .unwrap();
+        intact.keys.journal.delete_to(10).await.unwrap();
+        let sealed = open(&store, "$a").await;
+        for key in [2000, 10, 11, 256, 257, 512, 513, 768, 769, 1024] {
+            assert_eq!(has(&sealed, key).await, (11..=1024).contains(&key), "{key}");
+        }
     }
 
     #[tokio::test]

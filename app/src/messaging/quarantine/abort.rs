@@ -157,7 +157,7 @@ async fn store(holds: &Holds, subject: &Subject) {
             Some(counted) if state.on_trial.contains_key(subject) => counted.clone(),
             before => Suspect::after(subject, before, now_ms()),
         };
-        suspect.has_aborted = true;
+        (suspect.has_aborted, suspect.crashes) = (true, suspect.crashes.max(1));
         suspect.clone().merge_into(&mut state.stored.suspects);
         // The end of a trial must not remove this record.
         state.on_trial.remove(subject);

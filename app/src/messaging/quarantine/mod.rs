@@ -38,6 +38,7 @@ use crate::shared::Shared;
 
 /// How long a node keeps the notice of an aborting node, in case it gets that node's range.
 const NOTICE_KEPT: Duration = Duration::from_secs(120);
+const LONG_TURN_SHARES: u32 = 1 << 24;
 
 /// The state of one process.
 pub(super) struct Quarantine {
@@ -47,6 +48,8 @@ pub(super) struct Quarantine {
     all_wait: bool,
     is_aborting: tokio::sync::watch::Sender<bool>,
     turn: Arc<tokio::sync::Mutex<()>>,
+    /// The runs of activities with excused crashes share it, and a last run takes all of it.
+    long_turn: Arc<tokio::sync::Semaphore>,
     /// The target of the suspect that has the turn.
     turn_of: Mutex<Weak<String>>,
     cluster: OnceLock<Weak<dyn Peers>>,
@@ -61,6 +64,7 @@ impl Quarantine {
             all_wait,
             is_aborting: Default::default(),
             turn: Arc::default(),
+            long_turn: Arc::new(tokio::sync::Semaphore::new(LONG_TURN_SHARES as usize)),
             turn_of: Mutex::default(),
             cluster: OnceLock::new(),
             notices: Mutex::default(),

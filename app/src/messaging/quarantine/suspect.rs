@@ -5,12 +5,15 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::entity::command_name;
+use crate::messaging::activities::ACTIVITY;
 use crate::messaging::keys::fingerprint;
 use crate::messaging::lineage::hash;
 use crate::ranges::Range;
 
 /// The number of recorded crashes at which work is quarantined. One less suffices after an abort.
 const CRASHES_MAX: u32 = 3;
+/// This many crashes late in the runs of an activity do not count against it.
+const EXCUSED_MAX: u32 = 3;
 /// A suspect that is neither quarantined nor run again is forgotten after a week.
 const KEPT_MS: u64 = 7 * 24 * 3600 * 1000;
 const RECOVERY: &str = "recovery";
@@ -36,6 +39,10 @@ impl Subject {
 
     pub(super) fn is_recovery(&self) -> bool {
         self.work == RECOVERY
+    }
+
+    pub(super) fn is_activity(&self) -> bool {
+        self.target.starts_with(ACTIVITY)
     }
 
     fn of_entity(entity: &str, work: String) -> Self {
@@ -65,6 +72,9 @@ pub(crate) struct Suspect {
     /// Whether an operator has allowed one more run.
     is_released: bool,
     at_ms: u64,
+    /// The recorded runs that have lasted long, and are not among the `crashes`.
+    #[serde(default)]
+    pub(super) excused: u32,
 }
 
 impl Suspect {
@@ -76,7 +86,17 @@ impl Suspect {
             has_aborted: before.is_some_and(|it| it.has_aborted),
             is_released: false,
             at_ms: now_ms,
+            excused: before.map_or(0, |it| it.excused),
         }
+    }
+
+    /// Returns the record for the rest of a long run, unless a late crash counts against it too.
+    pub(super) fn excuse(&self) -> Option<Self> {
+        (self.strikes() == 1 && self.excused < EXCUSED_MAX).then(|| Self {
+            crashes: 0,
+            excused: self.excused + 1,
+            ..self.clone()
+        })
     }
 
     pub(crate) fn is_quarantined(&self) -> bool {

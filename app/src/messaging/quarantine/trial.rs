@@ -4,12 +4,12 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::time::{Instant, timeout, timeout_at};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::turn::{TURN_MAX, Turn};
-use super::{Subject, Suspect};
+use super::{LONG_TURN_SHARES, Subject, Suspect};
 use crate::App;
 use crate::messaging::drain::{Busy, Phase};
 use crate::messaging::holds::{ENTITIES, Holds, State};
@@ -22,6 +22,9 @@ const PROBATION: Duration = Duration::from_secs(120);
 /// How long work with a single crash runs alone in a single process. Many innocent suspects can
 /// share that crash.
 const SHORT_TURN: Duration = Duration::from_secs(1);
+/// After this time, an activity can be [excused](Suspect::excuse). Otherwise it would be blamed for
+/// any failure of its node during the hours after a deploy.
+const ACTIVITY_TRIAL: Duration = Duration::from_secs(30);
 /// A suspect that has not asked again within this time no longer waits.
 const WAITING_KEPT: Duration = Duration::from_secs(45);
 
@@ -79,12 +82,17 @@ impl State {
         self.stored.suspects.iter().any(is_of)
     }
 
+    /// Returns whether any work has a crash that counts, or is on trial for one.
+    pub(crate) fn has_suspects(&self) -> bool {
+        self.stored.suspects.iter().any(|it| it.crashes > 0)
+    }
+
     /// Returns the suspects that are not running.
     pub(crate) fn suspects(&self) -> impl Iterator<Item = &Suspect> {
         self.stored
             .suspects
             .iter()
-            .filter(|it| !self.on_trial.contains_key(&it.subject))
+            .filter(|it| it.crashes > 0 && !self.on_trial.contains_key(&it.subject))
     }
 
     /// Returns the suspects that wait for a turn, each with the reason.
@@ -153,6 +161,7 @@ impl Holds {
         let needs_turn = match (&before, suspicion) {
             (Some(it), _) if it.is_quarantined() => return Err(self.quarantined(it)),
             (Some(it), Suspicion::Call) if !it.is_last_chance() => return Ok(Trial::default()),
+            (Some(it), _) if it.crashes == 0 => self.quarantine.all_wait,
             (Some(_), _) | (None, Suspicion::Crashed) => true,
             (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
                 self.quarantine.all_wait
@@ -172,6 +181,23 @@ impl Holds {
         before: Option<Suspect>,
         needs_turn: bool,
     ) -> Result<Trial, String> {
+        let record = Suspect::after(subject, before.as_ref(), now_ms());
+        // The activities beside a fatal one have the same crashes, and a turn ends too early to
+        // tell them apart.
+        let shares = if record.is_quarantined() {
+            LONG_TURN_SHARES
+        } else {
+            1
+        };
+        let long_turn = (record.excused > 0).then(|| {
+            self.quarantine
+                .long_turn
+                .clone()
+                .try_acquire_many_owned(shares)
+        });
+        let long_turn = long_turn
+            .transpose()
+            .map_err(|_| "another suspect activity is running")?;
         let mut turn = None;
         if needs_turn && !self.is_part_of_a_turn(subject) {
             turn = Some(Turn::take(&self.quarantine, subject).await?);
@@ -181,7 +207,6 @@ impl Holds {
             return Err("the node is stopping".into());
         }
         let (trial, ended) = mpsc::channel(1);
-        let record = Suspect::after(subject, before.as_ref(), now_ms());
         self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
                 return Err("another attempt has started");
@@ -191,7 +216,10 @@ impl Holds {
             state.on_trial.insert(subject.clone(), trial.downgrade());
             Ok(())
         })?;
-        tokio::spawn(self.clone().conclude((record, before), ended, turn, busy));
+        tokio::spawn(
+            self.clone()
+                .conclude((record, before), ended, turn, (busy, long_turn)),
+        );
         let saved = self.save().await;
         saved.map_err(|error| format!("failed to record the attempt: {error:#}"))?;
         Ok(Trial(Some(trial)))
@@ -205,11 +233,12 @@ impl Holds {
     /// Waits for the end of a trial, and replaces its record.
     async fn conclude(
         self: Arc<Self>,
-        (record, before): Verdict,
+        (mut record, before): Verdict,
         mut ended: mpsc::Receiver<()>,
         mut turn: Option<Turn>,
-        _busy: Busy,
+        _held: (Busy, Option<OwnedSemaphorePermit>),
     ) {
+        let excuse_at = Instant::now() + ACTIVITY_TRIAL;
         let mut ended = std::pin::pin!(async {
             tokio::select! {
                 biased;
@@ -228,7 +257,13 @@ impl Holds {
             Ok(has_survived) => has_survived,
             Err(_) => {
                 Turn::end(turn.take()).await;
-                ended.await
+                match timeout_at(excuse_at, &mut ended).await {
+                    Ok(has_survived) => has_survived,
+                    Err(_) => {
+                        record = self.excuse(record).await;
+                        ended.await
+                    }
+                }
             }
         };
         let verdict = (record, before.filter(|_| !has_survived));
@@ -243,10 +278,28 @@ impl Holds {
             return;
         }
         Turn::end(turn).await;
-        // The range has moved, or its store was opened again.
-        if saved.is_err()
-            && let Some(shared) = self.quarantine.shared.upgrade()
-            && let Err(error) = owner::notify(&shared, self.range, VERDICT, &verdict).await
+        if saved.is_err() {
+            self.forward(&verdict).await;
+        }
+    }
+
+    /// Returns the record with which a long trial continues.
+    async fn excuse(&self, record: Suspect) -> Suspect {
+        let Some(excused) = record.excuse().filter(|it| it.subject.is_activity()) else {
+            return record;
+        };
+        let verdict = (record, Some(excused.clone()));
+        self.change(|state| state.apply(&verdict));
+        if self.save().await.is_err() {
+            self.forward(&verdict).await;
+        }
+        excused
+    }
+
+    /// Sends a verdict to a range that has moved, or whose store was opened again.
+    async fn forward(&self, verdict: &Verdict) {
+        if let Some(shared) = self.quarantine.shared.upgrade()
+            && let Err(error) = owner::notify(&shared, self.range, VERDICT, verdict).await
         {
             tracing::debug!(target: "treewarden::app", %error, "failed to clear a suspect");
         }

@@ -20,16 +20,22 @@ use super::Cron;
 use crate::config::check_name;
 use crate::entity::{NO_REPLY, ask_once, deadline};
 use crate::messaging::session::{Origin, stored_timer};
+use crate::messaging::timer_names::{internal, text_of};
 use crate::ranges::Range;
 use crate::shared::Shared;
 use crate::{App, AppError};
 
 /// The start of the names of their timers.
-pub(crate) const DECLARED: &str = "$schedule/";
+const DECLARED: &str = "$schedule/";
 /// The first pause after an error, and the time between checks.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(60));
 /// This many failures take longer than a failover.
 const UNLOGGED_MAX: u32 = 8;
+
+/// Returns the name of the app's schedule that a timer stands for.
+pub(crate) fn declared_name(timer: &str) -> Option<&str> {
+    text_of(timer)?.strip_prefix(DECLARED)
+}
 
 pub(crate) struct Declared {
     entity_type: &'static str,
@@ -58,7 +64,8 @@ impl Schedules {
         check_name("schedule", name)?;
         let invalid =
             |cause| AppError::Invalid(format!("failed to add the schedule {name:?}: {cause}"));
-        let ((key, command), timer) = (call.map_err(invalid)?, [DECLARED, name].concat());
+        let ((key, command), timer) =
+            (call.map_err(invalid)?, internal(&[DECLARED, name].concat()));
         if self.declared.contains_key(&timer) {
             return Err(invalid(
                 "the app already has a schedule with this name".into(),
@@ -123,7 +130,7 @@ impl Declared {
             };
             failures += 1;
             if failures > UNLOGGED_MAX {
-                tracing::warn!(target: "treewarden::app", timer, %error, "failed to set a schedule; retrying");
+                tracing::warn!(target: "treewarden::app", schedule = declared_name(timer), %error, "failed to set a schedule; retrying");
             }
             sleep(grown(PAUSE.0, PAUSE.1, 2.0, failures)).await;
         }

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "cron")]
 pub use self::cron::{Schedule, ScheduleError};
-pub(crate) use self::declared::{DECLARED, Schedules, install};
+pub(crate) use self::declared::{Schedules, declared_name, install};
 pub(super) use self::wall::{CHECK_CLOCK_EVERY, WallTimers};
 use super::Timer;
 
@@ -101,7 +101,7 @@ mod tests {
             ..Timer::default()
         };
         cbor::decode::<Command>(&timer.command).unwrap();
-        let queued = timer.queued("t/1".into(), "n".into(), 0);
+        let queued = timer.queued("t/1".into(), "n".into(), false, 0);
         let Released { command } = cbor::decode(letter(&queued).unwrap().payload).unwrap();
         let error = cbor::decode::<Command>(&command).unwrap_err().to_string();
         assert!(error.contains("a schedule needs release 0.1.3"), "{error}");

@@ -7,7 +7,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use super::{Admission, Session, Timer, Writes};
 use crate::entity::{NO_REPLY, Refusal};
 use crate::messaging::activities::records::{Stage, TimerName};
-use crate::messaging::schedules::{CORRECTION_MS, Cron, DECLARED};
+use crate::messaging::schedules::{CORRECTION_MS, Cron, declared_name};
 use crate::messaging::{Messaging, Trace};
 
 /// A run of the schedule whose timer has this name and ID.
@@ -61,13 +61,13 @@ impl Session {
         command: &[u8],
     ) -> Result<Admission, Refusal> {
         let (timer, now_ms, mut writes) = (&*tick.name, now_ms(), Writes::default());
-        let of_app = timer.strip_prefix(DECLARED);
+        let of_app = declared_name(timer);
         let declared = messaging.schedules.declared(entity, timer);
         if declared.is_some_and(|it| it.cron != tick.cron || it.command != command) {
             return self.admit_declared(messaging, entity, timer).await;
         }
         if of_app.is_some() && declared.is_none() {
-            tracing::warn!(target: "treewarden::app", timer, entity, "removing a schedule that this release does not declare");
+            tracing::warn!(target: "treewarden::app", schedule = of_app, entity, "removing a schedule that this release does not declare");
             return self
                 .set_timer(messaging, (entity, timer), None, writes)
                 .await;

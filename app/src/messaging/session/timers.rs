@@ -15,7 +15,7 @@ use crate::messaging::activities::records::{Awaited, Ended, Report, Stage, Timer
 use crate::messaging::ledger::{DELAY_MAX, Ledger};
 use crate::messaging::listing::payload;
 use crate::messaging::records::{self, Record, TimerEnded, TimerSet};
-use crate::messaging::schedules::{Cron, DECLARED, Recurring, UNDECODABLE};
+use crate::messaging::schedules::{Cron, Recurring, UNDECODABLE};
 use crate::messaging::table::Followed;
 use crate::messaging::{Messaging, Trace};
 
@@ -36,11 +36,6 @@ pub(crate) struct Timer {
 }
 
 impl Timer {
-    /// Returns whether only the app may use this name.
-    pub(crate) fn is_reserved(name: &str) -> bool {
-        name.starts_with(DECLARED) || TimerName::parse(name).is_some()
-    }
-
     pub(crate) fn after(delay: Duration, command: Bytes) -> Self {
         Self {
             delay,
@@ -50,7 +45,13 @@ impl Timer {
     }
 
     /// Returns the payload of its `queued` event.
-    pub(crate) fn queued(mut self, entity: String, name: String, now_ms: u64) -> Vec<u8> {
+    pub(crate) fn queued(
+        mut self,
+        entity: String,
+        name: String,
+        replaces: bool,
+        now_ms: u64,
+    ) -> Vec<u8> {
         // The clock is rounded down, and a timer must not fire early.
         let delay_ms = millis(self.delay) + 1;
         let schedule = self.cron.map(|cron| Recurring {
@@ -68,6 +69,7 @@ impl Timer {
             command: self.command,
             trace: self.trace,
             activity: self.activity,
+            replaces,
         };
         set.queued("", self.at_ms.unwrap_or(now_ms + delay_ms))
     }
@@ -136,8 +138,21 @@ impl Session {
         view: impl FnOnce(BTreeSet<&str>) -> R,
     ) -> Result<R, Refusal> {
         load(&self.state.timers, &mut self.has_timers).await?;
+        let distant = &self.state.distant;
+        let steady = distant.steady().await.map_err(unavailable)?;
+        if distant.count() == 0 {
+            self.rows = None;
+        } else if self.rows.as_ref().is_none_or(|it| it.0 != *steady) {
+            let rows = Box::pin(distant.rows_of(&steady, entity)).await;
+            self.rows = Some(Box::new((*steady, rows.map_err(unavailable)?)));
+        }
         Ok(self.state.timers.view(self.writer, |ledger, marks| {
             let mut pending: BTreeSet<&str> = ledger.timers_of(entity).collect();
+            let rows = self.rows.iter().flat_map(|it| &it.1);
+            pending.extend(
+                rows.filter(|row| row.is_live(ledger))
+                    .map(|row| &*row.name.1),
+            );
             for (name, timer) in marks.flatten() {
                 match timer {
                     Some(_) => pending.insert(name),
@@ -148,7 +163,7 @@ impl Session {
         }))
     }
 
-    /// Returns a pending timer in the same way.
+    /// Returns a pending timer in the same way. It must be internal or due, and thus in memory.
     pub(super) async fn timer(
         &mut self,
         entity: &str,
@@ -250,8 +265,14 @@ impl Session {
                 writes.add((&queue, self.writer), None, Ended::NAME, ended.encode());
             }
         }
+        let mut were_pending = Vec::new();
         let count = self.timer_names(entity, |mut pending| {
-            changes.retain(|name, timer| timer.is_some() | pending.remove(&**name));
+            changes.retain(|name, timer| {
+                let was_pending = pending.remove(&**name);
+                let is_change = was_pending || timer.is_some();
+                were_pending.extend(is_change.then_some(was_pending));
+                is_change
+            });
             pending.len() + changes.values().flatten().count()
         });
         let count = count.await?;
@@ -261,14 +282,14 @@ impl Session {
                  for each activity"
             )));
         }
-        for (name, timer) in changes {
+        for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
             let (mark, entity) = (
                 Some((name.clone(), timer.clone().map(Box::new))),
                 entity.into(),
             );
             let (event, record) = match timer {
                 None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
-                Some(timer) => (QUEUED, timer.queued(entity, name, now_ms)),
+                Some(timer) => (QUEUED, timer.queued(entity, name, replaces, now_ms)),
             };
             writes.add((&self.state.timers, self.writer), mark, event, record);
         }

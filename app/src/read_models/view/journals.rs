@@ -11,7 +11,7 @@ use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use serde::de::DeserializeOwned;
 use treewarden_entities::admin::Merge;
 use treewarden_persistence::actor::cbor;
-use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Store, Transaction};
+use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Snapshot, Store, Transaction};
 use treewarden_runtime::Failure;
 
 use super::entry::{Definition, ENTITY_BYTES_MAX, Span, entries};
@@ -22,6 +22,9 @@ use crate::read_models::parts::home;
 const ROW: (&str, u32) = ("view-row", 1);
 const ENTRY: (&str, u32) = ("view-entry", 1);
 const CONCURRENT_READS: usize = 16;
+/// The number of rows in one request to the store, and the number of concurrent requests.
+const BATCH: usize = 10;
+const CONCURRENT_BATCHES: usize = 2;
 /// A pass over all rows or entries scans this many names at a time, and commits about as many writes.
 const PAGE: usize = 1024;
 /// About how many bytes a write needs in a transaction besides its key and its value.
@@ -81,8 +84,12 @@ impl Journals {
         range.journal(&format!("view/{}/", self.name))
     }
 
+    fn row_name(&self, id: &RowId) -> Arc<str> {
+        (self.row_prefix(id.range) + &id.slot).into()
+    }
+
     fn row(&self, id: &RowId) -> Journal {
-        self.store.journal(self.row_prefix(id.range) + &id.slot)
+        self.store.journal(self.row_name(id))
     }
 
     fn entry(&self, entry: &str) -> Journal {
@@ -161,7 +168,7 @@ impl Journals {
         for range in self.ranges.iter() {
             let mut ids = self.ids_in(range, None, PAGE).await?;
             while let Some(last) = ids.last().map(|id| id.slot.clone()) {
-                for ids in ids.chunks(CONCURRENT_READS) {
+                for ids in ids.chunks(BATCH * CONCURRENT_BATCHES) {
                     let rows = self.read_rows(generation, ids.to_vec());
                     let rows: Vec<_> = rows.try_collect().await?;
                     for (id, row) in ids.iter().zip(rows) {
@@ -243,11 +250,17 @@ impl Journals {
         generation: u64,
         ids: Vec<RowId>,
     ) -> impl Stream<Item = Result<Option<RowData>, Failure>> + Send {
-        let read = move |id: RowId| async move {
-            let stored = read::<(u64, RowData)>(&self.row(&id), ROW).await?;
-            Ok(stored.and_then(|(of, row)| (of == generation).then_some(row)))
+        let read = move |ids: Vec<RowId>| async move {
+            let names = Vec::from_iter(ids.iter().map(|id| self.row_name(id)));
+            let states = self.store.states(names.clone()).await?;
+            let rows = names.iter().zip(states).map(|(name, state)| {
+                let stored = decode::<(u64, RowData)>(name, state, ROW)?;
+                Ok(stored.and_then(|(of, row)| (of == generation).then_some(row)))
+            });
+            Ok::<_, Failure>(stream::iter(Vec::from_iter(rows)))
         };
-        stream::iter(ids).map(read).buffered(CONCURRENT_READS)
+        let batches = stream::iter(ids).chunks(BATCH).map(read);
+        batches.buffered(CONCURRENT_BATCHES).try_flatten()
     }
 }
 
@@ -263,7 +276,14 @@ pub(super) async fn read<T: DeserializeOwned>(
     journal: &Journal,
     format: (&str, u32),
 ) -> Result<Option<T>, Failure> {
-    let state = journal.snapshot(u64::MAX).await?;
+    decode(journal.name(), journal.snapshot(u64::MAX).await?, format)
+}
+
+fn decode<T: DeserializeOwned>(
+    journal: &str,
+    state: Option<Snapshot>,
+    format: (&str, u32),
+) -> Result<Option<T>, Failure> {
     let Some(state) = state.filter(|state| !state.payload.is_empty()) else {
         return Ok(None);
     };

@@ -12,6 +12,7 @@ use tokio::sync::SetOnce;
 use tokio::time::sleep;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::rows::{MemoryRows, RowOptions};
 use treewarden_persistence::storage::{
     Epoch, FileName, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
@@ -25,6 +26,7 @@ use crate::deployment::schema::{Schema, SchemaStatus};
 pub(super) struct Stored {
     pub(super) epoch: Epoch,
     pub(super) files: BTreeMap<FileName, Vec<u8>>,
+    pub(super) rows: MemoryRows,
     /// The timelines in which the store was last claimed and settled.
     pub(super) claimed_in: u64,
     pub(super) settled_in: Option<u64>,
@@ -137,8 +139,8 @@ impl Connection {
 
 /// A schema has no owner here, so it refuses no other app.
 impl Schema for Connection {
-    fn storage(&self, store: String) -> Box<dyn Storage> {
-        Box::new(DatabaseStorage::new(self.clone(), store))
+    fn storage(&self, store: String, rows: RowOptions) -> Box<dyn Storage> {
+        Box::new(DatabaseStorage::new(self.clone(), store, rows))
     }
 
     fn store_names(&self) -> StorageFuture<'_, Vec<String>> {

@@ -1,9 +1,12 @@
 //! [`DatabaseStorage`]: one store in the simulated database.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
+use tokio::sync::SetOnce;
+use tokio::time::sleep;
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::rows::{Commit, Found, Garbage, MARKER, Query, RowBackend, RowOptions};
 use treewarden_persistence::storage::StorageErrorKind::{Fenced, NotFound};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, Revocable, Storage, StorageError, StorageFuture,
@@ -16,12 +19,14 @@ use crate::deployment::schema::Schema;
 
 /// Short files make a small workload reach compaction.
 const FILE_LENGTH: u64 = 64 << 10;
+/// The same for the sweep of rows.
+const SEGMENT_BYTES: u64 = 4 << 10;
 
 type Result<T> = std::result::Result<T, StorageError>;
 
 pub(super) struct DatabaseStorage {
     handle: Arc<Handle>,
-    epoch: Option<Epoch>,
+
     is_copy: bool,
 }
 
@@ -30,6 +35,10 @@ struct Handle {
     connection: Connection,
     name: String,
     claimed_in: OnceLock<Timeline>,
+    epoch: Mutex<Option<Epoch>>,
+    /// Set if the store has revoked its own claim.
+    revocation: SetOnce<StorageError>,
+    rows: RowOptions,
 }
 
 /// Blocks the current thread while a request or a response travels.
@@ -48,25 +57,56 @@ fn file<'a>(store: &'a mut Stored, name: &FileName) -> Result<&'a mut Vec<u8>> {
 }
 
 impl Handle {
-    /// An outage can also lose the response to a request that has taken effect.
-    fn request<T>(&self, request: impl FnOnce(&mut Stores, &Timeline) -> Result<T>) -> Result<T> {
-        travel();
-        let response = self
-            .connection
+    fn execute<T>(&self, request: impl FnOnce(&mut Stores, &Timeline) -> Result<T>) -> Result<T> {
+        self.connection
             .execute(|stores, timeline| match self.revocation() {
                 Some(error) => Err(error.clone()),
                 None => request(stores, timeline),
-            })?;
-        travel();
+            })?
+    }
+
+    /// An outage can also lose the response to a request that has taken effect.
+    fn receive<T>(&self, response: Result<T>) -> Result<T> {
         match self.connection.world.database.locked().is_down {
-            true => Err(failed("the response was lost")),
+            true => response.and(Err(failed("the response was lost"))),
             false => response,
         }
     }
 
-    fn with_store<T>(&self, request: impl FnOnce(&mut Stored) -> Result<T>) -> Result<T> {
+    fn request<T>(&self, request: impl FnOnce(&mut Stores, &Timeline) -> Result<T>) -> Result<T> {
+        travel();
+        let response = self.execute(request);
+        travel();
+        self.receive(response)
+    }
+
+    fn find<'s>(&self, stores: &'s mut Stores) -> Result<&'s mut Stored> {
         let missing = || StorageError::new(NotFound, format!("open the store {:?}", self.name));
-        self.request(|stores, _| request(stores.get_mut(&self.name).ok_or_else(missing)?))
+        stores.get_mut(&self.name).ok_or_else(missing)
+    }
+
+    fn with_store<T>(&self, request: impl FnOnce(&mut Stored) -> Result<T>) -> Result<T> {
+        self.request(|stores, _| request(self.find(stores)?))
+    }
+
+    /// Like [`with_store`](Self::with_store), without blocking.
+    fn with_rows<'a, T: Send>(
+        &'a self,
+        request: impl FnOnce(&mut Stored) -> Result<T> + Send + 'a,
+    ) -> StorageFuture<'a, T> {
+        Box::pin(async move {
+            sleep(latency()).await;
+            let response = self.execute(|stores, _| request(self.find(stores)?));
+            sleep(latency()).await;
+            self.receive(response)
+        })
+    }
+
+    fn claimed<'s>(&self, store: &'s mut Stored) -> Result<&'s mut Stored> {
+        match *self.epoch.locked() == Some(store.epoch) {
+            true => Ok(store),
+            false => Err(StorageError::new(Fenced, format!("use {:?}", self.name))),
+        }
     }
 
     fn claim(&self) -> &Timeline {
@@ -75,27 +115,26 @@ impl Handle {
 }
 
 impl DatabaseStorage {
-    pub(super) fn new(connection: Connection, name: String) -> Self {
+    pub(super) fn new(connection: Connection, name: String, rows: RowOptions) -> Self {
         Self {
             handle: Arc::new(Handle {
                 connection,
                 name,
                 claimed_in: OnceLock::new(),
+                epoch: Mutex::default(),
+                revocation: SetOnce::new(),
+                rows: RowOptions {
+                    segment_bytes: SEGMENT_BYTES,
+                    ..rows
+                },
             }),
-            epoch: None,
             is_copy: false,
         }
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut Stored) -> T) -> Result<T> {
         self.handle
-            .with_store(|store| match self.epoch == Some(store.epoch) {
-                true => Ok(change(store)),
-                false => Err(StorageError::new(
-                    Fenced,
-                    format!("write {:?}", self.handle.name),
-                )),
-            })
+            .with_store(|store| self.handle.claimed(store).map(change))
     }
 }
 
@@ -110,7 +149,7 @@ impl Storage for DatabaseStorage {
                 .get_or_init(|| timeline.clone())
                 .number;
             self.is_copy = store.settled_in.is_some_and(|it| it != timeline.number);
-            Ok(*self.epoch.insert(store.epoch))
+            Ok(*self.handle.epoch.locked().insert(store.epoch))
         })
     }
 
@@ -167,6 +206,51 @@ impl Storage for DatabaseStorage {
     fn reader(&self) -> Arc<dyn Reader> {
         self.handle.clone()
     }
+
+    fn row_backend(&self) -> Option<Arc<dyn RowBackend>> {
+        Some(self.handle.clone())
+    }
+}
+
+impl RowBackend for Handle {
+    fn options(&self) -> RowOptions {
+        self.rows
+    }
+
+    fn has_tables(&self) -> StorageFuture<'_, bool> {
+        Box::pin(async { Ok(true) })
+    }
+
+    fn create_tables(&self) -> StorageFuture<'_, std::result::Result<(), String>> {
+        Box::pin(async { Ok(Ok(())) })
+    }
+
+    fn read(&self, query: Query) -> StorageFuture<'_, Found> {
+        self.with_rows(|store| Ok(self.claimed(store)?.rows.read(query)))
+    }
+
+    fn write(&self, commit: Commit) -> StorageFuture<'_, ()> {
+        self.with_rows(|store| {
+            let marker = FileName::new(MARKER).filter(|_| commit.creates_marker);
+            self.claimed(store)?.rows.write(commit, self.rows)?;
+            store.files.extend(marker.map(|name| (name, Vec::new())));
+            self.connection.world.trace.record(
+                "commit to the database in epoch",
+                store.epoch.0,
+                store.rows.count() as u64,
+            );
+            Ok(())
+        })
+    }
+
+    fn delete(&self, garbage: Garbage) -> StorageFuture<'_, usize> {
+        self.with_rows(|store| Ok(store.rows.delete(garbage)))
+    }
+
+    fn revoke(&self, cause: &str) {
+        // The first cause stays.
+        let _ = self.revocation.set(failed(cause));
+    }
 }
 
 impl Reader for Handle {
@@ -192,13 +276,20 @@ impl Revocable for Handle {
     }
 
     fn revocation(&self) -> Option<&StorageError> {
-        self.claimed_in.get()?.revocation.get()
+        self.claimed_in
+            .get()?
+            .revocation
+            .get()
+            .or(self.revocation.get())
     }
 
     fn revoked(&self) -> StorageFuture<'_, ()> {
         Box::pin(async {
-            self.claim().revocation.wait().await;
-            Ok(())
+            tokio::select! {
+                biased;
+                _ = self.claim().revocation.wait() => Ok(()),
+                _ = self.revocation.wait() => Ok(()),
+            }
         })
     }
 

@@ -19,7 +19,8 @@ use super::layout::{Layout, LayoutError};
 use super::probes::{Probes, Surveyed};
 use super::{Refusal, Stores};
 use crate::catalog::Catalog;
-use crate::raft_key::{RaftKey, RaftKeyError};
+use crate::formats;
+use crate::raft_key::RaftKeyError;
 use crate::table::Range;
 
 /// Read models skip journals whose names start with `$`, and earlier releases ignore this one.
@@ -176,18 +177,16 @@ impl Catalog {
             let known = contents.layout.unwrap_or_default();
             return Ok(known.with(&groups, &state.given_up)?);
         };
-        let key = RaftKey {
-            consensus: assignment.consensus.clone(),
-            key: format!("sharding-stores/{}", self.state.config.name),
-        };
+        let key = formats::layout_key(assignment, &self.state.config.name);
         loop {
             // The order of the reads is the reverse of the order in which the keys are created.
             let has_run = assignment.read().await?.is_some();
             let stored = key.read().await?;
-            let known: Layout = match &stored {
-                Some(stored) => {
+            let (prefix, encoded) = stored.as_ref().map(|it| formats::split(&it.value)).unzip();
+            let known: Layout = match encoded {
+                Some(encoded) => {
                     let error = |_| format!("the key {:?} holds no layout", key.key);
-                    let decoded = take_from_bytes(&stored.value).map_err(error);
+                    let decoded = take_from_bytes(encoded).map_err(error);
                     decoded.map_err(RaftKeyError::Failed)?.0
                 }
                 None => Layout::default(),
@@ -200,6 +199,7 @@ impl Catalog {
                 return Ok(layout);
             }
             let bytes = postcard::to_allocvec(&layout).expect("encoding into memory cannot fail");
+            let bytes = [prefix.unwrap_or_default(), &bytes].concat();
             match key.write(bytes, stored.map(|stored| stored.revision)).await {
                 Err(RaftKeyError::Conflict) => {}
                 written => return Ok(written.map(|_| layout)?),

@@ -9,11 +9,11 @@ use treewarden::app::tokio_postgres::Transaction;
 use treewarden::app::{
     App, AppConfig, AppError, Context, Entities, PostgresReadModel, PostgresTarget, Stored, View,
 };
-use treewarden::persistence::StoreOptions;
+
 use treewarden::persistence::storage::Postgres;
 use treewarden::runtime::{ActionOrder, Failure, System};
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
-use treewarden_base::lease::Token;
+
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{temp_dir, until, until_async, until_some};
 
@@ -87,6 +87,7 @@ struct Handles {
     accounts: Entities<Account>,
     view: View<Account, Amount>,
     barrier: Arc<Barrier>,
+    admin: treewarden::app::Admin,
 }
 
 type Bank = TestCluster<Handles>;
@@ -105,6 +106,7 @@ fn build(app: &mut App) -> Result<Handles, Failure> {
         accounts,
         view,
         barrier,
+        admin: app.admin(),
     })
 }
 
@@ -382,19 +384,89 @@ async fn fenced_node_is_unready_until_its_cluster_takes_the_schema_back() {
     let _alone = crate::app::CLUSTER.lock().await;
     let bank = start(3, &server).await;
     pay(&bank, 1, 1, "before").await;
-    // A cluster of an earlier release ignores the owner.
+    // A writer that ignores the owner claims a store with a higher fencing token.
     let schema = || Postgres::at(server.url()).schema("test");
     let range = treewarden::sharding::range_of(&"1".to_owned());
-    let intrude = || {
-        StoreOptions::new()
-            .token(Token(1 << 62))
-            .open(schema().store(format!("ranges/{range}")))
-    };
-    until_some("the intrusion", async || intrude().await.ok()).await;
+    server.sql(&format!(
+        "UPDATE test.log SET epoch = {token}, stamp = 1 WHERE name = 'ranges/{range}';
+         INSERT INTO test.file VALUES ('ranges/{range}', 'token-{token}', 1)",
+        token = 1_u64 << 62
+    ));
     assert!(!is_ready_with(bank.system(bank.owner(1).unwrap()), "has fenced").await);
 
     schema().take_over_blocking("test", Some("test")).unwrap();
     pay(&bank, 1, 10, "after").await;
     until_paid(&bank, 1, 11).await;
     bank.ready().await;
+}
+
+#[tokio::test]
+async fn query_of_the_guide_returns_the_history_of_an_entity() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let url = server.url();
+    let bank = TestClusterBuilder::new(1)
+        .configure(move |it| it.database_url(&url).database_schema("queried"));
+    let bank = bank.start(build).await.unwrap();
+    for (key, cents) in [(7_u32, 5), (77, 1), (7, 9)] {
+        bank.node(0).accounts.of(key).receive(cents).await.unwrap();
+    }
+    let guide = "../docs/guides/postgresql.md";
+    let guide = std::fs::read_to_string(guide).unwrap();
+    let query = guide
+        .split("```")
+        .find_map(|it| it.strip_prefix("sql"))
+        .unwrap();
+    let rows = server.sql(&query.replace("shop.", "queried."));
+    let without_time = rows.lines().map(|row| row.rsplit_once('|').unwrap().0);
+    assert_eq!(
+        Vec::from_iter(without_time),
+        [r"1|event|amount|1|\x05", r"2|event|amount|1|\x09"]
+    );
+}
+
+#[tokio::test]
+async fn upgrade_converts_the_log_under_load_and_read_models_continue() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("CREATE TABLE credits (cents bigint)");
+    let (url, target) = (server.url(), server.url());
+    let bank = TestClusterBuilder::new(1)
+        .configure(move |config| config.database_url(&url).format_level(1))
+        .start(move |app| {
+            let (handles, target) = (build(app)?, PostgresTarget::new(&target)?);
+            app.postgres_read_model(&handles.accounts, "credits", &target, Credits)?;
+            Ok(handles)
+        });
+    let bank = bank.await.unwrap();
+    let until_credited = async |total: i64| {
+        until("the read model agrees", || {
+            server.sql("SELECT sum(cents) FROM credits") == total.to_string()
+        })
+        .await;
+    };
+    let layout = || server.sql("SELECT format, EXISTS (SELECT FROM test.chunk) FROM test.store");
+    pay(&bank, 1, 1, "first").await;
+    until_credited(1).await;
+    assert_eq!(layout(), "2|t");
+    // A rebuild would remove this row. The constraint keeps the read model behind.
+    server.sql("INSERT INTO credits VALUES (1000); ALTER TABLE credits ADD CONSTRAINT stalled CHECK (cents <> 2)");
+    pay(&bank, 1, 2, "second").await;
+
+    let (admin, mut total) = (&bank.node(0).admin, 3);
+    admin.upgrade_formats().await.unwrap();
+    treewarden_test_support::soon(async {
+        while !admin.formats().await.unwrap().is_complete() {
+            pay(&bank, 1, 1, &total.to_string()).await;
+            total += 1;
+        }
+    })
+    .await;
+    assert_eq!(layout(), "3|f");
+    server.sql("ALTER TABLE credits DROP CONSTRAINT stalled");
+    pay(&bank, 1, 1, "first").await;
+    until_paid(&bank, 1, total).await;
+    until_credited(1000 + total).await;
 }

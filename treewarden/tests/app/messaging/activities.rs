@@ -434,14 +434,6 @@ fn invalid_activity_rejects_its_command_or_its_registration() {
                 "the limit is 1000",
             ),
             (vec![Step::ActivityWithoutOutcome], "once and unchanged"),
-            (
-                vec![Step::Cancel("$activity/running/work/0/a".into())],
-                "is reserved",
-            ),
-            (
-                vec![Step::Timer("$schedule/a".into(), 1, vec![])],
-                "is reserved",
-            ),
         ] {
             steps.push(note("stored"));
             let called = app.node(0).of("k").act(steps).await;
@@ -569,6 +561,28 @@ fn unrelated_crashes_do_not_quarantine_a_long_activity() {
             assert_eq!(outside.running(), 1);
             crash(&mut app).await;
         }
+    });
+}
+
+#[test]
+fn activity_that_kills_its_process_late_is_quarantined_alone() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        outside.script.with(|it| it.held.insert("late".into()));
+        act(&app, "fatal", [activity("a", Task::Runs("late".into()))]).await;
+        act(&app, "innocent", [activity("a", Task::Takes(50))]).await;
+        let mut crashes = 0;
+        for _ in 0..150 {
+            sleep(SECOND).await;
+            if outside.script.runs("late") > crashes {
+                crashes += 1;
+                assert!(crashes <= 7, "the activity keeps killing its process");
+                sleep(35 * SECOND).await;
+                crash(&mut app).await;
+            }
+        }
+        assert_eq!(metric(app.system(0), "app_quarantined", ""), 1.0);
+        assert_eq!(notes(&app, "innocent").await, ["a: Done(\"attempt 1\")"]);
     });
 }
 

@@ -4,6 +4,7 @@ mod activities;
 mod bulkheads;
 mod clocks;
 mod deploys;
+mod distant;
 mod fatal;
 mod idempotency;
 mod messages;

@@ -248,3 +248,27 @@ fn overdue_run_uses_the_new_command_and_a_removed_type_leaves_no_timer() {
         assert_eq!(metric(app.system(0), "app_queue_pending", "timers"), 1.0);
     });
 }
+
+#[test]
+fn timer_can_have_a_name_that_looks_like_an_internal_one() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, build(Some("0 0 29 2 *")))
+            .await
+            .unwrap();
+        let names = ["$activity/running/work/0/a", "$schedule/report"];
+        let timers = names.map(|name| Step::Timer(name.into(), 100_000, vec![note(name)]));
+        for key in ["k", "deleted"] {
+            act(&app, key, timers.clone()).await;
+        }
+        act(&app, "k", [Step::CancelActivity("a".into())]).await;
+        app.node(0).delete("deleted").await.unwrap();
+        crash(&mut app).await;
+        sleep(seconds(90)).await;
+        assert_eq!(notes(&app, "k").await, [""; 0]);
+        sleep(seconds(20)).await;
+        assert_eq!(notes(&app, "k").await, names);
+        assert_eq!(notes(&app, "deleted").await, [""; 0]);
+        act(&app, "k", names.map(|name| Step::Cancel(name.into()))).await;
+        assert_eq!(report(&app, "k").await["timers"]["total"], 1);
+    });
+}

@@ -373,8 +373,9 @@ async fn deleted_entity_leaves_the_read_model_and_the_tables_of_the_store() {
         bank.0.of(account).deposit(cents).await.unwrap();
     }
     // The text of a row has its bytes in hexadecimal.
-    let erased = "SELECT count(*) > 0 FROM deleting_app.chunk
-        WHERE strpos(chunk::text, encode('erased', 'hex')) > 0";
+    let erased = "SELECT count(*) > 0 FROM deleting_app.store_journal j
+        FULL JOIN deleting_app.store_entry e ON e.journal = j.number
+        WHERE j IS NULL OR strpos(concat(j, e), encode('erased', 'hex')) > 0";
     assert_eq!(server.sql(erased), "t");
 
     bank.0.delete("erased").await.unwrap();

@@ -15,6 +15,10 @@ pub(super) const ACCOUNTS: usize = 8;
 /// The tally that a schedule increments.
 pub(super) const AUDITS: u32 = 1000;
 pub(super) const HEARTBEAT: Duration = Duration::from_millis(500);
+/// Each transfer sets this many distant timers, so that its range soon moves them to disk.
+const REMINDERS: usize = 8;
+/// No fault sets a clock this far ahead.
+pub(super) const MATURITY: Duration = Duration::from_secs(3650 * 24 * 3600);
 /// How long a review occupies its entity.
 pub(super) const REVIEW: Duration = Duration::from_millis(250);
 
@@ -34,6 +38,7 @@ pub(super) enum Entry {
     Received(Transfer),
     Cleared(i64),
     Screened(i64, Outcome<i64>),
+    Matured(i64),
     Touched,
 }
 
@@ -43,6 +48,8 @@ pub(super) struct Account {
     pub(super) received: Vec<Transfer>,
     /// The transfers whose timers have fired.
     pub(super) cleared: Vec<i64>,
+    /// The transfers whose distant timers have fired.
+    pub(super) matured: Vec<i64>,
     /// The outcomes of the transfers' activities.
     pub(super) screened: Vec<(i64, Outcome<i64>)>,
 }
@@ -56,6 +63,13 @@ impl Account {
         cx.send(cx.of::<Self>(to as u32).receive(transfer));
         let delay = Duration::from_secs(amount as u64 % 10);
         cx.timer(amount.to_string(), delay, cx.myself().clear(amount));
+        for number in 0..REMINDERS {
+            cx.timer_at(
+                format!("{amount}/{number}"),
+                cx.now() + MATURITY,
+                cx.myself().mature(amount),
+            );
+        }
         cx.deliver_in_order(transfer);
         cx.activity(amount.to_string(), screen, amount, |account, outcome| {
             account.screened(amount, outcome)
@@ -69,13 +83,28 @@ impl Account {
 
     pub fn clear(&self, amount: i64, cx: &mut Context<Self>) {
         cx.persist(Entry::Cleared(amount));
+        // One distant timer remains: an original one, or its replacement.
+        (1..REMINDERS).for_each(|number| cx.cancel_timer(format!("{amount}/{number}")));
         if is_withdrawn(amount) {
+            cx.timer_at(
+                format!("{amount}/0"),
+                cx.now() + MATURITY,
+                cx.myself().mature(amount),
+            );
             cx.cancel_activity(amount.to_string());
         }
     }
 
+    pub fn mature(&self, amount: i64, cx: &mut Context<Self>) {
+        cx.persist(Entry::Matured(amount));
+    }
+
     pub fn screened(&self, amount: i64, outcome: Outcome<i64>, cx: &mut Context<Self>) {
         cx.persist(Entry::Screened(amount, outcome));
+    }
+
+    pub fn nudge(&self, cx: &mut Context<Self>) {
+        cx.timer("nudge", Duration::ZERO, cx.myself().touch());
     }
 
     /// Writes an event that changes nothing.
@@ -100,6 +129,7 @@ impl Account {
             Entry::Received(transfer) => self.received.push(transfer),
             Entry::Cleared(amount) => self.cleared.push(amount),
             Entry::Screened(amount, ref outcome) => self.screened.push((amount, outcome.clone())),
+            Entry::Matured(amount) => self.matured.push(amount),
             Entry::Touched => {}
         }
     }
@@ -156,6 +186,7 @@ pub(super) struct Bank {
     pub(super) tallies: Entities<Tally>,
     pub(super) balances: View<Account, Tally>,
     pub(super) by_balance: Index<Account, Tally, i64>,
+    pub(super) admin: Admin,
     pub(super) system: System,
     /// It stops rising when the process would not respond to a health probe.
     pub(super) heartbeats: Arc<AtomicU64>,
@@ -172,7 +203,10 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
                 row.get_or_insert_default().0 += match entry {
                     Entry::Sent(transfer) => -transfer.amount,
                     Entry::Received(transfer) => transfer.amount,
-                    Entry::Cleared(_) | Entry::Screened(..) | Entry::Touched => 0,
+                    Entry::Cleared(_)
+                    | Entry::Screened(..)
+                    | Entry::Matured(_)
+                    | Entry::Touched => 0,
                 };
             },
         )?;
@@ -207,6 +241,7 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
             tallies,
             by_balance: app.index(&balances, "balance", |row| row.0)?,
             balances,
+            admin: app.admin(),
             system: app.system().clone(),
             heartbeats,
         })

@@ -2,6 +2,7 @@
 //!
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
 //!   restored backup have exact totals. Subscribers get each event once and in order.
+//! - Half of the runs upgrade their formats during the faults.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
 //! - Health: a node reports each long outage, and all reports clear afterwards.
@@ -22,7 +23,9 @@ use treewarden::runtime::Failure;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
 use treewarden_test_support::{soak, temp_dir};
 
-use self::bank::{ACCOUNTS, AUDITS, Account, Bank, Deliveries, Transfer, bank, is_withdrawn};
+use self::bank::{
+    ACCOUNTS, AUDITS, Account, Bank, Deliveries, MATURITY, Transfer, bank, is_withdrawn,
+};
 use self::clients::{Clients, History, problems};
 use self::subscribers::Subscriber;
 
@@ -72,10 +75,12 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     let (dir, every) = (backups.path().to_owned(), Duration::from_secs(60));
     // With a tiny cache, nearly all journals are in index files, which are merged all the time.
     let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
+    let level = Simulation::random(1..3) as u32;
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
         let config = config
             .backup_dir(&dir)
             .backup_every(every)
+            .format_level(level)
             .index_cache_kib(cache);
         match storage {
             Storage::Disks => config,
@@ -90,6 +95,14 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             subscriber.receive().await;
         }
     }));
+    let operator = cluster.client();
+    let upgrading = async {
+        sleep(faults() * Simulation::random(0..100) as u32 / 100).await;
+        while !clients.is_done.get() && operator.node().await.admin.upgrade_formats().await.is_err()
+        {
+            sleep(Duration::from_secs(1)).await;
+        }
+    };
     let faults = async {
         cluster.random_faults(faults()).await;
         episodes::lose_commits(&mut cluster, &clients).await;
@@ -99,8 +112,13 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         episodes::survive_a_lasting_fault(&mut cluster).await;
         clients.is_done.set(true);
     };
-    tokio::join!(clients.run(), subscribing, faults);
+    tokio::join!(clients.run(), subscribing, upgrading, faults);
 
+    eventually("the formats are upgraded", async || {
+        cluster.node(0).admin.upgrade_formats().await?;
+        same(cluster.node(0).admin.formats().await?.remaining, [].into())
+    })
+    .await;
     let accounts = settled(cluster.node(0)).await;
     join_all(subscribers.map(|it| it.check(&accounts))).await;
     let history = clients.history.take();
@@ -113,6 +131,7 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         eventually(&format!("node {node} is healthy"), problems).await;
     }
     check_schedule(&mut cluster).await;
+    check_distant_timers(&mut cluster).await;
     drop(cluster);
 
     let ids = Archive::at(backups.path()).list().await.unwrap();
@@ -120,13 +139,38 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     Simulation::note("restoring the newest backup");
     let restored = TestClusterBuilder::new(1)
         .configure(move |it| it.restore_from(backups.path()).index_cache_kib(cache));
-    let restored = restored.start(bank(Deliveries::default())).await.unwrap();
+    let mut restored = restored.start(bank(Deliveries::default())).await.unwrap();
     for (mut earlier, later) in settled(restored.node(0)).await.into_iter().zip(&accounts) {
         earlier.sent.retain(|it| !lost.contains(it));
         assert!(
             later.sent.starts_with(&earlier.sent),
             "the backup has other transfers"
         );
+    }
+    check_distant_timers(&mut restored).await;
+}
+
+/// Sets the clocks past all distant timers, of which exactly one must fire for each transfer.
+async fn check_distant_timers(cluster: &mut TestCluster<Bank>) {
+    for node in cluster.running() {
+        cluster.inject(node, NodeFault::ClockJump(2 * MATURITY.as_secs() as i64));
+    }
+    for key in 0..ACCOUNTS as u32 {
+        let account = cluster.node(0).accounts.of(key);
+        // A new timer makes the range check its clock at once.
+        eventually("each distant timer fires once", async || {
+            account.nudge().await?;
+            sleep(Duration::from_millis(500)).await;
+            let Account {
+                mut matured,
+                mut cleared,
+                ..
+            } = account.statement().await?;
+            matured.sort();
+            cleared.sort();
+            same(matured, cleared)
+        })
+        .await;
     }
 }
 

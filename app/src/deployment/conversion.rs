@@ -1,0 +1,101 @@
+//! Converts the stores in a database from logs to rows, once the formats have been upgraded.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_persistence::rows::ConvertError;
+use treewarden_runtime::{Failure, HealthProblem};
+
+use crate::App;
+use crate::formats::Formats;
+use crate::ranges::Ranges;
+
+/// The number of stores that a process converts at a time.
+const CONCURRENCY: usize = 2;
+
+/// The first and the longest pause before an interrupted conversion continues.
+const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+
+struct Conversions {
+    formats: Formats,
+    turns: Semaphore,
+    /// The errors of the stores that are still here. Their work has the other reference.
+    errors: Mutex<Vec<std::sync::Weak<String>>>,
+}
+
+pub(crate) fn install(app: &mut App) {
+    if app.config.settings.database_url.is_none() {
+        return;
+    }
+    let formats = app.shared.formats.clone();
+    formats.add_step("stores to convert to rows", |store| {
+        store.can_convert_to_rows().into()
+    });
+    let conversions = Arc::new(Conversions {
+        formats,
+        turns: Semaphore::new(CONCURRENCY),
+        errors: Mutex::default(),
+    });
+    let (weak, component) = (
+        Arc::downgrade(&conversions),
+        format!("app/{}", app.config.name),
+    );
+    app.shared.system.health().add(move || {
+        let error = weak
+            .upgrade()?
+            .errors
+            .locked()
+            .iter()
+            .find_map(|it| it.upgrade());
+        let problem =
+            HealthProblem::degraded(&*component, "the conversion of a store to rows has failed");
+        Some(Vec::from_iter(
+            error.map(|error| problem.with_detail(&**error)),
+        ))
+    });
+    let work = move |ranges, store| conversions.clone().run(ranges, store);
+    app.deployment.for_each_store("conversion to rows", work);
+}
+
+impl Conversions {
+    /// Restarts with each opening of the store, because a database can go back to its log.
+    async fn run(self: Arc<Self>, ranges: Ranges, store: Store) -> Result<(), Failure> {
+        let mut _reported = None;
+        for failures in 1.. {
+            let Err(error) = Box::pin(self.convert(&store)).await else {
+                break;
+            };
+            treewarden_persistence::log_limited!(warn, ?ranges, %error, "failed to convert a store to rows; it continues with its log");
+            _reported = Some(self.report(&error));
+            match error {
+                ConvertError::Interrupted(_) => {
+                    sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await
+                }
+                ConvertError::Rejected(_) => break,
+            }
+        }
+        std::future::pending().await
+    }
+
+    async fn convert(&self, store: &Store) -> Result<(), ConvertError> {
+        if store.can_convert_to_rows() {
+            self.formats.upgraded().await;
+            let _turn = self.turns.acquire().await;
+            Box::pin(store.convert_to_rows()).await?;
+        }
+        Ok(())
+    }
+
+    /// Degrades the health until the result is dropped.
+    fn report(&self, error: &ConvertError) -> Arc<String> {
+        let (error, mut errors) = (Arc::new(error.to_string()), self.errors.locked());
+        errors.retain(|it| it.strong_count() > 0);
+        errors.push(Arc::downgrade(&error));
+        error
+    }
+}

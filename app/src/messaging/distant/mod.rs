@@ -1,0 +1,213 @@
+//! Keeps the timers that are due in over an hour on disk, ordered by their due times.
+//!
+//! Entities write only to the journal `timers`. The courier of that journal *evicts* distant timers
+//! from its ledger into [rows], and *returns* them shortly before they are due. Each move is one
+//! transaction, keeps the timer's ID, and activates no entity. The migration from format level 1
+//! is an ordinary eviction.
+//!
+//! - A row is dead once the journal has a later event for its timer's name. The ledger's
+//!   [`Tracker`] keeps that event from being deleted until the row has been *swept*.
+//! - Each move also writes the [`Lanes`], which are all that a new owner reads.
+//! - A reader of both the rows and the ledger holds a [`Steady`], so it cannot miss a moving timer.
+//!
+//! Lock order: `moves`, `revision`, the ledger, `lanes`.
+
+mod lanes;
+mod mover;
+mod rows;
+mod tracker;
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::{RwLock, RwLockReadGuard};
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::{AppendError, Expected, Journal, NewEvent, Store, Transaction};
+use treewarden_runtime::Failure;
+
+use self::lanes::Lanes;
+pub(super) use self::mover::{EVICTIONS_MAX, Mover};
+pub(super) use self::rows::Row;
+use self::rows::Rows;
+pub(super) use self::tracker::Tracker;
+use super::ledger::Ledger;
+use super::records::Record;
+use super::table::{Followed, Now};
+use crate::ranges::Range;
+
+/// The event of `timers` that returns a timer. Its payload is that of a copied `queued` event.
+pub(super) const RETURNED: &str = "timer-returned";
+/// The suffix makes release 0.1.2 refuse a backup with this journal, which is never deleted.
+const LANES: &str = "timer-lanes@2";
+const DISTANT: Duration = Duration::from_secs(3600);
+/// The most timers in one move.
+const PAGE: usize = 256;
+
+/// No timer moves while this is held. Its value changes with each move.
+pub(super) type Steady<'a> = RwLockReadGuard<'a, Option<u64>>;
+
+/// The timers of one range that are on disk.
+pub(super) struct Distant {
+    timers: Arc<Followed<Ledger>>,
+    rows: Rows,
+    /// Its state is the [`Lanes`].
+    journal: Journal,
+    opened: Now,
+    /// It is held from the selection of timers until they have been moved or discarded.
+    pub(super) moves: tokio::sync::Mutex<()>,
+    /// The revision of `journal` that `lanes` and the ledger reflect. `None` if a move is in doubt.
+    revision: RwLock<Option<u64>>,
+    lanes: Mutex<Lanes>,
+}
+
+impl Distant {
+    pub(super) fn new(range: Range, timers: &Arc<Followed<Ledger>>) -> Self {
+        let store = timers.journal.store();
+        Self {
+            timers: timers.clone(),
+            rows: Rows::new(range, store),
+            journal: store.journal(range.journal(LANES)),
+            opened: Now::read(),
+            moves: Default::default(),
+            revision: RwLock::new(Some(0)),
+            lanes: Mutex::default(),
+        }
+    }
+
+    fn store(&self) -> &Store {
+        self.journal.store()
+    }
+
+    /// Returns whether the range has ever had a timer on disk.
+    pub(super) fn is_used(&self) -> bool {
+        self.journal.last_sequence() > 0
+    }
+
+    /// Returns the number of rows, including dead ones that have not been swept yet.
+    pub(super) fn count(&self) -> usize {
+        self.lanes.locked().count() as usize
+    }
+
+    /// Returns when the most overdue row was due.
+    pub(super) fn oldest_ms(&self) -> Option<u64> {
+        let now = Now::read();
+        Some(
+            now.unix_ms
+                .saturating_sub(self.lanes.locked().overdue_ms(now)?),
+        )
+    }
+
+    /// Returns the IDs and the errors of the rows that cannot be read.
+    pub(super) fn unreadable(&self) -> Vec<(u64, String)> {
+        let lanes = self.lanes.locked();
+        lanes
+            .unreadable
+            .iter()
+            .map(|(&id, it)| (id, it.error.clone()))
+            .collect()
+    }
+
+    /// Returns a time before which no timer on disk is due.
+    #[cfg(feature = "testkit")]
+    pub(super) fn next_at(&self) -> Option<std::time::Instant> {
+        let now = Now::read();
+        Some(now.instant + self.lanes.locked().next(now)?.1)
+    }
+
+    /// Waits for a running move, and reads the lanes if they are not known.
+    pub(super) async fn steady(&self) -> Result<Steady<'_>, Failure> {
+        let revision = self.revision.read().await;
+        if *revision == Some(self.journal.last_sequence()) {
+            return Ok(revision);
+        }
+        drop(revision);
+        Box::pin(self.load()).await
+    }
+
+    async fn load(&self) -> Result<Steady<'_>, Failure> {
+        let mut revision = self.revision.write().await;
+        if revision.is_none() {
+            self.store().transaction().commit().await?;
+        }
+        let last = self.journal.last_sequence();
+        if *revision != Some(last) {
+            if let Some(it) = self.journal.snapshot(u64::MAX).await? {
+                let stored = Lanes::decode(&it.name, it.version, &it.payload).map_err(|cause| {
+                    Failure::msg(format!("failed to read {:?}: {cause}", self.journal.name()))
+                })?;
+                self.lanes.locked().adopt(stored, self.opened);
+            }
+            self.timers.catch_up().await?;
+            *revision = Some(last);
+        }
+        Ok(revision.downgrade())
+    }
+
+    /// Commits a move with the lanes that result from it. The caller holds `moves`.
+    async fn commit(&self, transaction: Transaction, lanes: Lanes) -> Result<(), Failure> {
+        let mut revision = self.revision.write().await;
+        let before = revision
+            .take()
+            .ok_or_else(|| Failure::msg("an earlier move of timers is in doubt"))?;
+        let state = lanes.encode();
+        let state = NewEvent::new(Lanes::NAME, 1, &state);
+        if let Err(error) = transaction
+            .put(&self.journal, Expected::At(before), state)
+            .commit()
+            .await
+        {
+            *revision = matches!(error, AppendError::Full(_)).then_some(before);
+            return Err(error.into());
+        }
+        *self.lanes.locked() = lanes;
+        self.timers.catch_up().await?;
+        *revision = Some(before + 1);
+        Ok(())
+    }
+
+    /// Returns the rows of the entity `type/key`, including dead ones.
+    pub(super) async fn rows_of(&self, _: &Steady<'_>, entity: &str) -> Result<Vec<Row>, Failure> {
+        match self.count() {
+            0 => Ok(Vec::new()),
+            _ => self.rows.of(entity, None).await,
+        }
+    }
+
+    /// Returns the letter of a row, or `None` if the row is gone.
+    pub(super) async fn letter(&self, row: &Row) -> Result<Option<Vec<u8>>, Failure> {
+        self.rows.letter(row.place).await
+    }
+
+    /// Deletes the timers of an entity, and returns their number. The caller holds `moves`.
+    pub(super) async fn discard_entity(&self, entity: &str) -> Result<usize, Failure> {
+        let rows = self.rows_of(&self.steady().await?, entity).await?;
+        self.delete(&rows).await
+    }
+
+    /// Does the same for one ID. It lists all rows of the range to find it.
+    pub(super) async fn discard_one(&self, id: u64) -> Result<usize, Failure> {
+        drop(self.steady().await?);
+        let Some((place, transaction)) = self.rows.deletion_of(id).await? else {
+            return Ok(0);
+        };
+        let mut lanes = self.lanes.locked().clone();
+        lanes.remove(place);
+        self.commit(transaction, lanes).await.map(|()| 1)
+    }
+
+    /// Deletes rows, and returns the number of those that were live.
+    async fn delete(&self, rows: &[Row]) -> Result<usize, Failure> {
+        if !rows.is_empty() {
+            let (mut transaction, mut lanes) =
+                (self.store().transaction(), self.lanes.locked().clone());
+            for row in rows {
+                transaction = self.rows.delete(transaction, row);
+                lanes.remove(row.place);
+            }
+            self.commit(transaction, lanes).await?;
+        }
+        Ok(self
+            .timers
+            .with(|ledger, _| rows.iter().filter(|row| row.is_live(ledger)).count()))
+    }
+}

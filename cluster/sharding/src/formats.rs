@@ -1,0 +1,95 @@
+//! Records that an app has upgraded its stored formats.
+//!
+//! The record is a prefix of the stores' layout in the Raft store. Release 0.1.2 starts no session
+//! without a layout that it can decode, so the same write keeps its nodes from taking ranges.
+
+use tokio::sync::watch;
+use treewarden_runtime::Failure;
+
+use crate::Sharding;
+use crate::raft_key::{RaftKey, RaftKeyError};
+
+/// No layout starts like this, because the number is too long.
+const UPGRADED: &[u8] = b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02";
+/// The revision 0, and no entity types.
+const EMPTY_LAYOUT: &[u8] = &[0, 0];
+
+pub(crate) fn layout_key(assignment: &RaftKey, sharding: &str) -> RaftKey {
+    RaftKey {
+        consensus: assignment.consensus.clone(),
+        key: format!("sharding-stores/{sharding}"),
+    }
+}
+
+/// Splits the value of that key into the prefix, which can be empty, and the layout.
+pub(crate) fn split(value: &[u8]) -> (&[u8], &[u8]) {
+    value
+        .strip_prefix(UPGRADED)
+        .map_or((&[], value), |layout| (UPGRADED, layout))
+}
+
+/// Not part of the public API.
+#[doc(hidden)]
+impl Sharding {
+    /// Keeps this node from taking ranges until `level` has a value.
+    pub fn wait_for_format_level(&self, level: watch::Receiver<Option<u32>>) {
+        self.shared.format_level.get_or_init(|| level);
+    }
+
+    /// Returns whether the formats are upgraded, or `None` if no node has run this sharding.
+    pub async fn has_upgraded_formats(&self) -> Result<Option<bool>, Failure> {
+        let (assignment, layout) = self.raft_keys()?;
+        let read = async || {
+            Ok::<_, Failure>(
+                layout
+                    .read()
+                    .await?
+                    .map(|it| it.value.starts_with(UPGRADED)),
+            )
+        };
+        match read().await? {
+            // Release 0.1.1 writes no layout. The others write it before the assignment.
+            None if assignment.read().await?.is_some() => Ok(read().await?.or(Some(false))),
+            found => Ok(found),
+        }
+    }
+
+    /// Selects the formats of a new sharding, unless another node has been faster.
+    pub async fn propose_formats(&self, is_upgraded: bool) -> Result<(), Failure> {
+        let value = [if is_upgraded { UPGRADED } else { &[] }, EMPTY_LAYOUT].concat();
+        match self.raft_keys()?.1.write(value, None).await {
+            Ok(_) | Err(RaftKeyError::Conflict) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Records the upgrade, which is permanent.
+    pub async fn upgrade_formats(&self) -> Result<(), Failure> {
+        let (_, key) = self.raft_keys()?;
+        loop {
+            let stored = key
+                .read()
+                .await?
+                .ok_or_else(|| Failure::msg("the cluster is still starting"))?;
+            if stored.value.starts_with(UPGRADED) {
+                return Ok(());
+            }
+            match key
+                .write([UPGRADED, &stored.value].concat(), Some(stored.revision))
+                .await
+            {
+                Err(RaftKeyError::Conflict) => {}
+                written => return Ok(written.map(drop)?),
+            }
+        }
+    }
+
+    fn raft_keys(&self) -> Result<(&RaftKey, RaftKey), Failure> {
+        let config = &self.shared.state.config;
+        let assignment = config
+            .raft_key
+            .as_ref()
+            .ok_or_else(|| Failure::msg("the sharding has no Raft store"))?;
+        Ok((assignment, layout_key(assignment, &config.name)))
+    }
+}

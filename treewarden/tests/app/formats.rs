@@ -1,0 +1,150 @@
+//! The format level of a service, and its explicit upgrade.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
+
+use tokio::time::sleep;
+use treewarden::app::{Admin, App};
+use treewarden::runtime::{ActionOrder, Failure};
+use treewarden::supervisor::Child;
+use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_test_support::until_async;
+
+use crate::app::simulate_small;
+
+type Service = TestCluster<Admin>;
+
+fn current(app: &mut App) -> Result<Admin, Failure> {
+    Ok(app.admin())
+}
+
+/// Makes the node `n2` announce that it reads only level 1.
+fn mixed(app: &mut App) -> Result<Admin, Failure> {
+    let node = app.node().unwrap().clone();
+    if node.id().name.as_str() == "n2" {
+        app.supervise(Child::future("earlier", move || {
+            let node = node.clone();
+            async move {
+                let change = node.agent().change_metadata(|it| {
+                    it.values.insert("treewarden.formats".into(), "1".into());
+                });
+                change.await.unwrap();
+                std::future::pending::<()>().await;
+            }
+        }));
+    }
+    current(app)
+}
+
+async fn level(service: &Service) -> u32 {
+    service.node(0).formats().await.unwrap().level
+}
+
+/// Also checks that release 0.1.2 would not start in any data directory.
+async fn until_complete(service: &Service) {
+    for node in service.running() {
+        let is_complete = async || {
+            service
+                .node(node)
+                .formats()
+                .await
+                .is_ok_and(|it| it.is_complete())
+        };
+        until_async("the migration is complete", is_complete).await;
+        until_async("the directory has the level", async || {
+            let file = service.data_dir(node).join("app.json");
+            let read = async move { treewarden_base::text::read(&file).unwrap() };
+            service
+                .spawn(node, read)
+                .await
+                .unwrap()
+                .contains(r#""format": 2"#)
+        })
+        .await;
+    }
+}
+
+#[test]
+fn new_service_has_the_newest_formats() {
+    for nodes in [1, 3] {
+        simulate_small(async || {
+            let service = TestCluster::start(nodes, current).await.unwrap();
+            assert_eq!(level(&service).await, 2);
+            until_complete(&service).await;
+        });
+    }
+}
+
+#[test]
+fn existing_service_keeps_its_level_until_it_is_upgraded() {
+    simulate_small(async || {
+        let is_first = Arc::new(AtomicBool::new(true));
+        let builder = TestClusterBuilder::new(1).configure(move |config| {
+            match is_first.swap(false, Relaxed) {
+                true => config.format_level(1),
+                false => config,
+            }
+        });
+        let mut service = builder.start(current).await.unwrap();
+        service.rolling_restart().await.unwrap();
+        assert_eq!(level(&service).await, 1);
+        service.node(0).upgrade_formats().await.unwrap();
+        service.kill(0);
+        service.restart(0).await.unwrap();
+        until_complete(&service).await;
+    });
+}
+
+#[test]
+fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
+    simulate_small(async || {
+        let builder = TestClusterBuilder::new(3).configure(|it| it.format_level(1));
+        let mut service = builder.start(mixed).await.unwrap();
+        let refusal = async |service: &Service| {
+            sleep(Duration::from_secs(3)).await;
+            service
+                .node(0)
+                .upgrade_formats()
+                .await
+                .unwrap_err()
+                .to_string()
+        };
+        let error = refusal(&service).await;
+        assert!(
+            error.contains("formats: the node n2 runs an earlier release"),
+            "{error}"
+        );
+        service.stop(2).await;
+        let error = refusal(&service).await;
+        assert!(
+            error.contains("formats: the node n2 does not respond"),
+            "{error}"
+        );
+        assert_eq!(level(&service).await, 1);
+
+        service.restart_with(2, current).await.unwrap();
+        until_async("the upgrade starts", async || {
+            service.node(0).upgrade_formats().await.is_ok()
+        })
+        .await;
+        service.kill(0);
+        until_complete(&service).await;
+    });
+}
+
+#[test]
+fn new_cluster_with_an_outdated_node_keeps_the_old_formats() {
+    simulate_small(async || {
+        let service = TestCluster::start(3, mixed).await.unwrap();
+        assert_eq!(level(&service).await, 1);
+
+        let mut actions = service.system(0).actions().all().into_iter();
+        let upgrade = actions.find(|it| it.verb == "upgrade-ignoring").unwrap();
+        upgrade
+            .act(ActionOrder::by("test").value("n2"))
+            .await
+            .unwrap();
+        until_complete(&service).await;
+    });
+}
