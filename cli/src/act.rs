@@ -14,6 +14,7 @@ use crate::escape;
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// The timeout for an action. Shrinking a pool or retiring a node waits for its work.
 const ACTION_TIME_MAX: Duration = Duration::from_secs(15 * 60);
+const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// An action to perform, or a target whose actions to list.
 #[derive(Clone, Debug)]
@@ -149,6 +150,24 @@ pub(crate) fn send(
         .map_err(ActError::Lost)?
         .outcome()
         .map_err(ActError::Refused)
+}
+
+/// Prints each change in the progress of the work that `start` has started, until it is done.
+pub(crate) fn follow_progress(
+    start: &Act,
+    value: &str,
+    out: &mut dyn Write,
+) -> Result<(), ActError> {
+    let mut shown = String::new();
+    while !shown.starts_with("done: ") {
+        std::thread::sleep(POLL_EVERY);
+        let progress = send(&start.addr, &start.by, (&start.path, "progress", value))?;
+        if progress != shown {
+            writeln!(out, "{progress}").map_err(ActError::Terminal)?;
+            shown = progress;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the rest of each path that starts with `prefix` and offers `verb`.

@@ -18,6 +18,7 @@ mod dev;
 pub mod entities;
 pub mod entity;
 mod escape;
+mod formats;
 pub mod member;
 pub mod new;
 mod nodes;

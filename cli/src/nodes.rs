@@ -1,14 +1,11 @@
 //! `treewarden nodes`: removes a node from a cluster permanently, or replaces it.
 
 use std::io::{BufRead, Write};
-use std::time::Duration;
 
 use treewarden_chaos::client::ADDR;
 
 use crate::act::{self, Act, ActError};
 use crate::command::{ADDRESS_HELP, address};
-
-const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// Remove or replace a node, with its voter, replicas and ranges
 ///
@@ -82,15 +79,6 @@ impl Args {
             ..Act::new("nodes")
         };
         act::run(&start, answers, out)?;
-        let mut shown = String::new();
-        while !shown.starts_with("done: ") {
-            std::thread::sleep(POLL_EVERY);
-            let progress = act::send(&start.addr, &start.by, ("nodes", "progress", old))?;
-            if progress != shown {
-                writeln!(out, "{progress}").map_err(ActError::Terminal)?;
-                shown = progress;
-            }
-        }
-        Ok(())
+        act::follow_progress(&start, old, out)
     }
 }

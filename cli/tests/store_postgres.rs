@@ -90,6 +90,8 @@ fn named_stores_in_a_printed_schema_are_listed_and_addressed() {
     };
     server.sql("CREATE ROLE service LOGIN");
     server.sql(&run(&["schema", "--role", "service"]));
+    let upgrade = run(&["schema", "--upgrade"]);
+    assert!(upgrade.contains("TABLE store_entry") && !upgrade.contains("TABLE chunk"));
     let url = server.url().replace("app@", "service@");
     let storage = Postgres::at(&url).schema("printed").store("ranges/17");
     let live = StoreOptions::new()

@@ -17,7 +17,7 @@ use std::{
 use clap::{CommandFactory, FromArgMatches, Parser};
 
 pub(crate) use self::service::{ADDRESS_HELP, address};
-use crate::{backup, chaos, nodes, store, voters};
+use crate::{backup, chaos, formats, nodes, store, voters};
 
 /// The exit code of a command that failed, or that found problems.
 const FAILED: u8 = 1;
@@ -49,6 +49,7 @@ pub(crate) enum Command {
     Entity(service::Entity),
     Nodes(nodes::Args),
     Voters(voters::Args),
+    Formats(formats::Args),
     Backup(backup::BackupArgs),
     Restore(backup::RestoreArgs),
     Store(store::Args),
@@ -192,6 +193,9 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Entities(args) => args.run(),
         Command::Entity(args) => args.run(),
         Command::Nodes(args) => args
+            .run(&mut io::stdin().lock(), out)
+            .map_err(|error| Failure::of(error.is_usage(), error)),
+        Command::Formats(args) => args
             .run(&mut io::stdin().lock(), out)
             .map_err(|error| Failure::of(error.is_usage(), error)),
         Command::Backup(args) => args

@@ -87,6 +87,9 @@ pub(super) enum Verb {
         /// Also grant this role the privileges that a service needs
         #[arg(long, value_name = "ROLE")]
         role: Option<String>,
+        /// Print only what a schema from release 0.1.2 lacks
+        #[arg(long)]
+        upgrade: bool,
     },
     /// Convert PostgreSQL tables to format 2, which older releases cannot open
     Migrate {

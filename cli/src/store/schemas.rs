@@ -17,8 +17,15 @@ pub(super) fn list(place: &StoreLocation) -> Result<Answer, StoreError> {
     Ok(Answer::fine(text, json!({ "stores": names })))
 }
 
-pub(super) fn sql(schema: Option<&str>, role: Option<&str>) -> Result<Answer, StoreError> {
-    let sql = Postgres::schema_sql(checked_schema(schema)?, role);
+pub(super) fn sql(
+    schema: Option<&str>,
+    role: Option<&str>,
+    is_upgrade: bool,
+) -> Result<Answer, StoreError> {
+    let sql = match is_upgrade {
+        true => Postgres::upgrade_sql(checked_schema(schema)?, role),
+        false => Postgres::schema_sql(checked_schema(schema)?, role),
+    };
     let sql = sql.map_err(|error| StoreError::Usage(error.to_string()))?;
     Ok(Answer::fine(sql.clone(), json!({ "sql": sql })))
 }
