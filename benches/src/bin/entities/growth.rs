@@ -1,6 +1,7 @@
 //! `entities growth`: the memory, start-up and backup of an `App` with many inactive keys.
 //!
-//! Each phase is a process of its own, so that the memory of one does not count for the next.
+//! Each phase is a process of its own, so that the memory of one does not count for the next. The
+//! phase `timers` gives each key a distant timer, and `restart` is a start with those timers.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,13 +9,13 @@ use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, AppConfig, Stored};
+use treewarden::app::{App, AppConfig, CallError, Context, Stored};
 use treewarden::prelude::*;
-use treewarden_runtime::ActionOrder;
+use treewarden_runtime::{ActionOrder, AskError};
 
 use crate::memory;
 
-const PHASES: &str = "fill,start,serve,recover,backup,restore,purge,rebuild";
+const PHASES: &str = "fill,start,serve,recover,backup,restore,purge,rebuild,timers,restart";
 const CALLERS: usize = 1000;
 /// The most calls of the phase `serve`.
 const CALLS: u64 = 100_000;
@@ -30,6 +31,18 @@ impl Visits {
     pub(crate) fn add(&mut self) -> u64 {
         self.total += 1;
         self.total
+    }
+
+    pub(crate) fn expire_later(&self, cx: &mut Context<Self>) {
+        cx.timer(
+            "expire",
+            Duration::from_secs(30 * 24 * 3600),
+            cx.myself().expire(),
+        );
+    }
+
+    pub(crate) fn expire(&self, cx: &mut Context<Self>) {
+        cx.delete();
     }
 }
 
@@ -73,6 +86,15 @@ fn cpu_ms() -> Result<f64, Failure> {
     Ok(threads
         .map(|it| number_in(it.path().join("schedstat")) / 1e6)
         .sum())
+}
+
+fn pending(system: &System) -> f64 {
+    let families = system
+        .metrics()
+        .read()
+        .into_iter()
+        .filter(|it| it.name == "app_queue_pending");
+    families.flat_map(|it| it.samples).map(|it| it.value).sum()
 }
 
 fn config(phase: &str, dir: &Path) -> Result<AppConfig, Failure> {
@@ -122,17 +144,36 @@ async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+    // The timers are read in the background, and count as a part of the start.
+    while phase == "restart" && pending(&system) < keys as f64 {
+        if begun.elapsed() > Duration::from_secs(60 + keys / 10_000) {
+            return Err(Failure::msg(
+                "timers are missing; run the phase timers first",
+            ));
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
     let (cpu, read) = (cpu_ms()?, number_in("/proc/self/io") / 1e6);
     let resident = memory::resident_bytes() as f64 / 1e6;
     let (calls, stride) = match phase {
-        "fill" => (keys, 1),
+        "fill" | "timers" => (keys, 1),
         "serve" => (keys.min(CALLS), 1_000_000_007),
-        "start" | "recover" | "restore" | "rebuild" => (0, 0),
+        "start" | "restart" | "recover" | "restore" | "rebuild" => (0, 0),
         "backup" => back_up(&system).await.map(|()| (0, 0))?,
         "purge" => admin.purge().await.map(|()| (0, 0))?,
         _ => return Err(Failure::msg(format!("the phases are {PHASES}"))),
     };
     let calls = stream::iter(0..calls).map(async |call| {
+        if phase == "timers" {
+            loop {
+                match visits.of(call).expire_later().await {
+                    Err(CallError::Ask(AskError::Shed)) => {
+                        tokio::time::sleep(Duration::from_secs(1)).await
+                    }
+                    set => return Ok(set?),
+                }
+            }
+        }
         let total = visits.of(call * stride % keys).add().await?;
         assert_eq!(total == 1, phase == "fill", "each key is created once");
         Ok::<_, Failure>(())
