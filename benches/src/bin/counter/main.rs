@@ -14,15 +14,19 @@ use self::measure::{Load, Measurement, ROWS};
 use self::servers::Setup;
 
 mod app;
+#[path = "../../backup.rs"]
+mod backup;
 mod http;
 mod measure;
 mod servers;
+mod storage;
 
 const HELP: &str = "\
 counter: a durable counter behind HTTP, in one process and on three nodes
 
 Usage: counter [OPTIONS]      (build the program `counter_server` first)
        counter app --help     (messages and idempotency keys of an App)
+       counter storage --help (database traffic and disk space of an App)
 
   --rounds N        the median of this many rounds counts (default 3)
   --seconds N       how long each round applies load (default 5)
@@ -121,9 +125,10 @@ fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
 }
 
 fn main() -> ExitCode {
-    match std::env::args_os().nth(1).is_some_and(|it| it == "app") {
-        true => app::main(),
-        false => run(),
+    match std::env::args_os().nth(1) {
+        Some(command) if command == "app" => app::main(),
+        Some(command) if command == "storage" => storage::main(),
+        _ => run(),
     }
 }
 

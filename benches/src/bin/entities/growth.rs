@@ -11,11 +11,14 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use treewarden::app::{App, AppConfig, CallError, Context, Stored};
 use treewarden::prelude::*;
-use treewarden_runtime::{ActionOrder, AskError};
+use treewarden_runtime::AskError;
 
+use crate::backup::back_up;
 use crate::memory;
 
 const PHASES: &str = "fill,start,serve,recover,backup,restore,purge,rebuild,timers,restart";
+/// A phase fails if its process has used more memory.
+const PEAK_MB_MAX: f64 = 512.0;
 const CALLERS: usize = 1000;
 /// The most calls of the phase `serve`.
 const CALLS: u64 = 100_000;
@@ -107,28 +110,14 @@ fn config(phase: &str, dir: &Path) -> Result<AppConfig, Failure> {
             }
         }
     }
-    // This is the default in a container of 512 MiB.
-    let config = AppConfig::from_env("growth")?.entity_memory_mib(128);
+    // These are the defaults in a container of 512 MiB.
+    let config = AppConfig::from_env("growth")?
+        .entity_memory_mib(128)
+        .index_cache_kib(64 << 10);
     Ok(match phase {
         "restore" => config.data_dir(dir.join("restored")).restore_from(backups),
         _ => config.data_dir(data).backup_dir(backups),
     })
-}
-
-/// Takes a backup as `treewarden backup` does.
-async fn back_up(system: &System) -> Result<(), Failure> {
-    let act = async |verb: &str, value: &str| {
-        let mut actions = system.actions().all().into_iter();
-        let action = actions.find(|it| &*it.path == "backup/growth" && it.verb == verb);
-        let action = action.expect("an app has this action");
-        action.act(ActionOrder::by("benchmark").value(value)).await
-    };
-    let started = act("start", "incremental").await?;
-    let run = started.rsplit(' ').next().unwrap_or_default();
-    while !act("progress", run).await?.starts_with("done") {
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    Ok(())
 }
 
 async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
@@ -186,5 +175,8 @@ async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
     }
     let peak = memory::peak_resident_bytes() as f64 / 1e6;
     println!("{phase:10}{cpu:12.0}{read:15.1}{resident:10.0}{seconds:10.1}{peak:10.0}");
+    if peak > PEAK_MB_MAX {
+        return Err(Failure::msg(format!("the peak exceeds {PEAK_MB_MAX} MB")));
+    }
     std::process::exit(0)
 }

@@ -16,6 +16,8 @@ use std::process::ExitCode;
 
 mod account;
 mod app;
+#[path = "../../backup.rs"]
+mod backup;
 mod cli;
 mod cluster;
 mod growth;
