@@ -33,7 +33,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
-/// | `index_cache_kib` | 131,072 (128 MiB) | the memory for the index of the stored keys |
+/// | `index_cache_kib` | an eighth of the memory limit, up to 128 MiB | the memory for the index of the stored keys |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
@@ -81,7 +81,7 @@ pub(super) struct Settings {
     pub(super) call_timeout: Duration,
     pub(super) handler_timeout: Option<Time>,
     pub(super) entity_memory_mib: Option<u64>,
-    pub(super) index_cache_kib: u64,
+    pub(super) index_cache_kib: Option<u64>,
     pub(super) format_level: u32,
     #[serde(with = "config::time")]
     pub(super) idempotency_retention: Duration,
@@ -126,7 +126,7 @@ impl Default for Settings {
             call_timeout: Duration::from_secs(30),
             handler_timeout: None,
             entity_memory_mib: None,
-            index_cache_kib: 128 << 10,
+            index_cache_kib: None,
             format_level: formats::NEWEST,
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: isize::MAX as usize,
@@ -287,9 +287,10 @@ impl AppConfig {
     }
 
     /// Limits the memory for the index of the stored keys, which is otherwise on disk. The default
-    /// is 128 MiB. A smaller cache causes more reads, and more and smaller files.
+    /// is 128 MiB, or on Linux an eighth of the memory limit if that is less. A smaller cache causes
+    /// more reads, and more and smaller files.
     pub fn index_cache_kib(mut self, kibibytes: u64) -> Self {
-        self.settings.index_cache_kib = kibibytes;
+        self.settings.index_cache_kib = Some(kibibytes);
         self
     }
 
@@ -303,7 +304,13 @@ impl AppConfig {
     }
 
     pub(super) fn index_cache(&self) -> treewarden_persistence::IndexCache {
-        treewarden_persistence::IndexCache::new(self.settings.index_cache_kib.saturating_mul(1024))
+        let bytes = self
+            .settings
+            .index_cache_kib
+            .map(|it| it.saturating_mul(1024));
+        treewarden_persistence::IndexCache::new(
+            bytes.unwrap_or_else(crate::supervision::default_index_cache),
+        )
     }
 
     /// Sets how long an [idempotency key](super::Call::idempotency_key) is kept after its first
@@ -481,7 +488,7 @@ impl AppConfig {
                 "database_schema is set, but database_url is not; set both, or neither"
             }
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
-            _ if settings.index_cache_kib == 0 => "index_cache_kib is 0; it must be positive",
+            _ if settings.index_cache_kib == Some(0) => "index_cache_kib is 0; it must be positive",
             _ if settings.entity_memory_mib == Some(0) => {
                 "entity_memory_mib is 0; it must be positive"
             }

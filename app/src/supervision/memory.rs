@@ -1,4 +1,4 @@
-//! The memory budget of the active entities, and its division among the entity types.
+//! The default memory budgets, and the division of the entities' budget among their types.
 
 use std::fs;
 use std::path::Path;
@@ -7,10 +7,19 @@ use std::path::Path;
 const DEFAULT_DIVISOR: u64 = 4;
 /// The default budget if that memory is unknown.
 pub(super) const FALLBACK: u64 = 1 << 30;
+const INDEX_CACHE_MAX: u64 = 128 << 20;
 
 pub(super) fn default_budget() -> u64 {
     let limit = limit(|path| fs::read_to_string(path).ok());
     limit.map_or(FALLBACK, |bytes| bytes / DEFAULT_DIVISOR)
+}
+
+/// Returns the default size of the index cache. In a simulation, it must not depend on the machine.
+pub(crate) fn default_index_cache() -> u64 {
+    match treewarden_base::env::is_simulated() {
+        true => INDEX_CACHE_MAX,
+        false => INDEX_CACHE_MAX.min(default_budget() / 2),
+    }
 }
 
 /// Returns the memory that this process uses, on Linux.

@@ -24,8 +24,9 @@ use crate::light::{Driver, Services, Work};
 
 /// The assumed ratio of the memory of a value to its encoded size.
 const DECODED_FACTOR: usize = 2;
-/// An allowance for the copies of an entity's key, and for the handle of its journal.
-const OVERHEAD_BYTES: usize = 250;
+/// An allowance for the copies of an entity's key, the handle and the index entry of its journal,
+/// and the spare capacity of the tables that have them.
+const OVERHEAD_BYTES: usize = 750;
 
 /// Any persistent actor with the message type `M`.
 pub struct AnyPersistent<M>(Box<dyn Erased<M>>);
