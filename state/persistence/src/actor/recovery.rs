@@ -102,13 +102,14 @@ pub(super) async fn recover<A: EventSourced>(
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
     let store = journal.store();
-    let recoveries = &store.inner.recoveries;
-    let _permit = unless_stopped(cx, recoveries.acquire()).await?;
     let before = unless_stopped(cx, journal.load()).await?;
     let before = before.map_err(|error| failed(journal, error))?;
     // An earlier incarnation may have appends on their way: their fate comes first.
     unless_stopped(cx, store.transaction().commit()).await??;
 
+    // The waits above hold no payloads, and a limit would keep their batches small.
+    let recoveries = &store.inner.recoveries;
+    let _permit = unless_stopped(cx, recoveries.acquire()).await?;
     check_model(journal, options, cx).await?;
     let recovered = match options.is_whole {
         true => read_state::<A>(journal).await?,
@@ -323,6 +324,22 @@ mod tests {
         ) -> Result<(), Failure> {
             Ok(())
         }
+    }
+
+    /// Otherwise the latency of the storage would limit the rate of activations.
+    #[tokio::test(start_paused = true)]
+    async fn recovery_takes_no_permit_while_it_waits_for_the_writer() {
+        let storage = SimulatedDisk::seeded(1).storage();
+        let store = StoreOptions::new()
+            .recoveries(1)
+            .open(storage)
+            .await
+            .unwrap();
+        let _commit = store.inner.queue.committing.lock().await;
+        let system = System::new("test");
+        let _actor = system.spawn(PersistentOptions::new().actor(Idle, &store.journal("idle")));
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(store.inner.recoveries.available_permits(), 1);
     }
 
     #[tokio::test(start_paused = true)]

@@ -87,8 +87,8 @@ impl StoreOptions {
         self
     }
 
-    /// Sets how many actors may recover from this store at once. The others wait in order. The
-    /// default is 32.
+    /// Sets how many actors may read their state or events from this store at once. The others wait
+    /// in order. The default is 32.
     pub fn recoveries(mut self, at_once: usize) -> Self {
         self.recoveries = at_once.max(1);
         self
