@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::rows::{Commit, Found, Garbage, MARKER, Query, RowBackend, RowOptions};
-use treewarden_persistence::storage::StorageErrorKind::{Fenced, NotFound};
+use treewarden_persistence::storage::StorageErrorKind::{self, Fenced, NotFound};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, Revocable, Storage, StorageError, StorageFuture,
 };
@@ -247,9 +247,12 @@ impl RowBackend for Handle {
         self.with_rows(|store| Ok(store.rows.delete(garbage)))
     }
 
-    fn revoke(&self, cause: &str) {
+    fn revoke(&self, kind: StorageErrorKind, cause: &str) {
         // The first cause stays.
-        let _ = self.revocation.set(failed(cause));
+        let _ = self.revocation.set(StorageError::new(
+            kind,
+            format!("use the simulated database: {cause}"),
+        ));
     }
 }
 

@@ -108,6 +108,8 @@ pub(crate) struct Shared {
     damaged: Mutex<BTreeMap<FileName, Damage>>,
     /// Held while segments are being retired.
     pub(crate) compacting: tokio::sync::Mutex<()>,
+    /// It is notified when a pin of the index is dropped.
+    pub(crate) unpinned: tokio::sync::Notify,
     /// The error of the last compaction, if it has failed.
     pub(crate) compaction_error: Mutex<Option<String>>,
     /// Oldest first; the last one is the current.
@@ -132,6 +134,7 @@ impl Shared {
             unheld_at: Mutex::default(),
             damaged: Mutex::default(),
             compacting: tokio::sync::Mutex::default(),
+            unpinned: tokio::sync::Notify::new(),
             compaction_error: Mutex::default(),
             histories: Vec::new(),
             is_replicated: false,

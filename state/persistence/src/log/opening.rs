@@ -256,6 +256,7 @@ impl Log {
                 holds: Mutex::default(),
                 unheld_at: Mutex::default(),
                 damaged: Mutex::default(),
+                unpinned: Default::default(),
                 compaction_error: Default::default(),
                 compacting: tokio::sync::Mutex::default(),
                 histories: header.histories.clone(),

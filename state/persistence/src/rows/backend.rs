@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::Scan;
-use crate::storage::StorageFuture;
+use crate::storage::{StorageErrorKind, StorageFuture};
 
 /// The rows of one store. Each call is atomic, and its future works on any executor.
 ///
@@ -29,8 +29,8 @@ pub trait RowBackend: Send + Sync {
     /// Deletes a bounded part of the garbage, and returns how many of its items are now gone.
     fn delete(&self, garbage: Garbage) -> StorageFuture<'_, usize>;
 
-    /// [Revokes](crate::storage::Revocable) the claim, so that the store is opened again.
-    fn revoke(&self, cause: &str);
+    /// [Revokes](crate::storage::Revocable) the claim, with an error of this kind.
+    fn revoke(&self, kind: StorageErrorKind, cause: &str);
 }
 
 /// How a service uses rows.

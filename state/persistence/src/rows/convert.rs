@@ -3,7 +3,8 @@
 //! 1. Copy the log from its start, like a follower. Each commit records how far the copy is.
 //! 2. Compare every journal, through the log's index, with its rows.
 //! 3. Copy what was appended in the meantime, and read it back.
-//! 4. Stop the log, copy the rest, and create the marker. Until then, only the log counts.
+//! 4. Stop the log, copy the rest, and create the marker. Until then, only the log counts. If a
+//!    backup is running, wait for it instead, and return to step 1.
 //! 5. The next opening deletes the log.
 //!
 //! The ID, histories, positions, segments and journal numbers stay the same, so cursors stay valid.
@@ -93,12 +94,22 @@ impl Store {
                 .create_tables()
                 .await?
                 .map_err(ConvertError::Interrupted)?;
-            let _compacting = store.inner.shared.compacting.lock().await;
-            let converted = Conversion::resume(&store, &*backend).await?.run().await;
-            if let Err(ConvertError::Rejected(_)) = converted {
-                discard(&*backend).await?;
+            let shared = &store.inner.shared;
+            loop {
+                let compacting = shared.compacting.lock().await;
+                let has_switched = Conversion::resume(&store, &*backend).await?.run().await;
+                if let Err(ConvertError::Rejected(_)) = has_switched {
+                    discard(&*backend).await?;
+                }
+                if has_switched? {
+                    return Ok(());
+                }
+                // The backup may hang, so compaction and purges must not wait for it.
+                drop(compacting);
+                while shared.is_pinned() {
+                    shared.unpinned.notified().await;
+                }
             }
-            converted
         })
         .await
     }
@@ -166,11 +177,11 @@ enum Phase {
 }
 
 /// Ends the opening also if the outcome of the last commit is unknown.
-struct RevokeOnDrop<'a>(&'a dyn RowBackend);
+struct RevokeOnDrop<'a>(&'a dyn RowBackend, StorageErrorKind);
 
 impl Drop for RevokeOnDrop<'_> {
     fn drop(&mut self) {
-        self.0.revoke("the store is switching to rows");
+        self.0.revoke(self.1, "the store is switching to rows");
     }
 }
 
@@ -199,7 +210,8 @@ impl<'a> Conversion<'a> {
         })
     }
 
-    async fn run(mut self) -> Result<(), ConvertError> {
+    /// Returns whether the store has switched to its rows.
+    async fn run(mut self) -> Result<bool, ConvertError> {
         let (store, shared) = (self.store, &self.store.inner.shared);
         let pinned = {
             let _paused = store.inner.queue.committing.lock().await;
@@ -211,6 +223,10 @@ impl<'a> Conversion<'a> {
         self.catch_up().await?;
 
         let _paused = store.inner.queue.committing.lock().await;
+        // Each switch would make a running backup start again with a new cut.
+        if shared.is_pinned() {
+            return Ok(false);
+        }
         // A failed log may have a commit that this opening does not know.
         if store.has_failed() || store.is_closed() {
             return Err(ConvertError::Interrupted(
@@ -219,16 +235,21 @@ impl<'a> Conversion<'a> {
         }
         self.copy(store.position(), Phase::Paused).await?;
         self.describe(shared);
-        let _revoke = RevokeOnDrop(self.backend);
+        let mut revoke = RevokeOnDrop(self.backend, StorageErrorKind::Failed);
         store.stop_writing();
-        Ok(self
-            .backend
-            .write(Commit {
-                creates_marker: true,
-                is_beside_log: true,
-                ..self.header.next_commit()
-            })
-            .await?)
+        let commit = Commit {
+            creates_marker: true,
+            is_beside_log: true,
+            ..self.header.next_commit()
+        };
+        let written = self.backend.write(commit).await;
+        // A process opens a failed store again, which would take it back from its new owner.
+        if matches!(&written, Err(error) if error.kind == StorageErrorKind::Fenced) {
+            revoke.1 = StorageErrorKind::Fenced;
+        }
+        drop(revoke);
+        written?;
+        Ok(true)
     }
 
     /// Copies until little is left. It slows the writer down if the backlog does not shrink.

@@ -19,7 +19,7 @@ use super::queue::{Queue, Request, Taken};
 use super::{CompactionBudget, tidier};
 use crate::log::{AppendError, Outcome, Transaction};
 use crate::pool::{self, Alarm, Lane, block_on};
-use crate::storage::StorageError;
+use crate::storage::{StorageError, StorageErrorKind};
 
 /// A frame takes requests until it has this many bytes.
 const FRAME_TARGET: usize = 1 << 20;
@@ -134,11 +134,14 @@ impl Writer {
                         }
                         gathering.waited(env::now() < until);
                     }
-                    if queue.len() > 0 {
+                    // On a runtime, a yield would delay the next commit until all callers of this
+                    // one have run. The lock above already yields when the task's budget is spent.
+                    if queue.len() > 0 && !matches!(gather, Gather::Yield) {
                         pool::yield_now().await;
                     }
                 }
                 Taken::Nothing if deadline == seal_at => {
+                    self.stop_if_converted();
                     self.log.do_idle_work().await;
                     (wrote_at, is_released) = (env::now(), false);
                 }
@@ -156,9 +159,20 @@ impl Writer {
         // A closed store leaves its runtime. The yield moves the drop of the storage, which may
         // block, to the pool.
         pool::yield_now().await;
+        self.stop_if_converted();
         let closed = self.log.close().await;
         self.copies.settle().await;
         closed
+    }
+
+    /// Ends a log that rows have replaced. Its storage would refuse a write, and that would be
+    /// logged as a failure.
+    fn stop_if_converted(&mut self) {
+        if let Some(error) = self.fence.get()
+            && error.kind != StorageErrorKind::Fenced
+        {
+            self.log.fence(error);
+        }
     }
 
     /// Writes and answers all `requests`, in one frame if they are not too many. Returns how many

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use treewarden_persistence::rows::{
     Commit, Found, Garbage, MARKER, MemoryRows, Query, RowBackend, RowOptions,
 };
-use treewarden_persistence::storage::StorageErrorKind::{Failed, Fenced, Full, NotFound};
+use treewarden_persistence::storage::StorageErrorKind::{self, Failed, Fenced, Full, NotFound};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageFuture,
 };
@@ -20,6 +20,8 @@ pub(super) enum Fault {
     KilledBefore,
     KilledAfter,
     Full,
+    /// Another process claims the store before the change.
+    TakenOver,
 }
 
 #[derive(Clone, Default)]
@@ -29,6 +31,7 @@ pub(super) struct Contents {
     pub(super) rows: MemoryRows,
     /// A fault, and the number of changes that precede it.
     pub(super) fault: Option<(usize, Fault)>,
+    pub(super) revoked: Option<StorageErrorKind>,
 }
 
 #[derive(Clone, Default)]
@@ -75,7 +78,12 @@ impl Connection {
                     change(&mut contents);
                 }
                 contents.epoch += 1;
-                return Err(StorageError::new(Failed, "write"));
+                let kind = if fault == Fault::TakenOver {
+                    Fenced
+                } else {
+                    Failed
+                };
+                return Err(StorageError::new(kind, "write"));
             }
             later => contents.fault = later.map(|(count, fault)| (count - 1, fault)),
         }
@@ -172,5 +180,7 @@ impl RowBackend for Connection {
         Box::pin(ready(Ok(self.database.contents().rows.delete(garbage))))
     }
 
-    fn revoke(&self, _: &str) {}
+    fn revoke(&self, kind: StorageErrorKind, _: &str) {
+        self.database.contents().revoked = Some(kind);
+    }
 }

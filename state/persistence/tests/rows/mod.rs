@@ -12,7 +12,7 @@ use treewarden_persistence::backup::service::internal::{Cut, OneStore, Source};
 use treewarden_persistence::backup::service::{BackupConfig, Backups, RestoreSource};
 use treewarden_persistence::follow::{Cursor, Follow, FollowError};
 use treewarden_persistence::rows::RowOptions;
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{SimulatedDisk, StorageErrorKind};
 use treewarden_persistence::{AppendError, Expected, NewEvent, Store};
 use treewarden_runtime::System;
 use treewarden_test_support::seeds::{Random, for_seeds};
@@ -155,6 +155,52 @@ async fn conversion_survives_a_kill_at_every_change() {
             model.catch_up(&store).await;
         }
     }
+}
+
+#[tokio::test]
+async fn converted_log_is_not_written_again() {
+    let database = Database::default();
+    let store = Store::open(database.storage(false)).await.unwrap();
+    put_all(&store, 3, 10).await;
+    store.convert_to_rows().await.unwrap();
+    let files = database.contents().files.clone();
+    store.close().await.unwrap();
+    assert!(database.contents().files == files);
+}
+
+#[tokio::test]
+async fn takeover_during_the_switch_is_reported_as_fencing() {
+    for changes in 0.. {
+        let database = Database::default();
+        let store = Store::open(database.storage(false)).await.unwrap();
+        put_all(&store, 3, 10).await;
+        database.contents().fault = Some((changes, Fault::TakenOver));
+        store.convert_to_rows().await.unwrap_err();
+        if let Some(kind) = database.contents().revoked {
+            return assert_eq!(kind, StorageErrorKind::Fenced);
+        }
+    }
+}
+
+#[tokio::test]
+async fn switch_to_rows_waits_for_a_running_backup() {
+    let database = Database::default();
+    let store = Store::open(database.storage(false)).await.unwrap();
+    put_all(&store, 3, 10).await;
+    let cut = source(&store).cut().await.unwrap();
+    let backup = async {
+        until_async("the copy", async || database.contents().rows.count() > 0).await;
+        // A switch would make these writes fail.
+        for keys in 1..=100 {
+            put_all(&store, keys, 10).await;
+        }
+        assert_eq!(database.contents().revoked, None);
+        drop(cut);
+    };
+    tokio::join!(store.convert_to_rows(), backup).0.unwrap();
+    let store = open(&database).await;
+    assert!(store.has_rows());
+    assert_eq!(store.journals("key/").len(), 100);
 }
 
 #[tokio::test]

@@ -51,6 +51,12 @@ impl Pins {
     }
 }
 
+impl Shared {
+    pub(crate) fn is_pinned(&self) -> bool {
+        !self.index().pins.0.is_empty()
+    }
+}
+
 /// It does not retain log files. Take a [`Hold`](crate::Hold) first.
 pub(crate) struct Pinned {
     live: Arc<Shared>,
@@ -133,6 +139,7 @@ impl Drop for Pinned {
         let originals = self.live.index().pins.0.remove(&self.id);
         // They are freed after the index has been unlocked.
         drop(originals);
+        self.live.unpinned.notify_one();
     }
 }
 

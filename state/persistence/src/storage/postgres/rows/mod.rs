@@ -16,7 +16,7 @@ use super::link::{Attempt, Link};
 use super::right::new_stamp;
 use super::service::Member;
 use crate::rows::{Commit, Found, Garbage, Query, Request, RowBackend, RowOptions, Select};
-use crate::storage::StorageFuture;
+use crate::storage::{StorageErrorKind, StorageFuture};
 
 pub(super) struct PostgresRows {
     pub(super) link: Arc<Link>,
@@ -140,7 +140,7 @@ impl RowBackend for PostgresRows {
         self.run("delete obsolete rows", deleting)
     }
 
-    fn revoke(&self, cause: &str) {
-        self.member().revoke(cause);
+    fn revoke(&self, kind: StorageErrorKind, cause: &str) {
+        self.member().revoke(kind, cause);
     }
 }

@@ -6,7 +6,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::claims::{Acknowledged, Tracked};
 use super::{Guard, PostgresService};
-use crate::storage::StorageErrorKind::{Failed, Fenced};
+use crate::storage::StorageErrorKind::{self, Fenced};
 use crate::storage::postgres::batch::Function;
 use crate::storage::postgres::failure::Failure;
 use crate::storage::postgres::operations::Change;
@@ -135,8 +135,8 @@ impl Member {
         acknowledged.commits = acknowledged.commits.max(commits.cast_signed());
     }
 
-    pub(in super::super) fn revoke(&self, cause: &str) {
-        self.service.0.revoke(self.claim(), Failed, cause);
+    pub(in super::super) fn revoke(&self, kind: StorageErrorKind, cause: &str) {
+        self.service.0.revoke(self.claim(), kind, cause);
     }
 
     /// Returns the claim, once there is one.
