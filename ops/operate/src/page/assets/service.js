@@ -66,9 +66,9 @@ function showEntities(types) {
     make("bdi", {}, key), make("small", {}, `${percent} %`));
   showRows($("#entities"), types.map((type) => [
     cell(null, type.name, " ", type.down ? badge(`${count(type.down)} down`) : null,
-      type.subscriptions ? make("small", {}, ` ${plural(type.subscriptions, "subscription")} `) : null,
+      type.subscriptions ? make("small", {}, ` · ${plural(type.subscriptions, "subscription")} `) : null,
       type.interrupted ? badge(`${count(type.interrupted)} interrupted`) : null,
-      type.transient ? make("small", {}, ` ${count(type.transient)} with transient state`) : null),
+      type.transient ? make("small", {}, ` · ${count(type.transient)} with transient state`) : null),
     cell("number", count(type.active)),
     cell("number", type.rate == null ? "–" : count(type.rate)),
     cell("number wide", duration(type.median)),
