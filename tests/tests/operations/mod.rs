@@ -4,6 +4,7 @@
 
 mod auction;
 mod deploys;
+mod formats;
 mod nodes;
 mod s3;
 
