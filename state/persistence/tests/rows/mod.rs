@@ -13,7 +13,7 @@ use treewarden_persistence::backup::service::{BackupConfig, Backups, RestoreSour
 use treewarden_persistence::follow::{Cursor, Follow, FollowError};
 use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::{SimulatedDisk, StorageErrorKind};
-use treewarden_persistence::{AppendError, Expected, NewEvent, Store};
+use treewarden_persistence::{AppendError, Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::System;
 use treewarden_test_support::seeds::{Random, for_seeds};
 use treewarden_test_support::{temp_dir, until_async};
@@ -157,10 +157,16 @@ async fn conversion_survives_a_kill_at_every_change() {
     }
 }
 
+/// Opens a log that makes no changes when it is idle.
+async fn open_quiet_log(database: &Database) -> Store {
+    let options = StoreOptions::new().seal_after(Duration::MAX);
+    options.open(database.storage(false)).await.unwrap()
+}
+
 #[tokio::test]
 async fn converted_log_is_not_written_again() {
     let database = Database::default();
-    let store = Store::open(database.storage(false)).await.unwrap();
+    let store = open_quiet_log(&database).await;
     put_all(&store, 3, 10).await;
     store.convert_to_rows().await.unwrap();
     let files = database.contents().files.clone();
@@ -172,7 +178,7 @@ async fn converted_log_is_not_written_again() {
 async fn takeover_during_the_switch_is_reported_as_fencing() {
     for changes in 0.. {
         let database = Database::default();
-        let store = Store::open(database.storage(false)).await.unwrap();
+        let store = open_quiet_log(&database).await;
         put_all(&store, 3, 10).await;
         database.contents().fault = Some((changes, Fault::TakenOver));
         store.convert_to_rows().await.unwrap_err();
