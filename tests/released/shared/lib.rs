@@ -1,0 +1,1 @@
+//! This crate only selects features; see its manifest.
