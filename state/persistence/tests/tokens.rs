@@ -1,6 +1,8 @@
 //! Stores that are opened by the right of a lease. Several storages on one simulated disk are several processes whose locks don't hold.
 
 use treewarden_base::lease::Token;
+use treewarden_persistence::backup::Backup;
+use treewarden_persistence::follow::{Cursor, Follow};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 
@@ -32,6 +34,46 @@ async fn a_writer_is_fenced_by_a_higher_token_and_cannot_come_back_with_its_own(
     };
     assert_eq!(back.unwrap_err().to_string(), refused.to_string());
     append(&second).await.unwrap();
+}
+
+#[tokio::test]
+async fn fenced_store_does_not_report_its_last_events_as_damaged() {
+    // Each further owner removes the segment of the previous one.
+    for owners in 1..=3 {
+        let disk = SimulatedDisk::seeded(1);
+        let first = open(&disk, 7).await.unwrap();
+        let mut follower = Follow::all().open(&first, Cursor::start()).unwrap();
+        append(&first).await.unwrap();
+        follower.next().await.unwrap();
+        append(&first).await.unwrap();
+        let mut later = Vec::new();
+        for _ in 0..owners {
+            later.push(open(&disk, 8).await.unwrap());
+        }
+        assert_eq!(later[owners - 1].journal("orders").last_sequence(), 2);
+
+        let mut replay = first.journal("orders").replay(2..);
+        let backup = first
+            .backup(Backup::on(SimulatedDisk::seeded(2).storage()))
+            .await;
+        let errors = [
+            replay.next().await.map(drop).unwrap_err().to_string(),
+            follower.next().await.map(drop).unwrap_err().to_string(),
+            backup.unwrap_err().to_string(),
+        ];
+        assert!(errors.iter().all(|it| it.contains("fenced")), "{errors:#?}");
+    }
+}
+
+#[tokio::test]
+async fn fenced_store_does_not_report_its_last_state_as_damaged() {
+    let disk = SimulatedDisk::seeded(1);
+    let first = open(&disk, 7).await.unwrap();
+    let (journal, state) = (first.journal("ada"), NewEvent::new("name", 1, b"Ada"));
+    journal.put(Expected::Any, state).await.unwrap();
+    let _second = open(&disk, 8).await.unwrap();
+    let error = journal.snapshot(u64::MAX).await.unwrap_err();
+    assert!(error.to_string().contains("fenced"), "{error}");
 }
 
 #[tokio::test]

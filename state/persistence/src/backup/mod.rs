@@ -51,6 +51,7 @@ pub use self::shown::register;
 #[expect(deprecated, reason = "the earlier name stays available")]
 pub use self::shown::show;
 use crate::log::{History, StoreId};
+use crate::pool::block_on;
 use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
 
@@ -322,11 +323,13 @@ impl Store {
         let _hold: Hold = self.hold(bytes.saturating_mul(2).max(1 << 30));
         guard::refuse_internal(shared)?;
         let mut list = || Ok::<_, StorageError>(shared.files());
-        backup.take(&mut copy::Source {
+        let taken = backup.take(&mut copy::Source {
             reader: shared.reader.clone(),
             list: &mut list,
             is_replicated: shared.is_replicated,
             end: copy::SourceEnd::AtLeast(self.position()),
-        })
+        });
+        // After a takeover, the store appears to have lost its last events.
+        taken.map_err(|error| block_on(shared.takeover()).map_or(error, BackupError::Store))
     }
 }

@@ -107,10 +107,11 @@ impl Tail {
                 }
                 let bytes = length.and_then(|length| rest.get(..length));
                 let frame = bytes.and_then(|bytes| self.parse(shared, bytes));
-                let frame = frame.ok_or_else(|| {
+                let Some(frame) = frame else {
                     let what = "a frame that was already durable is invalid";
-                    self.damaged(self.position, what)
-                })?;
+                    let error = self.damaged(self.position, what);
+                    return Err(shared.takeover_or(error).await.into());
+                };
                 let next = visit(&frame);
                 if next == Visit::Repeat {
                     return Ok(());

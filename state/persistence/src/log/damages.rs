@@ -22,11 +22,13 @@ impl Shared {
         }
     }
 
-    /// The same if this error is damage.
-    pub(crate) fn failed_to_read(&self, error: &ReadError) {
-        if let ReadError::Damaged(damage) = error {
+    /// Records the damage that a read has found, if any, and returns the error for its caller.
+    pub(crate) async fn failed_to_read(&self, error: ReadError) -> ReadError {
+        let error = self.takeover_or(error).await;
+        if let ReadError::Damaged(damage) = &error {
             self.found(damage);
         }
+        error
     }
 
     /// Whether it is news.

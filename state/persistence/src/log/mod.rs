@@ -57,6 +57,7 @@ pub(crate) mod segment;
 pub(crate) mod source;
 mod sparse;
 pub(crate) mod survey;
+mod takeover;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tidy;

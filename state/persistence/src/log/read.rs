@@ -167,8 +167,7 @@ impl Cursor {
                     {
                         return Err(error.into());
                     }
-                    shared.failed_to_read(&error);
-                    return Err(error);
+                    return Err(shared.failed_to_read(error).await);
                 }
             }
         }
@@ -465,9 +464,10 @@ pub(crate) async fn read_snapshot_with(
     prefetched: &Prefetched,
     located: Located,
 ) -> Result<(u32, u32, Vec<u8>), ReadError> {
-    read_whole(shared, prefetched, located)
-        .await
-        .inspect_err(|error| shared.failed_to_read(error))
+    match read_whole(shared, prefetched, located).await {
+        Ok(snapshot) => Ok(snapshot),
+        Err(error) => Err(shared.failed_to_read(error).await),
+    }
 }
 
 async fn read_whole(
