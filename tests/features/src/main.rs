@@ -1,0 +1,3 @@
+//! Cargo requires a target, but this package only selects features; see its manifest.
+
+fn main() {}
