@@ -61,7 +61,8 @@ pub(crate) async fn problems(
 ) -> Vec<String> {
     let mut problems = Vec::new();
     match consensus.report().await {
-        Ok(voters) if voters.is_healthy() => {}
+        #[allow(deprecated, reason = "this file is also built against release 0.1.1")]
+        Ok(voters) if voters.is_well() => {}
         Ok(voters) => problems.push(format!("voters: {voters}")),
         Err(error) => problems.push(format!("voters: {error}")),
     }
