@@ -17,4 +17,10 @@ s/restarted when database is there"/restarted when database is available"/
 s/cache begins anew: /cache is recycled: /
 s/was stopped, but ended otherwise/was stopped, but exited abnormally/
 s/"for: say how long"/"for: set its duration"/
-s/"stands still for 5 s"/"this process for 5 s"/
+s/"stands still for \(5\|10\) s"/"this process for \1 s"/
+s/which it got when nobody had it/assigned when it had no owner/
+s/ is no key of counters/ is not a valid key of counters/
+
+# The package `shared` enables `s3`, which 0.1.1 did not have. That links serde_json, whose comparisons
+# with integers make the type of this empty array ambiguous.
+s/(receiver.numbers(), \[\],/(receiver.numbers(), [0u64; 0],/
