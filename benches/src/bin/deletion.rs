@@ -10,10 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use treewarden::app::{App, AppConfig, Stored};
 use treewarden::prelude::*;
-
-#[expect(dead_code, reason = "the peak is for other benchmarks")]
-#[path = "../memory.rs"]
-mod memory;
+use treewarden_bench_support::memory;
 
 const CALLERS: usize = 1000;
 

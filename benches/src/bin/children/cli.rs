@@ -1,11 +1,13 @@
 //! The command line of `children`.
 
-use std::ffi::OsString;
-use std::fs::File;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
-use lexopt::prelude::*;
+pub(crate) const PROGRAM: Program = Program {
+    name: "children",
+    help: HELP,
+};
 
-pub(crate) const HELP: &str = "\
+const HELP: &str = "\
 children: the time and memory per child of one supervisor as their number grows, and how repeated
 restarts of one child affect its siblings
 
@@ -19,39 +21,23 @@ Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 
 const CHILDREN_MAX: usize = 10_000_000;
 
-/// What the command line asks for.
-pub(crate) enum Command {
-    Help,
-    Run(Plan),
-}
-
 /// What is to be done.
 pub(crate) struct Plan {
     pub(crate) children: usize,
-    pub(crate) json: Option<File>,
+    pub(crate) json: JsonFile,
 }
 
-pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_iter(args);
+pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
     let mut plan = Plan {
         children: 1_000_000,
-        json: None,
+        json: JsonFile::default(),
     };
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("children") => plan.children = parser.value()?.parse()?,
-            Long("json") => {
-                let path = parser.value()?;
-                let file = File::create(&path)
-                    .map_err(|error| format!("cannot write to {}: {error}", path.display()))?;
-                plan.json = Some(file);
-            }
-            _ => return Err(arg.unexpected()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--children" => plan.children = args.within(1..=CHILDREN_MAX)?,
+            "--json" => plan.json = args.json_file()?,
+            _ => return Err(args.unexpected()),
         }
     }
-    if !(1..=CHILDREN_MAX).contains(&plan.children) {
-        return Err(format!("--children is between 1 and {CHILDREN_MAX}").into());
-    }
-    Ok(Command::Run(plan))
+    Ok(plan)
 }

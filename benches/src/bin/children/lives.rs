@@ -5,10 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
+use treewarden_bench_support::memory::{peak_resident_bytes, resident_bytes};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor};
-
-use crate::memory::{peak_resident_bytes, resident_bytes};
 
 /// What one number of children cost.
 pub(crate) struct Cost {

@@ -9,30 +9,14 @@ use std::process::ExitCode;
 
 use serde_json::json;
 
+use self::cli::PROGRAM;
+
 mod cli;
 mod lives;
-#[path = "../../memory.rs"]
-mod memory;
 mod storm;
 
 fn main() -> ExitCode {
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Run(plan)) => match run(plan) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("children: {error}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(error) => {
-            eprintln!("children: {error}");
-            ExitCode::from(2)
-        }
-    }
+    PROGRAM.finish(run(PROGRAM.parse(cli::parse)))
 }
 
 fn run(plan: cli::Plan) -> io::Result<()> {
@@ -94,8 +78,5 @@ fn run(plan: cli::Plan) -> io::Result<()> {
         }
         count = (count * 10).min(plan.children);
     }
-    if let Some(file) = plan.json {
-        serde_json::to_writer_pretty(file, &results)?;
-    }
-    Ok(())
+    plan.json.write(&results)
 }

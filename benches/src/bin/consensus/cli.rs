@@ -1,13 +1,15 @@
-//! What is asked for.
+//! The command line of `consensus`.
 
-use std::ffi::OsString;
-use std::path::PathBuf;
-
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
 use crate::load::{Kind, System};
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "consensus",
+    help: HELP,
+};
+
+const HELP: &str = "\
 consensus: writes and leases in the Raft store, compared with etcd
 
   --rounds N         the number of rounds, 1 to 100 (default 5)
@@ -19,7 +21,6 @@ consensus: writes and leases in the Raft store, compared with etcd
 Voters and members write to the directory for temporary files: TMPDIR=DIR chooses the disk.";
 
 pub(crate) enum Request {
-    Help,
     /// A voter, as a process of its own.
     Node(String),
     Measure(Plan),
@@ -31,55 +32,27 @@ pub(crate) struct Plan {
     pub(crate) quick: bool,
     pub(crate) only: Option<Kind>,
     pub(crate) system: Option<System>,
-    pub(crate) json: Option<PathBuf>,
+    pub(crate) json: JsonFile,
 }
 
-pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, String> {
+pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
     let mut plan = Plan {
         rounds: 5,
         quick: false,
         only: None,
         system: None,
-        json: None,
+        json: JsonFile::default(),
     };
-    let mut args = lexopt::Parser::from_args(args);
-    let said = |error: lexopt::Error| error.to_string();
-    while let Some(arg) = args.next().map_err(said)? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Request::Help),
-            Long("rounds") => plan.rounds = args.value().and_then(|n| n.parse()).map_err(said)?,
-            Long("quick") => {
-                plan.quick = true;
-                plan.rounds = 3;
-            }
-            Long("only") => {
-                let name = args.value().and_then(|name| name.string()).map_err(said)?;
-                let known = Kind::ALL.into_iter().find(|kind| kind.name() == name);
-                plan.only = Some(known.ok_or_else(|| {
-                    let all = Kind::ALL.map(Kind::name).join(", ");
-                    format!("there is no workload {name:?}; there are: {all}")
-                })?);
-            }
-            Long("system") => {
-                let name = args.value().and_then(|name| name.string()).map_err(said)?;
-                let known = System::ALL.into_iter().find(|system| system.name() == name);
-                plan.system = Some(known.ok_or_else(|| {
-                    format!("there is no system {name:?}; there are: treewarden, etcd")
-                })?);
-            }
-            Long("json") => plan.json = Some(args.value().map_err(said)?.into()),
-            Long("node") => {
-                let settings = args.value().and_then(|value| value.string());
-                return Ok(Request::Node(settings.map_err(said)?));
-            }
-            other => return Err(other.unexpected().to_string()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--rounds" => plan.rounds = args.within(1..=100)?,
+            "--quick" => (plan.quick, plan.rounds) = (true, 3),
+            "--only" => plan.only = Some(args.one_of(&Kind::ALL, Kind::name)?),
+            "--system" => plan.system = Some(args.one_of(&System::ALL, System::name)?),
+            "--json" => plan.json = args.json_file()?,
+            "--node" => return args.value().map(Request::Node),
+            _ => return Err(args.unexpected()),
         }
-    }
-    if !(1..=100).contains(&plan.rounds) {
-        return Err(format!(
-            "--rounds is {}; it must be between 1 and 100",
-            plan.rounds
-        ));
     }
     Ok(Request::Measure(plan))
 }

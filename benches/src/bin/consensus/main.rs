@@ -26,34 +26,13 @@ mod treewarden;
 
 use std::process::ExitCode;
 
-use cli::Request;
+use cli::{PROGRAM, Request};
 
 fn main() -> ExitCode {
-    let plan = match cli::parse(std::env::args_os().skip(1)) {
-        Ok(Request::Help) => {
-            println!("{}", cli::HELP);
-            return ExitCode::SUCCESS;
-        }
-        Ok(Request::Node(settings)) => {
-            return match treewarden_tests::voters::run(&settings) {
-                Ok(()) => ExitCode::SUCCESS,
-                Err(why) => {
-                    eprintln!("consensus: {why}");
-                    ExitCode::FAILURE
-                }
-            };
-        }
-        Ok(Request::Measure(plan)) => plan,
-        Err(what) => {
-            eprintln!("consensus: {what}\n\n{}", cli::HELP);
-            return ExitCode::from(2);
-        }
-    };
-    match measure::run(&plan).and_then(|rows| report::write(&rows, &plan)) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("consensus: {error}");
-            ExitCode::FAILURE
+    match PROGRAM.parse(cli::parse) {
+        Request::Node(settings) => PROGRAM.finish(treewarden_tests::voters::run(&settings)),
+        Request::Measure(plan) => {
+            PROGRAM.finish(measure::run(&plan).and_then(|rows| report::write(&rows, &plan)))
         }
     }
 }

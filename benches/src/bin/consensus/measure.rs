@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use treewarden_bench_support::stats::median;
+
 use crate::cli::Plan;
 use crate::etcd::Etcd;
 use crate::load::{Figures, Kind, Outcome, System, drive};
@@ -125,10 +127,7 @@ fn busy_ms(processes: &[u32]) -> f64 {
 fn rows(found: BTreeMap<Key, Vec<f64>>) -> Vec<Row> {
     let medians: BTreeMap<Key, f64> = found
         .into_iter()
-        .map(|(key, mut values)| {
-            values.sort_by(f64::total_cmp);
-            (key, values[values.len() / 2])
-        })
+        .map(|(key, values)| (key, median(values).expect("each key has a value")))
         .collect();
     let row = |(&(kind, clients, unit, system), &median): (&Key, &f64)| {
         let etcd = medians.get(&(kind, clients, unit, System::Etcd));

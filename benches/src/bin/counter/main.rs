@@ -8,7 +8,8 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use lexopt::prelude::*;
+use treewarden_bench_support::stats::median;
+use treewarden_bench_support::{Args, Program, Usage};
 
 use self::measure::{Load, Measurement, ROWS};
 use self::servers::Setup;
@@ -20,6 +21,11 @@ mod http;
 mod measure;
 mod servers;
 mod storage;
+
+const PROGRAM: Program = Program {
+    name: "counter",
+    help: HELP,
+};
 
 const HELP: &str = "\
 counter: a durable counter behind HTTP, in one process and on three nodes
@@ -48,32 +54,26 @@ struct Plan {
     previous: Option<PathBuf>,
 }
 
-fn parse() -> Result<Option<Plan>, lexopt::Error> {
+fn parse(args: &mut Args) -> Result<Plan, Usage> {
     let mut plan = Plan {
         rounds: 3,
         load: Load::default(),
         setups: Vec::new(),
         previous: None,
     };
-    let mut parser = lexopt::Parser::from_env();
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(None),
-            Long("rounds") => plan.rounds = parser.value()?.parse()?,
-            Long("seconds") => plan.load.seconds = parser.value()?.parse()?,
-            Long("rest") => plan.load.rest = parser.value()?.parse()?,
-            Long("keys") => plan.load.keys = parser.value()?.parse()?,
-            Long("preload") => plan.load.preload = parser.value()?.parse()?,
-            Long("types") => plan.load.types = parser.value()?.parse()?,
-            Long("port") => plan.load.port = parser.value()?.parse()?,
-            Long("postgres") => plan.load.postgres = Some(parser.value()?.string()?),
-            Long("previous") => plan.previous = Some(parser.value()?.into()),
-            Long("only") => {
-                let name = parser.value()?.string()?;
-                let setup = Setup::ALL.into_iter().find(|setup| setup.name() == name);
-                plan.setups.push(setup.ok_or("--only: unknown setup")?);
-            }
-            _ => return Err(arg.unexpected()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--rounds" => plan.rounds = args.value()?,
+            "--seconds" => plan.load.seconds = args.value()?,
+            "--rest" => plan.load.rest = args.value()?,
+            "--keys" => plan.load.keys = args.value()?,
+            "--preload" => plan.load.preload = args.value()?,
+            "--types" => plan.load.types = args.value()?,
+            "--port" => plan.load.port = args.value()?,
+            "--postgres" => plan.load.postgres = Some(args.value()?),
+            "--previous" => plan.previous = Some(args.path()?),
+            "--only" => plan.setups.push(args.one_of(&Setup::ALL, Setup::name)?),
+            _ => return Err(args.unexpected()),
         }
     }
     let load = &plan.load;
@@ -87,9 +87,10 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     if plan.setups.is_empty() {
         plan.setups = Setup::ALL.into_iter().filter(is_possible).collect();
     }
-    Ok(Some(plan))
+    Ok(plan)
 }
 
+#[tokio::main(flavor = "current_thread")]
 async fn compare(plan: &Plan) -> io::Result<()> {
     let own = std::env::current_exe()?.with_file_name("counter_server");
     let previous = plan.previous.iter().map(|path| ("previous ", path));
@@ -118,36 +119,10 @@ async fn compare(plan: &Plan) -> io::Result<()> {
     Ok(())
 }
 
-fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
-    let mut values: Vec<_> = values.collect();
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied()
-}
-
 fn main() -> ExitCode {
     match std::env::args_os().nth(1) {
         Some(command) if command == "app" => app::main(),
         Some(command) if command == "storage" => storage::main(),
-        _ => run(),
+        _ => PROGRAM.finish(compare(&PROGRAM.parse(parse))),
     }
-}
-
-#[tokio::main(flavor = "current_thread")]
-async fn run() -> ExitCode {
-    let result = match parse() {
-        Ok(Some(plan)) => compare(&plan).await,
-        Ok(None) => {
-            print!("{HELP}");
-            Ok(())
-        }
-        Err(error) => {
-            eprintln!("counter: {error}");
-            return ExitCode::from(2);
-        }
-    };
-    if let Err(error) = result {
-        eprintln!("counter: {error}");
-        return ExitCode::FAILURE;
-    }
-    ExitCode::SUCCESS
 }

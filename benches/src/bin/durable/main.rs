@@ -20,40 +20,21 @@
 
 mod cli;
 mod measure;
-#[path = "../../memory.rs"]
-#[allow(dead_code, reason = "others use the rest")]
-mod memory;
 mod report;
 mod systems;
 
 use std::process::ExitCode;
 
-use cli::Request;
+use cli::{PROGRAM, Request};
 use treewarden_workloads::durable::{group, load};
 
 fn main() -> ExitCode {
-    let request = match cli::parse(std::env::args_os().skip(1)) {
-        Ok(request) => request,
-        Err(what) => {
-            eprintln!("durable: {what}\n\n{}", cli::HELP);
-            return ExitCode::from(2);
-        }
-    };
-    let outcome = match request {
-        Request::Help => {
-            println!("{}", cli::HELP);
-            Ok(())
-        }
+    match PROGRAM.parse(cli::parse) {
         Request::Job(system, job) => {
-            systems::run(system, &job).map(|figures| load::print(&figures))
+            PROGRAM.finish(systems::run(system, &job).map(|figures| load::print(&figures)))
         }
-        Request::Measure(plan) => measure::run(&plan).and_then(|rows| report::write(&rows, &plan)),
-    };
-    match outcome {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("durable: {error}");
-            ExitCode::FAILURE
+        Request::Measure(plan) => {
+            PROGRAM.finish(measure::run(&plan).and_then(|rows| report::write(&rows, &plan)))
         }
     }
 }

@@ -7,6 +7,8 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use treewarden_bench_support::stats::median;
+
 use crate::cli::{Plan, Workload};
 use crate::load::{Figure, Job, Outcome, Task, Unit};
 use crate::report::Row;
@@ -127,10 +129,7 @@ fn measure(systems: &[Ready], jobs: &[Job], found: &mut Found) -> Outcome {
 fn rows(Found(found): Found) -> Vec<Row> {
     let medians: BTreeMap<Key, f64> = found
         .into_iter()
-        .map(|(key, mut values)| {
-            values.sort_by(f64::total_cmp);
-            (key, values[values.len() / 2])
-        })
+        .map(|(key, values)| (key, median(values).expect("each key has a value")))
         .collect();
     let row = |(&key, &median): (&Key, &f64)| {
         // An actor is compared with as many writers.

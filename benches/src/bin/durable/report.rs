@@ -74,8 +74,5 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Outcome {
             ratio.unwrap_or_default()
         );
     }
-    if let Some(path) = &plan.json {
-        std::fs::write(path, serde_json::to_string_pretty(rows)?)?;
-    }
-    Ok(())
+    Ok(plan.json.write(rows)?)
 }

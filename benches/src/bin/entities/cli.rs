@@ -1,14 +1,17 @@
 //! The command line of `entities`.
 
-use std::ffi::OsString;
-
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, Program, Usage};
 
 use crate::live::Sizes;
 use crate::measure::Workload;
 use crate::systems::System;
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "entities",
+    help: HELP,
+};
+
+const HELP: &str = "\
 entities: what a small actor costs that is found by its key
 
 Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT]
@@ -44,11 +47,11 @@ Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 th
 
 /// What the command line asks for.
 pub(crate) enum Command {
-    Help,
     /// In a process of its own.
     Measure(System, Workload, u64),
     Compare(Plan),
     Live(Sizes),
+    Growth(Vec<String>),
 }
 
 /// What is to be compared.
@@ -61,8 +64,7 @@ pub(crate) struct Plan {
     pub(crate) workloads: Vec<Workload>,
 }
 
-pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_iter(args);
+pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
     let mut plan = Plan {
         rounds: 5,
         keys: 500_000,
@@ -70,27 +72,22 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         systems: Vec::new(),
         workloads: Vec::new(),
     };
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Value(command) if command == "live" => return parse_live(parser),
-            Long("quick") => (plan.rounds, plan.keys) = (1, 50_000),
-            Long("system") => plan.systems.push(named(parser.value()?, System::named)?),
-            Long("only") => plan
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "live" => return parse_live(args).map(Command::Live),
+            "growth" => return args.positional().map(Command::Growth),
+            "--quick" => (plan.rounds, plan.keys) = (1, 50_000),
+            "--system" => plan.systems.push(args.one_of(&System::ALL, System::name)?),
+            "--only" => plan
                 .workloads
-                .push(named(parser.value()?, Workload::named)?),
-            Long("alive") => {
-                plan.alive = parser.value()?.parse()?;
-                if plan.alive == 0 {
-                    return Err("--alive must be at least 1".into());
-                }
+                .push(args.one_of(&Workload::ALL, Workload::name)?),
+            "--alive" => plan.alive = args.within(1..=u64::MAX)?,
+            "--measure" => {
+                let system = args.one_of(&System::ALL, System::name)?;
+                let workload = args.one_of(&Workload::ALL, Workload::name)?;
+                return Ok(Command::Measure(system, workload, args.value()?));
             }
-            Long("measure") => {
-                let system = named(parser.value()?, System::named)?;
-                let workload = named(parser.value()?, Workload::named)?;
-                return Ok(Command::Measure(system, workload, parser.value()?.parse()?));
-            }
-            _ => return Err(arg.unexpected()),
+            _ => return Err(args.unexpected()),
         }
     }
     if plan.systems.is_empty() {
@@ -102,28 +99,19 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
     Ok(Command::Compare(plan))
 }
 
-fn parse_live(mut parser: lexopt::Parser) -> Result<Command, lexopt::Error> {
+fn parse_live(args: &mut Args) -> Result<Sizes, Usage> {
     let mut sizes = Sizes {
         nodes: 1,
         subscribers: 10_000,
         rows: 1_000_000,
     };
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("nodes") => sizes.nodes = parser.value()?.parse()?,
-            Long("subscribers") => sizes.subscribers = parser.value()?.parse()?,
-            Long("rows") => sizes.rows = parser.value()?.parse()?,
-            _ => return Err(arg.unexpected()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--nodes" => sizes.nodes = args.one_of(&[1, 3], |nodes| nodes)?,
+            "--subscribers" => sizes.subscribers = args.value()?,
+            "--rows" => sizes.rows = args.value()?,
+            _ => return Err(args.unexpected()),
         }
     }
-    match sizes.nodes {
-        1 | 3 => Ok(Command::Live(sizes)),
-        _ => Err("--nodes must be 1 or 3".into()),
-    }
-}
-
-fn named<T>(value: OsString, find: fn(&str) -> Option<T>) -> Result<T, lexopt::Error> {
-    let name = value.string()?;
-    find(&name).ok_or_else(|| format!("{name:?} is not known; --help lists the names").into())
+    Ok(sizes)
 }

@@ -11,10 +11,10 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use treewarden::app::{App, AppConfig, CallError, Context, Stored};
 use treewarden::prelude::*;
+use treewarden_bench_support::memory;
 use treewarden_runtime::AskError;
 
 use crate::backup::back_up;
-use crate::memory;
 
 const PHASES: &str = "fill,start,serve,recover,backup,restore,purge,rebuild,timers,restart";
 /// A phase fails if its process has used more memory.

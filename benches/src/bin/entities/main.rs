@@ -14,6 +14,8 @@
 
 use std::process::ExitCode;
 
+use self::cli::PROGRAM;
+
 mod account;
 mod app;
 #[path = "../../backup.rs"]
@@ -23,44 +25,23 @@ mod cluster;
 mod growth;
 mod live;
 mod measure;
-#[path = "../../memory.rs"]
-mod memory;
 mod persistent;
 mod regions;
 mod report;
 mod systems;
 
-fn exit_code(has_met_gates: Result<bool, impl std::fmt::Display>) -> ExitCode {
-    match has_met_gates {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::FAILURE,
-        Err(error) => {
-            eprintln!("entities: {error}");
-            ExitCode::FAILURE
-        }
-    }
+fn exit_code(has_met_gates: bool) -> ExitCode {
+    ExitCode::from(u8::from(!has_met_gates))
 }
 
 fn main() -> ExitCode {
-    if std::env::args().nth(1).as_deref() == Some("growth") {
-        let ran = growth::run(&Vec::from_iter(std::env::args().skip(2)));
-        let ran = ran.inspect_err(|error| eprintln!("entities: {error:#}"));
-        return ran.map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
-    }
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Measure(system, workload, count)) => {
+    match PROGRAM.parse(cli::parse) {
+        cli::Command::Measure(system, workload, count) => {
             println!("{}", system.measure(workload, count));
             ExitCode::SUCCESS
         }
-        Ok(cli::Command::Compare(plan)) => exit_code(report::compare(&plan)),
-        Ok(cli::Command::Live(sizes)) => exit_code(live::run(sizes)),
-        Err(error) => {
-            eprintln!("entities: {error}");
-            ExitCode::from(2)
-        }
+        cli::Command::Compare(plan) => PROGRAM.finish(report::compare(&plan).map(exit_code)),
+        cli::Command::Live(sizes) => PROGRAM.finish(live::run(sizes).map(exit_code)),
+        cli::Command::Growth(args) => PROGRAM.finish(growth::run(&args)),
     }
 }

@@ -3,8 +3,9 @@
 use std::future::Future;
 use std::time::Instant;
 
+use treewarden_bench_support::memory::resident_bytes;
+
 use crate::account::{Msg, all_done, expect};
-use crate::memory::resident_bytes;
 
 /// So many actors are told by turns.
 const RUNNING: u64 = 10_000;
@@ -54,12 +55,6 @@ impl Workload {
             Self::First | Self::Tell | Self::Remote => "ns",
             Self::Durable | Self::Counter | Self::Regions => "a second",
         }
-    }
-
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        Self::ALL
-            .into_iter()
-            .find(|workload| workload.name() == name)
     }
 }
 

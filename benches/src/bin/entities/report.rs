@@ -3,6 +3,8 @@
 use std::io;
 use std::process::Command;
 
+use treewarden_bench_support::stats::median;
+
 use crate::cli::Plan;
 use crate::measure::Workload;
 use crate::systems::System;
@@ -39,8 +41,8 @@ pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
             }
         }
         let medians: Vec<_> = figures
-            .iter_mut()
-            .map(|(system, figures)| (*system, median(figures)))
+            .into_iter()
+            .map(|(system, figures)| (system, median(figures).expect("there is a round")))
             .collect();
         let cells = plan.systems.iter().map(|system| {
             let median = medians.iter().find(|(measured, _)| measured == system);
@@ -88,11 +90,6 @@ fn passes(workload: Workload, medians: &[(System, f64)]) -> bool {
         );
     }
     !is_gate || times >= GATE
-}
-
-fn median(figures: &mut [f64]) -> f64 {
-    figures.sort_by(f64::total_cmp);
-    figures[figures.len() / 2]
 }
 
 fn run(system: System, workload: Workload, keys: u64) -> io::Result<f64> {

@@ -53,10 +53,6 @@ impl System {
         }
     }
 
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|system| system.name() == name)
-    }
-
     pub(crate) fn has(self, workload: Workload) -> bool {
         match workload {
             Workload::Bytes | Workload::First | Workload::Tell => {

@@ -1,12 +1,15 @@
-//! What is asked for.
+//! The command line of `failover`.
 
-use std::ffi::OsString;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "failover",
+    help: HELP,
+};
+
+const HELP: &str = "\
 failover: the failover time of a cluster singleton
 
   --runs N                how often each fault happens, 1 to 1000 (default 20)
@@ -19,7 +22,6 @@ failover: the failover time of a cluster singleton
                           in every run, and two instances never overlap in these series";
 
 pub(crate) enum Request {
-    Help,
     /// The process of a node.
     Node {
         settings: String,
@@ -35,6 +37,8 @@ pub(crate) enum Place {
 }
 
 impl Place {
+    const ALL: [Self; 2] = [Self::Loopback, Self::Netns];
+
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Loopback => "loopback",
@@ -69,68 +73,39 @@ pub(crate) struct Plan {
     pub(crate) places: Vec<Place>,
     pub(crate) faults: Vec<Fault>,
     pub(crate) lease: bool,
-    pub(crate) json: Option<PathBuf>,
+    pub(crate) json: JsonFile,
     pub(crate) gate: bool,
 }
 
-pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, String> {
+pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
     let mut plan = Plan {
         runs: 20,
         nodes: 5,
-        places: vec![Place::Loopback, Place::Netns],
+        places: Place::ALL.to_vec(),
         faults: Fault::ALL.to_vec(),
         lease: false,
-        json: None,
+        json: JsonFile::default(),
         gate: false,
     };
     let mut lease = None;
-    let mut args = lexopt::Parser::from_args(args);
-    let said = |error: lexopt::Error| error.to_string();
-    while let Some(arg) = args.next().map_err(said)? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Request::Help),
-            Long("runs") => plan.runs = args.value().and_then(|n| n.parse()).map_err(said)?,
-            Long("nodes") => plan.nodes = args.value().and_then(|n| n.parse()).map_err(said)?,
-            Long("hosts") => {
-                let name = args.value().and_then(|name| name.string()).map_err(said)?;
-                let all = [Place::Loopback, Place::Netns];
-                plan.places.retain(|place| place.name() == name);
-                if plan.places.is_empty() {
-                    let names = all.map(Place::name).join(" or ");
-                    return Err(format!("--hosts is {name:?}; it has to be {names}"));
-                }
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--runs" => plan.runs = args.within(1..=1000)?,
+            "--nodes" => plan.nodes = args.within(3..=50)?,
+            "--hosts" => plan.places = vec![args.one_of(&Place::ALL, Place::name)?],
+            "--only" => plan.faults = vec![args.one_of(&Fault::ALL, Fault::name)?],
+            "--json" => plan.json = args.json_file()?,
+            "--gate" => plan.gate = true,
+            "--lease" => plan.lease = true,
+            // The benchmark starts its nodes with these two options.
+            "--lease-at" => lease = Some(args.value()?),
+            "--node" => {
+                return args
+                    .value()
+                    .map(|settings| Request::Node { settings, lease });
             }
-            Long("only") => {
-                let name = args.value().and_then(|name| name.string()).map_err(said)?;
-                plan.faults.retain(|fault| fault.name() == name);
-                if plan.faults.is_empty() {
-                    let names = Fault::ALL.map(Fault::name).join(", ");
-                    return Err(format!("there is no series {name:?}; there are: {names}"));
-                }
-            }
-            Long("json") => plan.json = Some(args.value().map_err(said)?.into()),
-            Long("gate") => plan.gate = true,
-            Long("lease") => plan.lease = true,
-            // For the process of a node alone.
-            Long("lease-at") => lease = Some(args.value().and_then(|at| at.parse()).map_err(said)?),
-            Long("node") => {
-                let settings = args.value().and_then(|text| text.string()).map_err(said)?;
-                return Ok(Request::Node { settings, lease });
-            }
-            other => return Err(other.unexpected().to_string()),
+            _ => return Err(args.unexpected()),
         }
-    }
-    if !(1..=1000).contains(&plan.runs) {
-        return Err(format!(
-            "--runs is {}; it lies between 1 and 1000",
-            plan.runs
-        ));
-    }
-    if !(3..=50).contains(&plan.nodes) {
-        return Err(format!(
-            "--nodes is {}; it lies between 3 and 50",
-            plan.nodes
-        ));
     }
     Ok(Request::Measure(plan))
 }

@@ -24,35 +24,17 @@ mod series;
 
 use std::process::ExitCode;
 
-use cli::Request;
+use cli::{PROGRAM, Request};
 
 fn main() -> ExitCode {
-    let plan = match cli::parse(std::env::args_os().skip(1)) {
-        Ok(Request::Help) => {
-            println!("{}", cli::HELP);
-            return ExitCode::SUCCESS;
+    match PROGRAM.parse(cli::parse) {
+        Request::Node { settings, lease } => {
+            PROGRAM.finish(treewarden_tests::nodes::run_node_by_lease(&settings, lease))
         }
-        Ok(Request::Node { settings, lease }) => {
-            return match treewarden_tests::nodes::run_node_by_lease(&settings, lease) {
-                Ok(()) => ExitCode::SUCCESS,
-                Err(why) => {
-                    eprintln!("failover: {why}");
-                    ExitCode::FAILURE
-                }
-            };
-        }
-        Ok(Request::Measure(plan)) => plan,
-        Err(what) => {
-            eprintln!("failover: {what}\n\n{}", cli::HELP);
-            return ExitCode::from(2);
-        }
-    };
-    match series::run(&plan).and_then(|rows| report::write(&rows, &plan)) {
-        Ok(broken) if plan.gate && broken > 0 => ExitCode::from(3),
-        Ok(_) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("failover: {error}");
-            ExitCode::FAILURE
+        Request::Measure(plan) => {
+            let missed = series::run(&plan).and_then(|rows| report::write(&rows, &plan));
+            let code = |missed| ExitCode::from(if plan.gate && missed > 0 { 3 } else { 0 });
+            PROGRAM.finish(missed.map(code))
         }
     }
 }

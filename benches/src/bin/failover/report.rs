@@ -1,9 +1,9 @@
 //! The figures: a table for people, JSON for programs.
 
 use std::error::Error;
-use std::fmt::Write;
 
 use serde::Serialize;
+use treewarden_bench_support::stats::Summary;
 
 use crate::cli::{Fault, Place, Plan};
 use crate::series::Run;
@@ -38,9 +38,9 @@ pub(crate) struct Row {
 impl Row {
     pub(crate) fn of(fault: Fault, place: Place, plan: &Plan, runs: &[Run]) -> Self {
         let p50_and_max = |what: fn(&Run) -> f64| {
-            let mut all: Vec<f64> = runs.iter().map(what).collect();
-            all.sort_by(f64::total_cmp);
-            (all[all.len() / 2], all[all.len() - 1])
+            let values = Vec::from_iter(runs.iter().map(what));
+            let summary = Summary::of(&values).expect("a series has a run");
+            (summary.median, summary.max)
         };
         let (total_p50_s, total_max_s) = p50_and_max(Run::total);
         let (detection_p50_s, detection_max_s) = p50_and_max(|run| run.detection);
@@ -123,12 +123,6 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<usize, Box<dyn Error>> 
     for gate in &broken {
         println!("gate: {gate}");
     }
-    if let Some(path) = &plan.json {
-        let mut text = String::new();
-        for row in rows {
-            writeln!(text, "{}", serde_json::to_string(row)?)?;
-        }
-        std::fs::write(path, text)?;
-    }
+    plan.json.write_lines(rows)?;
     Ok(broken.len())
 }

@@ -1,12 +1,15 @@
 //! The command line of `isolation`.
 
-use std::ffi::OsString;
-use std::fs::File;
 use std::time::Duration;
 
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "isolation",
+    help: HELP,
+};
+
+const HELP: &str = "\
 isolation: how a subtree that floods, blocks or spins affects its neighbours, with and without bulkheads
 
 Usage: isolation [--real] [--seconds S] [--json FILE]
@@ -18,41 +21,22 @@ Usage: isolation [--real] [--seconds S] [--json FILE]
 Needs two idle cores. Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
-/// What the command line asks for.
-pub(crate) enum Command {
-    Help,
-    Run(Plan),
-}
-
 /// What is to be done.
 pub(crate) struct Plan {
     pub(crate) seconds: Duration,
-    pub(crate) json: Option<File>,
+    pub(crate) json: JsonFile,
 }
 
-pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_iter(args);
-    let (mut real, mut seconds, mut json) = (false, None, None);
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("real") => real = true,
-            Long("seconds") => seconds = Some(parser.value()?.parse::<f64>()?),
-            Long("json") => {
-                let path = parser.value()?;
-                let file = File::create(&path)
-                    .map_err(|error| format!("cannot write to {}: {error}", path.display()))?;
-                json = Some(file);
-            }
-            _ => return Err(arg.unexpected()),
+pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
+    let (mut real, mut seconds, mut json) = (false, None, JsonFile::default());
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--real" => real = true,
+            "--seconds" => seconds = Some(args.within(0.1..=600.0)?),
+            "--json" => json = args.json_file()?,
+            _ => return Err(args.unexpected()),
         }
     }
-    let seconds = seconds.unwrap_or(if real { 4.0 } else { 1.0 });
-    if !(0.1..=600.0).contains(&seconds) {
-        return Err("--seconds is between 0.1 and 600".into());
-    }
-    Ok(Command::Run(Plan {
-        seconds: Duration::from_secs_f64(seconds),
-        json,
-    }))
+    let seconds = Duration::from_secs_f64(seconds.unwrap_or(if real { 4.0 } else { 1.0 }));
+    Ok(Plan { seconds, json })
 }

@@ -10,27 +10,13 @@
 
 use std::process::ExitCode;
 
+use self::cli::PROGRAM;
+
 mod cli;
 mod fault;
 mod neighbour;
 mod report;
 
 fn main() -> ExitCode {
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Run(plan)) => match report::run(plan) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("isolation: {error}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(error) => {
-            eprintln!("isolation: {error}");
-            ExitCode::from(2)
-        }
-    }
+    PROGRAM.finish(report::run(PROGRAM.parse(cli::parse)))
 }

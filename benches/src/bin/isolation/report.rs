@@ -39,10 +39,7 @@ pub(crate) fn run(plan: Plan) -> io::Result<()> {
             }));
         }
     }
-    if let Some(file) = plan.json {
-        serde_json::to_writer_pretty(file, &results)?;
-    }
-    Ok(())
+    plan.json.write(&results)
 }
 
 fn workers(count: usize) -> Runtime {

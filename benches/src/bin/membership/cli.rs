@@ -1,15 +1,16 @@
 //! The command line of `membership`.
 
-use std::ffi::OsString;
-use std::fs::File;
-use std::io::Write;
-
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
 use crate::experiments::Experiment;
 use crate::systems::System;
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "membership",
+    help: HELP,
+};
+
+const HELP: &str = "\
 membership: Treewarden's failure detection compared with foca's, in one simulated network
 
 Usage: membership EXPERIMENT [--nodes N] [--crashes N] [--seeds N] [--system SYSTEM]... [--full] [--json FILE]
@@ -31,12 +32,6 @@ Usage: membership EXPERIMENT [--nodes N] [--crashes N] [--seeds N] [--system SYS
   --json FILE      also writes the results to FILE
 ";
 
-/// What the command line asks for.
-pub(crate) enum Command {
-    Help,
-    Run(Plan),
-}
-
 /// What is to be done.
 pub(crate) struct Plan {
     pub(crate) experiment: Experiment,
@@ -47,49 +42,42 @@ pub(crate) struct Plan {
     pub(crate) full: bool,
     /// How many are blocked, for how many milliseconds, and for how many they are open; empty for the grid.
     pub(crate) cells: Vec<(usize, u64, u64)>,
-    pub(crate) json: Option<File>,
+    pub(crate) json: JsonFile,
+    results: Vec<serde_json::Value>,
 }
 
 impl Plan {
-    /// Writes a result where it was asked for. A reader that has gone ends nothing.
+    /// Prints a result and adds it to the file. The experiment continues if that write fails.
     pub(crate) fn tell(&mut self, result: &serde_json::Value) {
         println!("{result}");
-        if let Some(file) = &mut self.json
-            && let Err(error) = writeln!(file, "{result}")
-        {
-            eprintln!("membership: the results can no longer be written to the file: {error}");
-            self.json = None;
+        self.results.push(result.clone());
+        if let Err(error) = self.json.write_lines(&self.results) {
+            eprintln!("membership: {error}");
         }
     }
 }
 
-pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_iter(args);
-    let mut experiment = None;
-    let (mut nodes, mut crashes, mut seeds, mut systems, mut full, mut json) =
-        (128usize, 1usize, 3u64, Vec::new(), false, None);
-    let mut cells = Vec::new();
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("nodes") => nodes = parser.value()?.parse()?,
-            Long("crashes") => crashes = parser.value()?.parse()?,
-            Long("seeds") => seeds = parser.value()?.parse()?,
-            Long("system") => systems.push(parser.value()?.parse()?),
-            Long("full") => full = true,
-            Long("cell") => cells.push(cell(&parser.value()?.string()?)?),
-            Long("json") => {
-                let path = parser.value()?;
-                let file = File::create(&path)
-                    .map_err(|error| format!("cannot write to {}: {error}", path.display()))?;
-                json = Some(file);
+pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
+    let (mut experiment, mut full, mut json) = (None, false, JsonFile::default());
+    let (mut nodes, mut crashes, mut seeds) = (128usize, 1usize, 3u64);
+    let (mut systems, mut cells) = (Vec::new(), Vec::new());
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--nodes" => nodes = args.value()?,
+            "--crashes" => crashes = args.value()?,
+            "--seeds" => seeds = args.value()?,
+            "--system" => systems.push(args.value()?),
+            "--full" => full = true,
+            "--cell" => cells.push(cell(&args.value::<String>()?)?),
+            "--json" => json = args.json_file()?,
+            name if experiment.is_none() && !name.starts_with('-') => {
+                experiment = Some(name.parse()?)
             }
-            Value(value) if experiment.is_none() => experiment = Some(value.parse()?),
-            _ => return Err(arg.unexpected()),
+            _ => return Err(args.unexpected()),
         }
     }
     let Some(experiment) = experiment else {
-        return Err("missing experiment; see --help".into());
+        return Err("missing experiment".into());
     };
     if nodes < 8 || seeds == 0 || crashes == 0 || crashes * 2 >= nodes {
         return Err("--nodes is at least 8, --seeds and --crashes at least 1, and fewer than half of the nodes can crash".into());
@@ -100,7 +88,7 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
     {
         return Err(format!("--cell blocks {anomalies} of {nodes} nodes; it has to be at least one and fewer than half").into());
     }
-    Ok(Command::Run(Plan {
+    Ok(Plan {
         experiment,
         nodes,
         crashes,
@@ -109,11 +97,12 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         full,
         cells,
         json,
-    }))
+        results: Vec::new(),
+    })
 }
 
 /// Such as 32:8192:16.
-fn cell(text: &str) -> Result<(usize, u64, u64), lexopt::Error> {
+fn cell(text: &str) -> Result<(usize, u64, u64), Usage> {
     let numbers: Result<Vec<u64>, _> = text.split(':').map(str::parse).collect();
     match numbers.as_deref() {
         Ok(&[anomalies, blocked, open]) if (1..=120_000).contains(&blocked) && open > 0 => {

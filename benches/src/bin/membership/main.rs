@@ -7,30 +7,15 @@
 //! - `systems`: one file for each system
 //! - `experiments`: what is done to them; `measure`: what is made of what they tell
 
-use std::process::ExitCode;
+use self::cli::PROGRAM;
 
 mod arena;
 mod cli;
 mod experiments;
 mod measure;
-#[path = "../../memory.rs"]
-mod memory;
 mod streams;
 mod systems;
 
-fn main() -> ExitCode {
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Run(mut plan)) => {
-            experiments::run(&mut plan);
-            ExitCode::SUCCESS
-        }
-        Err(error) => {
-            eprintln!("membership: {error}");
-            ExitCode::from(2)
-        }
-    }
+fn main() {
+    experiments::run(&mut PROGRAM.parse(cli::parse));
 }

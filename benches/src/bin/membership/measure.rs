@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use treewarden_bench_support::memory;
 
 use crate::arena::Arena;
-use crate::memory;
 use crate::systems::News;
 
 /// Figures of one experiment and system, over all seeds.

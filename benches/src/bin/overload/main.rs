@@ -12,6 +12,8 @@
 
 use std::process::ExitCode;
 
+use self::cli::PROGRAM;
+
 mod app;
 mod cli;
 mod drive;
@@ -23,21 +25,5 @@ fn main() -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|it| it == "app") {
         return app::main();
     }
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Run(plan)) => match report::run(plan) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("overload: {error}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(error) => {
-            eprintln!("overload: {error}");
-            ExitCode::from(2)
-        }
-    }
+    PROGRAM.finish(report::run(PROGRAM.parse(cli::parse)))
 }

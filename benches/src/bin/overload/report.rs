@@ -37,10 +37,7 @@ pub(crate) fn run(plan: Plan) -> io::Result<()> {
             results.push(outcome.as_json(plan.drive.real));
         }
     }
-    if let Some(file) = plan.json {
-        serde_json::to_writer_pretty(file, &results)?;
-    }
-    Ok(())
+    plan.json.write(&results)
 }
 
 impl Outcome {

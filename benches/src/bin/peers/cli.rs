@@ -1,16 +1,16 @@
 //! The command line of `peers`.
 
-use std::ffi::OsString;
-use std::fmt;
-use std::fs::File;
-use std::path::PathBuf;
-
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
 use crate::systems::System;
 use crate::workload::{Measurement, RuntimeKind, Scale, Workload};
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "peers",
+    help: HELP,
+};
+
+const HELP: &str = "\
 peers: Treewarden compared with other actor systems
 
 Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [--runtime KIND]... [--json FILE]
@@ -29,7 +29,6 @@ Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [-
 /// What the command line asks for.
 #[derive(Debug)]
 pub(crate) enum Command {
-    Help,
     Compare(Plan),
     /// What this program starts itself with, in a process for each measurement.
     Measure {
@@ -48,98 +47,31 @@ pub(crate) struct Plan {
     pub(crate) workloads: Vec<Workload>,
     pub(crate) systems: Vec<System>,
     pub(crate) kinds: Vec<RuntimeKind>,
-    /// Open before anything is measured: a path that cannot be written to is told at once.
-    pub(crate) json: Option<File>,
+    pub(crate) json: JsonFile,
 }
 
-/// One line that names the flag and what it takes.
-#[derive(Debug)]
-pub(crate) enum CliError {
-    Flag(lexopt::Error),
-    Value {
-        flag: &'static str,
-        value: String,
-        takes: String,
-    },
-    Json {
-        path: PathBuf,
-        cause: std::io::Error,
-    },
-}
-
-impl fmt::Display for CliError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            CliError::Flag(cause) => write!(f, "{cause}; see --help"),
-            CliError::Value { flag, value, takes } => {
-                write!(f, "{flag} takes {takes}, not {value:?}")
+pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
+    let (mut quick, mut rounds, mut json) = (false, None, JsonFile::default());
+    let (mut workloads, mut systems, mut kinds) = (Vec::new(), Vec::new(), Vec::new());
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--quick" => quick = true,
+            "--rounds" => rounds = Some(args.within(1..=100)?),
+            "--only" => workloads.push(args.one_of(&Workload::ALL, Workload::name)?),
+            "--system" => systems.push(args.one_of(&System::ALL, System::name)?),
+            "--runtime" => kinds.push(args.one_of(&RuntimeKind::ALL, RuntimeKind::name)?),
+            "--json" => json = args.json_file()?,
+            "--measure" => {
+                return Ok(Command::Measure {
+                    system: args.one_of(&System::ALL, System::name)?,
+                    measurement: args.one_of(&Measurement::ALL, Measurement::name)?,
+                    kind: args.one_of(&RuntimeKind::ALL, RuntimeKind::name)?,
+                    scale: args.one_of(&[Scale::QUICK, Scale::FULL], Scale::name)?,
+                });
             }
-            CliError::Json { path, cause } => {
-                write!(f, "--json: {} cannot be written: {cause}", path.display())
-            }
+            _ => return Err(args.unexpected()),
         }
     }
-}
-
-impl std::error::Error for CliError {}
-
-impl From<lexopt::Error> for CliError {
-    fn from(cause: lexopt::Error) -> CliError {
-        CliError::Flag(cause)
-    }
-}
-
-/// `args` begins with the program's name.
-pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command, CliError> {
-    let mut parser = lexopt::Parser::from_iter(args);
-    let mut quick = false;
-    let mut rounds = None;
-    let mut workloads = Vec::new();
-    let mut systems = Vec::new();
-    let mut kinds = Vec::new();
-    let mut json = None;
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("quick") => quick = true,
-            Long("rounds") => {
-                let value = text(&mut parser)?;
-                let number = value
-                    .parse()
-                    .ok()
-                    .filter(|rounds| (1..=100).contains(rounds));
-                rounds = Some(number.ok_or_else(|| CliError::Value {
-                    flag: "--rounds",
-                    value,
-                    takes: "a number from 1 to 100".to_owned(),
-                })?);
-            }
-            Long("only") => {
-                let all = Workload::ALL.map(Workload::name);
-                workloads.push(named(&mut parser, "--only", &all, Workload::from_name)?);
-            }
-            Long("system") => {
-                let all = System::ALL.map(System::name);
-                systems.push(named(&mut parser, "--system", &all, System::from_name)?);
-            }
-            Long("runtime") => {
-                let all = RuntimeKind::ALL.map(RuntimeKind::name);
-                kinds.push(named(
-                    &mut parser,
-                    "--runtime",
-                    &all,
-                    RuntimeKind::from_name,
-                )?);
-            }
-            Long("json") => json = Some(PathBuf::from(parser.value()?)),
-            Long("measure") => return measurement(&mut parser),
-            _ => return Err(arg.unexpected().into()),
-        }
-    }
-    let json = match json {
-        Some(path) => Some(File::create(&path).map_err(|cause| CliError::Json { path, cause })?),
-        None => None,
-    };
     Ok(Command::Compare(Plan {
         scale: if quick { Scale::QUICK } else { Scale::FULL },
         rounds: rounds.unwrap_or(if quick { 3 } else { 5 }),
@@ -148,51 +80,6 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         kinds: or_all(kinds, &RuntimeKind::USUAL),
         json,
     }))
-}
-
-/// The four names that follow `--measure`.
-fn measurement(parser: &mut lexopt::Parser) -> Result<Command, CliError> {
-    const FLAG: &str = "--measure";
-    Ok(Command::Measure {
-        system: named(
-            parser,
-            FLAG,
-            &System::ALL.map(System::name),
-            System::from_name,
-        )?,
-        measurement: named(
-            parser,
-            FLAG,
-            &Measurement::ALL.map(Measurement::name),
-            Measurement::from_name,
-        )?,
-        kind: named(
-            parser,
-            FLAG,
-            &RuntimeKind::ALL.map(RuntimeKind::name),
-            RuntimeKind::from_name,
-        )?,
-        scale: named(parser, FLAG, &["quick", "full"], Scale::from_name)?,
-    })
-}
-
-/// A value that is one of `names`.
-fn named<T>(
-    parser: &mut lexopt::Parser,
-    flag: &'static str,
-    names: &[&str],
-    from_name: impl FnOnce(&str) -> Option<T>,
-) -> Result<T, CliError> {
-    let value = text(parser)?;
-    from_name(&value).ok_or_else(|| CliError::Value {
-        flag,
-        value,
-        takes: format!("one of {}", names.join(", ")),
-    })
-}
-
-fn text(parser: &mut lexopt::Parser) -> Result<String, CliError> {
-    Ok(parser.value()?.to_string_lossy().into_owned())
 }
 
 fn or_all<T: Clone>(chosen: Vec<T>, all: &[T]) -> Vec<T> {

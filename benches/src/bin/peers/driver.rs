@@ -1,16 +1,17 @@
 //! Runs the processes of a comparison and collects their figures.
 
 use std::fmt;
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use treewarden_bench_support::stats::Summary;
+
 use crate::cli::Plan;
 use crate::cores;
 use crate::report::{self, Row};
-use crate::stats::Summary;
 use crate::systems::System;
 use crate::systems::erlang::Compiled;
 use crate::workload::{Measurement, RuntimeKind, Scale, Workload};
@@ -34,9 +35,7 @@ impl fmt::Display for DriverError {
                 f,
                 "erl is installed, but its workloads could not be compiled: {cause}; leave Erlang out with --system"
             ),
-            DriverError::Json(cause) => {
-                write!(f, "the file of --json could not be written: {cause}")
-            }
+            DriverError::Json(cause) => cause.fmt(f),
             DriverError::Failed(count) => write!(f, "{count} measurements failed; see above"),
         }
     }
@@ -109,10 +108,9 @@ pub(crate) fn compare(plan: &Plan) -> Result<(), DriverError> {
     let rows: Vec<Row> = all.iter().flat_map(rows).collect();
     print!("{}", report::machine(&distances));
     print!("{}", report::tables(&rows));
-    if let Some(mut file) = plan.json.as_ref() {
-        file.write_all(report::json(&rows).as_bytes())
-            .map_err(DriverError::Json)?;
-    }
+    plan.json
+        .write(&report::json(&rows))
+        .map_err(DriverError::Json)?;
     if failed > 0 {
         Err(DriverError::Failed(failed))
     } else {

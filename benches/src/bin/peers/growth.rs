@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use crate::memory::bytes_in;
+use treewarden_bench_support::memory::bytes_in;
 
 /// How often it looks: a full mailbox stays full for longer.
 const LOOK_INTERVAL: Duration = Duration::from_millis(2);

@@ -12,48 +12,32 @@
 
 use std::process::ExitCode;
 
+use self::cli::PROGRAM;
+
 mod cli;
 mod cores;
 mod driver;
 mod goal;
 mod growth;
 mod measure;
-#[expect(dead_code, reason = "the peak is for other benchmarks")]
-#[path = "../../memory.rs"]
-mod memory;
 mod peer;
 mod report;
-mod stats;
 mod systems;
 mod workload;
 
 fn main() -> ExitCode {
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Measure {
+    match PROGRAM.parse(cli::parse) {
+        cli::Command::Measure {
             system,
             measurement,
             kind,
             scale,
-        }) => {
+        } => {
             for (workload, figure) in system.measure(measurement, kind, scale).unwrap_or_default() {
                 println!("{workload} {figure}");
             }
             ExitCode::SUCCESS
         }
-        Ok(cli::Command::Compare(plan)) => match driver::compare(&plan) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(failure) => {
-                eprintln!("peers: {failure}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(error) => {
-            eprintln!("peers: {error}");
-            ExitCode::from(2)
-        }
+        cli::Command::Compare(plan) => PROGRAM.finish(driver::compare(&plan)),
     }
 }

@@ -3,11 +3,12 @@
 use std::future::Future;
 use std::time::{Duration, Instant};
 
+use treewarden_bench_support::memory::resident_bytes;
+use treewarden_bench_support::stats::percentile;
+
 use crate::goal::Goal;
 use crate::growth::Growth;
-use crate::memory::resident_bytes;
 use crate::peer::{Life, Payload, Peer, Tally, Wide};
-use crate::stats::percentile;
 use crate::workload::{CLIENTS, FAN, Measurement, RING, RuntimeKind, SLOW_WORK, Scale, Workload};
 
 /// Runs one measurement of `P` in this process. `None` if the system has nothing to measure there.

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use serde_json::json;
+use treewarden_bench_support::stats::Summary;
 
-use crate::stats::Summary;
 use crate::workload::{RuntimeKind, Workload};
 
 /// The system that the others are compared with.
@@ -90,9 +90,8 @@ fn figure(value: f64) -> String {
 }
 
 /// A list of objects: `workload, runtime, system, unit, median, min, max`.
-pub(crate) fn json(rows: &[Row]) -> String {
-    let objects: Vec<serde_json::Value> = rows
-        .iter()
+pub(crate) fn json(rows: &[Row]) -> Vec<serde_json::Value> {
+    rows.iter()
         .map(|row| {
             json!({
                 "workload": row.workload.name(),
@@ -104,6 +103,5 @@ pub(crate) fn json(rows: &[Row]) -> String {
                 "max": row.cost.max,
             })
         })
-        .collect();
-    format!("{:#}\n", serde_json::Value::Array(objects))
+        .collect()
 }

@@ -233,12 +233,6 @@ impl Measurement {
             Measurement::PeakMemory => "peak-memory",
         }
     }
-
-    pub(crate) fn from_name(name: &str) -> Option<Measurement> {
-        Measurement::ALL
-            .into_iter()
-            .find(|measurement| measurement.name() == name)
-    }
 }
 
 /// The tokio runtime that a measurement runs on.
@@ -274,12 +268,6 @@ impl RuntimeKind {
             RuntimeKind::Multi16 => "multi-16",
             RuntimeKind::Current => "current",
         }
-    }
-
-    pub(crate) fn from_name(name: &str) -> Option<RuntimeKind> {
-        RuntimeKind::ALL
-            .into_iter()
-            .find(|kind| kind.name() == name)
     }
 }
 
@@ -338,11 +326,5 @@ impl Scale {
         } else {
             "full"
         }
-    }
-
-    pub(crate) fn from_name(name: &str) -> Option<Scale> {
-        [Scale::QUICK, Scale::FULL]
-            .into_iter()
-            .find(|scale| scale.name() == name)
     }
 }

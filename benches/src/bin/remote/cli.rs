@@ -1,13 +1,15 @@
-//! What is asked for.
+//! The command line of `remote`.
 
-use std::ffi::OsString;
-use std::path::PathBuf;
-
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, JsonFile, Program, Usage};
 
 use crate::systems::System;
 
-pub(crate) const HELP: &str = "\
+pub(crate) const PROGRAM: Program = Program {
+    name: "remote",
+    help: HELP,
+};
+
+const HELP: &str = "\
 remote: messages between two processes on loopback
 
   --rounds N         the number of rounds, 1 to 100 (default 5)
@@ -21,7 +23,6 @@ remote: messages between two processes on loopback
 Each process has two tokio worker threads, unless TOKIO_WORKER_THREADS is set.";
 
 pub(crate) enum Request {
-    Help,
     /// The other process of a measurement.
     Serve(System),
     Measure(Plan),
@@ -36,7 +37,7 @@ pub(crate) struct Plan {
     pub(crate) bytes: Option<usize>,
     /// None: all.
     pub(crate) systems: Vec<System>,
-    pub(crate) json: Option<PathBuf>,
+    pub(crate) json: JsonFile,
 }
 
 pub(crate) const TELL_BYTES: [usize; 4] = [16, 100, 1024, 64 * 1024];
@@ -44,62 +45,26 @@ pub(crate) const TELL_BYTES: [usize; 4] = [16, 100, 1024, 64 * 1024];
 pub(crate) const WORKLOADS: [&str; 5] =
     ["tell", "ask-1", "ask-64", "ask-beside-large", "slow-actor"];
 
-pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, String> {
+pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
     let mut plan = Plan {
         rounds: 5,
         quick: false,
         only: None,
         bytes: None,
         systems: Vec::new(),
-        json: None,
+        json: JsonFile::default(),
     };
-    let mut args = lexopt::Parser::from_args(args);
-    let said = |error: lexopt::Error| error.to_string();
-    while let Some(arg) = args.next().map_err(said)? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Request::Help),
-            Long("rounds") => plan.rounds = args.value().and_then(|n| n.parse()).map_err(said)?,
-            Long("quick") => {
-                plan.quick = true;
-                plan.rounds = 3;
-            }
-            Long("only") => {
-                let only = args.value().and_then(|name| name.string()).map_err(said)?;
-                if !WORKLOADS.contains(&&*only) {
-                    let all = WORKLOADS.join(", ");
-                    return Err(format!("there is no workload {only:?}; there are: {all}"));
-                }
-                plan.only = Some(only);
-            }
-            Long("bytes") => {
-                let bytes = args.value().and_then(|n| n.parse()).map_err(said)?;
-                if !TELL_BYTES.contains(&bytes) {
-                    return Err(format!(
-                        "no tells of {bytes} bytes; there are: {TELL_BYTES:?}"
-                    ));
-                }
-                plan.bytes = Some(bytes);
-            }
-            Long("json") => plan.json = Some(args.value().map_err(said)?.into()),
-            Long("system") => plan.systems.push(system(&mut args)?),
-            Long("serve") => return system(&mut args).map(Request::Serve),
-            other => return Err(other.unexpected().to_string()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--rounds" => plan.rounds = args.within(1..=100)?,
+            "--quick" => (plan.quick, plan.rounds) = (true, 3),
+            "--only" => plan.only = Some(args.one_of(&WORKLOADS, |name| name)?.into()),
+            "--bytes" => plan.bytes = Some(args.one_of(&TELL_BYTES, |bytes| bytes)?),
+            "--system" => plan.systems.push(args.one_of(&System::ALL, System::flag)?),
+            "--json" => plan.json = args.json_file()?,
+            "--serve" => return args.one_of(&System::ALL, System::flag).map(Request::Serve),
+            _ => return Err(args.unexpected()),
         }
     }
-    if !(1..=100).contains(&plan.rounds) {
-        return Err(format!(
-            "--rounds is {}; it must be between 1 and 100",
-            plan.rounds
-        ));
-    }
     Ok(Request::Measure(plan))
-}
-
-fn system(args: &mut lexopt::Parser) -> Result<System, String> {
-    let name = args.value().and_then(|name| name.string());
-    let name = name.map_err(|error| error.to_string())?;
-    System::by_name(&name).ok_or_else(|| {
-        let all = System::ALL.map(System::flag).join(", ");
-        format!("there is no system {name:?}; there are: {all}")
-    })
 }

@@ -22,38 +22,19 @@
 
 mod cli;
 mod measure;
-#[expect(dead_code, reason = "the peak is for other benchmarks")]
-#[path = "../../memory.rs"]
-mod memory;
 mod report;
 mod systems;
 
 use std::process::ExitCode;
 
-use cli::Request;
+use cli::{PROGRAM, Request};
 use treewarden_workloads::remote::{load, server};
 
 fn main() -> ExitCode {
-    let request = match cli::parse(std::env::args_os().skip(1)) {
-        Ok(request) => request,
-        Err(what) => {
-            eprintln!("remote: {what}\n\n{}", cli::HELP);
-            return ExitCode::from(2);
-        }
-    };
-    let outcome = match request {
-        Request::Help => {
-            println!("{}", cli::HELP);
-            Ok(())
-        }
-        Request::Serve(system) => systems::serve(system),
-        Request::Measure(plan) => measure::run(&plan).and_then(|rows| report::write(&rows, &plan)),
-    };
-    match outcome {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("remote: {error}");
-            ExitCode::FAILURE
+    match PROGRAM.parse(cli::parse) {
+        Request::Serve(system) => PROGRAM.finish(systems::serve(system)),
+        Request::Measure(plan) => {
+            PROGRAM.finish(measure::run(&plan).and_then(|rows| report::write(&rows, &plan)))
         }
     }
 }

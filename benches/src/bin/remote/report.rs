@@ -37,8 +37,5 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<(), Box<dyn Error>> {
             _ => println!("  {system:<24} {:>12.0} {}", row.median, row.unit),
         }
     }
-    if let Some(path) = &plan.json {
-        std::fs::write(path, serde_json::to_string_pretty(rows)?)?;
-    }
-    Ok(())
+    Ok(plan.json.write(rows)?)
 }

@@ -7,6 +7,8 @@
 
 use std::process::ExitCode;
 
+use self::cli::PROGRAM;
+
 mod cli;
 mod groups;
 mod names;
@@ -29,21 +31,5 @@ fn operations() -> Vec<Operation> {
 }
 
 fn main() -> ExitCode {
-    match cli::parse(std::env::args_os()) {
-        Ok(cli::Command::Help) => {
-            print!("{}", cli::HELP);
-            ExitCode::SUCCESS
-        }
-        Ok(cli::Command::Run(plan)) => match report::run(plan, &operations()) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("scale: {error}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(error) => {
-            eprintln!("scale: {error}");
-            ExitCode::from(2)
-        }
-    }
+    PROGRAM.finish(report::run(PROGRAM.parse(cli::parse), &operations()))
 }

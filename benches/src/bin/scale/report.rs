@@ -4,6 +4,7 @@ use std::io;
 
 use serde_json::json;
 use tokio::runtime::Runtime;
+use treewarden_bench_support::stats;
 
 use crate::cli::Plan;
 use crate::operation::Operation;
@@ -37,10 +38,7 @@ pub(crate) fn run(plan: Plan, operations: &[Operation]) -> io::Result<()> {
             "ratio": ratio,
         }));
     }
-    if let Some(file) = plan.json {
-        serde_json::to_writer_pretty(file, &results)?;
-    }
-    Ok(())
+    plan.json.write(&results)
 }
 
 /// Each round has a runtime of its own, so that nothing is left of the one before.
@@ -52,6 +50,5 @@ fn median(operation: &Operation, size: usize, rounds: usize) -> io::Result<f64> 
             .build()?;
         all.push(runtime.block_on((operation.measure)(size)));
     }
-    all.sort_by(f64::total_cmp);
-    Ok(all[rounds / 2])
+    Ok(stats::median(all).expect("there is a round"))
 }

@@ -10,13 +10,18 @@ use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
-use lexopt::prelude::*;
 use treewarden_base::random::Random;
+use treewarden_bench_support::stats::median;
+use treewarden_bench_support::{Args, Program, Usage};
 
 use self::service::{CALLERS, KEYS};
 use crate::http::Connection;
-use crate::median;
 use crate::servers::Servers;
+
+const PROGRAM: Program = Program {
+    name: "counter app",
+    help: HELP,
+};
 
 const HELP: &str = "\
 counter app: the cost of durable messages and idempotency keys, through App::run in a directory
@@ -55,7 +60,6 @@ struct Plan {
 }
 
 enum Task {
-    Help,
     Serve,
     Run(Plan),
 }
@@ -67,47 +71,29 @@ struct Cost {
     cpu_micros: f64,
 }
 
-fn parse() -> Result<Task, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_args(std::env::args_os().skip(2));
+fn parse(args: &mut Args) -> Result<Task, Usage> {
     let mut plan = Plan {
         rounds: 5,
         seconds: 2,
         port: 24_000,
     };
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Task::Help),
-            Long("serve") => return Ok(Task::Serve),
-            Long("rounds") => plan.rounds = parser.value()?.parse()?,
-            Long("seconds") => plan.seconds = parser.value()?.parse()?,
-            Long("port") => plan.port = parser.value()?.parse()?,
-            _ => return Err(arg.unexpected()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--serve" => return Ok(Task::Serve),
+            "--rounds" => plan.rounds = args.within(1..=u32::MAX)?,
+            "--seconds" => plan.seconds = args.within(1..=10)?,
+            "--port" => plan.port = args.within(1024..=65_499)?,
+            _ => return Err(args.unexpected()),
         }
     }
-    let problem = match plan.port {
-        ..1024 | 65_500.. => "--port must be between 1024 and 65499",
-        _ if plan.rounds == 0 => "--rounds must be at least 1",
-        _ if !(1..=10).contains(&plan.seconds) => "--seconds must be between 1 and 10",
-        _ => return Ok(Task::Run(plan)),
-    };
-    Err(problem.into())
+    Ok(Task::Run(plan))
 }
 
 pub(crate) fn main() -> ExitCode {
-    let (error, code) = match parse() {
-        Ok(Task::Serve) => return service::serve(),
-        Ok(Task::Help) => {
-            print!("{HELP}");
-            return ExitCode::SUCCESS;
-        }
-        Ok(Task::Run(plan)) => match report(&plan) {
-            Ok(()) => return ExitCode::SUCCESS,
-            Err(error) => (error.to_string(), 1),
-        },
-        Err(error) => (error.to_string(), 2),
-    };
-    eprintln!("counter app: {error}");
-    ExitCode::from(code)
+    match PROGRAM.parse(parse) {
+        Task::Serve => service::serve(),
+        Task::Run(plan) => PROGRAM.finish(report(&plan)),
+    }
 }
 
 #[tokio::main(flavor = "current_thread")]

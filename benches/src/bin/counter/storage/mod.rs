@@ -9,11 +9,16 @@ use std::process::ExitCode;
 use std::time::Duration;
 use std::{fs, io};
 
-use lexopt::prelude::*;
+use treewarden_bench_support::{Args, Program, Usage};
 
 use self::deployment::Deployment;
 use self::service::{EVENT_BYTES, HAS_VIEW, STATE_BYTES};
 use crate::servers::Servers;
+
+const PROGRAM: Program = Program {
+    name: "counter storage",
+    help: HELP,
+};
 
 const HELP: &str = "\
 counter storage: the database traffic and the disk space of an App
@@ -22,8 +27,8 @@ Usage: counter storage [--postgres URL]
 
   --postgres URL    a scratch database on loopback, in which the benchmark creates schemas
 
-It uses the ports 24000 to 24011, and counts all traffic on loopback. The exit code is 1 if a
-result misses its gate.
+It uses the ports 24000 to 24011, and counts all traffic on loopback. The exit code is 1 if the
+run fails or a result misses its gate.
 ";
 
 const PORT: u16 = 24_000;
@@ -35,27 +40,32 @@ const WRITES: u64 = 20;
 /// The name of a result, its value in MB, and its highest allowed value.
 type Row = (String, f64, Option<f64>);
 
-pub(crate) fn main() -> ExitCode {
-    run().unwrap_or_else(|error| {
-        eprintln!("counter storage: {error}");
-        ExitCode::from(2)
-    })
+enum Task {
+    Serve,
+    Run { postgres: Option<String> },
 }
 
-fn run() -> Result<ExitCode, Box<dyn std::error::Error>> {
-    let (mut parser, mut url) = (lexopt::Parser::from_args(std::env::args_os().skip(2)), None);
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => {
-                print!("{HELP}");
-                return Ok(ExitCode::SUCCESS);
-            }
-            Long("serve") => return Ok(service::serve()),
-            Long("postgres") => url = Some(parser.value()?.string()?),
-            _ => return Err(arg.unexpected().into()),
+fn parse(args: &mut Args) -> Result<Task, Usage> {
+    let mut postgres = None;
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--serve" => return Ok(Task::Serve),
+            "--postgres" => postgres = Some(args.value()?),
+            _ => return Err(args.unexpected()),
         }
     }
-    let (rows, mut code) = (measure(url.as_deref())?, ExitCode::SUCCESS);
+    Ok(Task::Run { postgres })
+}
+
+pub(crate) fn main() -> ExitCode {
+    match PROGRAM.parse(parse) {
+        Task::Serve => service::serve(),
+        Task::Run { postgres } => PROGRAM.finish(report(postgres.as_deref())),
+    }
+}
+
+fn report(url: Option<&str>) -> io::Result<ExitCode> {
+    let (rows, mut code) = (measure(url)?, ExitCode::SUCCESS);
     println!("| Measurement | MB | Gate |\n|---|---|---|");
     for (name, value, gate) in rows {
         let shown = gate.map(|gate| format!("{gate:.1}")).unwrap_or_default();

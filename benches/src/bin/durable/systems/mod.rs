@@ -50,10 +50,6 @@ impl System {
         }
     }
 
-    pub(crate) fn by_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|system| system.name() == name)
-    }
-
     fn is_peer(self) -> bool {
         !matches!(self, Self::File | Self::GrowingFile | Self::Treewarden)
     }

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Instant;
 
+use treewarden_bench_support::memory;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
@@ -84,7 +85,7 @@ async fn read(job: &Job) -> Outcome<Vec<Figure>> {
     if let (Some(before), Some(after)) = (before, load::processor_ms("self")) {
         figures.push((Unit::ProcessorTime, after - before));
     }
-    let memory = crate::memory::peak_resident_bytes();
+    let memory = memory::peak_resident_bytes();
     figures.push((Unit::PeakMemory, memory as f64 / 1e6));
     check.end(job.count)?;
     store.close().await?;

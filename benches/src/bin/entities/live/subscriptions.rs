@@ -9,10 +9,10 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use treewarden::app::{Subscribe, SubscriptionError};
 use treewarden::runtime::Failure;
+use treewarden_bench_support::memory::bytes_in;
 
 use super::{AuctionClient, Node, Report, Sizes, median, start, stop};
 use crate::cluster::data_directory;
-use crate::memory::bytes_in;
 
 /// The numbers of bids with one subscriber, and with all.
 const BIDS: (usize, usize) = (300, 20);

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use serde_json::json;
+use treewarden_bench_support::memory;
 
 use super::{repeat, systems};
 use crate::arena::{Act, Arena};
 use crate::cli::Plan;
 use crate::measure::{Figures, traffic};
-use crate::memory;
 use crate::systems::System;
 
 const LASTS: Duration = Duration::from_secs(120);

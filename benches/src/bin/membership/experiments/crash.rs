@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::json;
+use treewarden_bench_support::memory;
 use treewarden_cluster::membership::Rng;
 
 use super::{repeat, systems};
 use crate::arena::{Act, Arena, TOLD_FROM};
 use crate::cli::Plan;
 use crate::measure::traffic;
-use crate::memory;
 use crate::systems::System;
 
 /// Until when everybody has to know.

@@ -9,10 +9,10 @@ use std::str::FromStr;
 use std::time::Instant;
 
 use serde_json::{Value, json};
+use treewarden_bench_support::memory;
 
 use crate::cli::Plan;
 use crate::measure::Figures;
-use crate::memory;
 use crate::systems::System;
 
 /// Which experiment.

@@ -7,11 +7,16 @@ mod service;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use lexopt::prelude::*;
 use treewarden::prelude::Failure;
+use treewarden_bench_support::{Args, Program, Usage};
 
 use self::measure::{Load, Work};
 use self::service::Service;
+
+const PROGRAM: Program = Program {
+    name: "overload app",
+    help: HELP,
+};
 
 const HELP: &str = "\
 overload app: goodput and recovery of overloaded durable entities, through App::run
@@ -37,14 +42,12 @@ struct Plan {
 }
 
 enum Command {
-    Help,
     /// Runs one process of the service.
     Serve,
     Run(Plan),
 }
 
-fn parse() -> Result<Command, lexopt::Error> {
-    let mut parser = lexopt::Parser::from_args(std::env::args_os().skip(2));
+fn parse(args: &mut Args) -> Result<Command, Usage> {
     let mut plan = Plan {
         nodes: vec![1, 3],
         works: vec![Work::Wait, Work::Compute],
@@ -52,56 +55,30 @@ fn parse() -> Result<Command, lexopt::Error> {
         seconds: 10,
         port: 21400,
     };
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Short('h') | Long("help") => return Ok(Command::Help),
-            Long("serve") => return Ok(Command::Serve),
-            Long("nodes") => {
-                let wanted: u16 = parser.value()?.parse()?;
-                plan.nodes.retain(|nodes| *nodes == wanted);
-            }
-            Long("work") => {
-                let wanted = parser.value()?.string()?;
-                plan.works.retain(|work| work.name() == wanted);
-            }
-            Long("millis") => plan.millis = parser.value()?.parse()?,
-            Long("seconds") => plan.seconds = parser.value()?.parse()?,
-            Long("port") => plan.port = parser.value()?.parse()?,
-            _ => return Err(arg.unexpected()),
+    while let Some(arg) = args.next_arg()? {
+        match arg.as_str() {
+            "--serve" => return Ok(Command::Serve),
+            "--nodes" => plan.nodes = vec![args.one_of(&[1, 3], |nodes| nodes)?],
+            "--work" => plan.works = vec![args.one_of(&[Work::Wait, Work::Compute], Work::name)?],
+            "--millis" => plan.millis = args.within(5..=500)?,
+            "--seconds" => plan.seconds = args.within(1..=600)?,
+            "--port" => plan.port = args.within(1024..=65_499)?,
+            _ => return Err(args.unexpected()),
         }
     }
-    let problem = match plan.port {
-        ..1024 | 65_500.. => "--port is between 1024 and 65499",
-        _ if plan.nodes.is_empty() => "--nodes is 1 or 3",
-        _ if plan.works.is_empty() => "--work is wait or compute",
-        _ if !(5..=500).contains(&plan.millis) => "--millis is between 5 and 500",
-        _ if !(1..=600).contains(&plan.seconds) => "--seconds is between 1 and 600",
-        _ => return Ok(Command::Run(plan)),
-    };
-    Err(problem.into())
+    Ok(Command::Run(plan))
 }
 
 #[tokio::main]
 pub(crate) async fn main() -> ExitCode {
-    let (error, code) = match parse() {
-        Ok(Command::Serve) => return service::serve().await,
-        Ok(Command::Help) => {
-            print!("{HELP}");
-            return ExitCode::SUCCESS;
-        }
-        Ok(Command::Run(plan)) => match run(&plan).await {
-            Ok(0) => return ExitCode::SUCCESS,
-            Ok(rows) => (format!("rows that miss a gate: {rows}"), 1),
-            Err(error) => (format!("{error:#}"), 1),
-        },
-        Err(error) => (error.to_string(), 2),
-    };
-    eprintln!("overload app: {error}");
-    ExitCode::from(code)
+    match PROGRAM.parse(parse) {
+        Command::Serve => service::serve().await,
+        Command::Run(plan) => PROGRAM.finish(run(&plan).await),
+    }
 }
 
-/// Prints the results, and returns the number of rows that miss a gate.
-async fn run(plan: &Plan) -> Result<usize, Failure> {
+/// Prints the results, and fails if a row misses a gate.
+async fn run(plan: &Plan) -> Result<(), Failure> {
     println!("{}", measure::HEADER);
     let mut missed = 0;
     for &nodes in &plan.nodes {
@@ -125,5 +102,8 @@ async fn run(plan: &Plan) -> Result<usize, Failure> {
             }
         }
     }
-    Ok(missed)
+    match missed {
+        0 => Ok(()),
+        rows => Err(Failure::msg(format!("rows that miss a gate: {rows}"))),
+    }
 }

@@ -89,10 +89,6 @@ impl System {
         }
     }
 
-    pub(crate) fn from_name(name: &str) -> Option<System> {
-        System::ALL.into_iter().find(|system| system.name() == name)
-    }
-
     pub(crate) fn is_erlang(self) -> bool {
         self.erlang_variant().is_some()
     }

@@ -8,11 +8,12 @@ use ractor_supervisor::{
     ChildSpec, DynamicSupervisor, DynamicSupervisorOptions, Restart, SpawnFn, Supervisor,
     SupervisorArguments, SupervisorOptions, SupervisorStrategy,
 };
+use treewarden_bench_support::memory;
+use treewarden_bench_support::stats::percentile;
 
 use super::ractor::{Doomed, Member};
 use crate::goal::Goal;
 use crate::peer::{Doom, Life, tokio_runtime};
-use crate::stats::percentile;
 use crate::workload::{Measurement, RuntimeKind, Workload};
 
 pub(super) fn measure(
@@ -147,7 +148,7 @@ async fn restart(count: usize) -> Vec<(Workload, f64)> {
 async fn family(count: usize) -> Vec<(Workload, f64)> {
     let (started, all_started) = Goal::grouped(count);
     let (stopped, all_stopped) = Goal::grouped(count);
-    let before = crate::memory::resident_bytes();
+    let before = memory::resident_bytes();
     let start = Instant::now();
     let options = DynamicSupervisorOptions {
         max_children: None,
@@ -172,7 +173,7 @@ async fn family(count: usize) -> Vec<(Workload, f64)> {
     }
     all_started.reached().await;
     let up = start.elapsed();
-    let bytes = crate::memory::resident_bytes().saturating_sub(before);
+    let bytes = memory::resident_bytes().saturating_sub(before);
     let start = Instant::now();
     supervisor.stop(None);
     all_stopped.reached().await;

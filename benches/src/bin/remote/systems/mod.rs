@@ -85,10 +85,6 @@ impl System {
         }
     }
 
-    pub(crate) fn by_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|system| system.flag() == name)
-    }
-
     /// What has to be there before it can be measured.
     ///
     /// # Errors

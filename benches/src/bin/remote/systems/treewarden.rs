@@ -9,6 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
+use treewarden_bench_support::memory;
 use treewarden_certs::{Authority, Issued};
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};
 use treewarden_cluster::remote::{
@@ -48,7 +49,7 @@ impl Actor for Sink {
             Msg::Take(_) => self.0 += 1,
             Msg::Echo(bytes, reply) => reply.send(bytes),
             Msg::Count(reply) => reply.send(self.0),
-            Msg::Resident(reply) => reply.send(crate::memory::resident_bytes()),
+            Msg::Resident(reply) => reply.send(memory::resident_bytes()),
         }
         Ok(())
     }
@@ -225,7 +226,7 @@ impl Client for Connected {
     fn resident_bytes(&self) -> Fut<'_, (u64, u64)> {
         Box::pin(async move {
             let theirs = self.sink.ask(Msg::Resident).await.expect(FAILED);
-            (crate::memory::resident_bytes(), theirs)
+            (memory::resident_bytes(), theirs)
         })
     }
 

@@ -1,0 +1,11 @@
+//! The code that all benchmark programs share. This crate is not published.
+
+mod args;
+mod json;
+pub mod memory;
+mod program;
+pub mod stats;
+
+pub use args::{Args, Usage};
+pub use json::JsonFile;
+pub use program::Program;
