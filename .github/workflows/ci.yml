@@ -17,7 +17,29 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # The nightly steps together exceed the time limit of one job, so each gets its own.
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      checks: ${{ steps.list.outputs.checks }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          checks=run
+          case $GITHUB_EVENT_NAME in
+            schedule | workflow_dispatch) checks+=" $(.ci/nightly --list | xargs)" ;;
+          esac
+          echo "checks=$(jq -Rc 'split(" ")' <<<"$checks")" >>"$GITHUB_OUTPUT"
+
   checks:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        check: ${{ fromJSON(needs.plan.outputs.checks) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
@@ -26,7 +48,7 @@ jobs:
       # Some tests create network namespaces, and some expect orphaned processes to be reaped.
       options: --privileged --init
     env:
-      NIGHTLY: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+      CHECK: ${{ matrix.check }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -46,14 +68,17 @@ jobs:
           init-shell: none
 
       - run: .ci/run
+        if: matrix.check == 'run'
 
-      - name: Install the tools of the nightly checks
-        if: env.NIGHTLY == 'true'
+      - name: Install the tools of the nightly step
+        if: matrix.check != 'run'
         run: |
-          apt-get update -qq
-          apt-get install -y -qq --no-install-recommends serf
-          rustup toolchain install nightly --profile minimal --component miri,rust-src
-          cargo install --locked cargo-fuzz
+          .ci/install
+          case $CHECK in
+            serf) apt-get install -y -qq --no-install-recommends serf ;;
+            miri) rustup toolchain install nightly --profile minimal --component miri,rust-src ;;
+            fuzz) rustup toolchain install nightly --profile minimal && cargo install --locked cargo-fuzz ;;
+          esac
 
-      - run: .ci/nightly
-        if: env.NIGHTLY == 'true'
+      - run: .ci/nightly "$CHECK"
+        if: matrix.check != 'run'
