@@ -7,6 +7,7 @@ mod cluster_wordcount;
 mod consensus;
 mod examples;
 mod fuzz_corpus;
+mod http;
 mod http_shutdown;
 mod manual;
 mod membership_notices;

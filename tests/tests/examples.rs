@@ -1,15 +1,13 @@
 //! The short examples, run as a user runs them.
 #![cfg(target_os = "linux")]
 
-use std::{
-    io::{Read, Write},
-    net::TcpStream,
-    thread,
-};
+use std::{net::TcpStream, thread};
 
 use treewarden_cli::certs::{self, Plan};
 use treewarden_test_support::{temp_dir, until_blocking};
 use treewarden_tests::processes::Run;
+
+use crate::http::request;
 
 #[test]
 fn hello_counts_on_after_a_crash() {
@@ -41,18 +39,6 @@ fn placed_actors_outlive_the_death_and_the_leave_of_their_nodes() {
          a is gone: hello from b, hello from c\n\
          c is drained, 0 left there: hello from b, hello from d\n"
     );
-}
-
-/// One request to a web service; the whole answer.
-fn request(address: &str, request: &str) -> std::io::Result<String> {
-    let mut stream = TcpStream::connect(address)?;
-    write!(
-        stream,
-        "{request} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n"
-    )?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer)?;
-    Ok(answer)
 }
 
 #[test]

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,6 +17,8 @@ use serde_json::{Value, json};
 use treewarden_base::sync::MutexExt;
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{TempDir, free_port, soak, temp_dir, until_blocking};
+
+use crate::http;
 
 const ORDERS: &str = env!("CARGO_BIN_EXE_orders");
 const COUNTER: &str = env!("CARGO_BIN_EXE_counter_example");
@@ -197,12 +198,9 @@ impl Client {
 }
 
 fn attempt(port: u16, request: &str) -> Option<(u16, Value)> {
-    let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
-    stream.write_all(request.as_bytes()).ok()?;
-    let mut response = String::new();
-    stream.read_to_string(&mut response).ok()?;
+    let response = http::exchange(port, request).ok()?;
     let (head, body) = response.split_once("\r\n\r\n")?;
-    let status = head.split(' ').nth(1)?.parse().ok()?;
+    let status = http::status(head)?;
     Some((status, serde_json::from_str(body).unwrap_or_default()))
 }
 

@@ -1,13 +1,13 @@
 //! The order service, run as its users run it.
 #![cfg(target_os = "linux")]
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::thread;
 
 use treewarden_test_support::soak;
 use treewarden_test_support::until_blocking;
 use treewarden_tests::processes::Run;
+
+use crate::http;
 
 struct Shop {
     run: Run,
@@ -64,17 +64,9 @@ impl Shop {
 }
 
 fn ask(address: &str, request: &str) -> Answer {
-    let mut stream = TcpStream::connect(address).expect("it takes connections");
-    let head = "HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
-    write!(stream, "{request} {head}").expect("it reads");
-    let mut text = String::new();
-    stream.read_to_string(&mut text).expect("it answers");
-    let status = text
-        .split(' ')
-        .nth(1)
-        .and_then(|status| status.parse().ok());
+    let text = http::request(address, request).expect("the service responds");
     Answer {
-        status: status.unwrap_or_else(|| panic!("no status in {text:?}")),
+        status: http::status(&text).unwrap_or_else(|| panic!("no status in {text:?}")),
         text,
     }
 }

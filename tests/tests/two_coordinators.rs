@@ -2,15 +2,14 @@
 #![cfg(target_os = "linux")]
 
 use std::fs;
-use std::io::{Read, Write};
-use std::net::TcpStream;
-use std::time::Duration;
 
 use serde_json::Value;
 use treewarden_test_support::{free_port, skip, temp_dir, until_blocking, write_file};
 use treewarden_tests::processes::{Run, survivors};
 
 use treewarden_test_support::process::{Process, installed, quoted};
+
+use crate::http;
 
 fn only_the_higher_token_commits(lease: &str) {
     let scratch = temp_dir();
@@ -57,15 +56,8 @@ fn the_same_holds_without_a_lease_as_long_as_clocks_are_right() {
 
 /// Its port is open before its only member leads.
 fn is_healthy(port: u16) -> bool {
-    let ask = || {
-        let mut stream = TcpStream::connect(("127.0.0.1", port))?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-        stream.write_all(b"GET /health HTTP/1.0\r\n\r\n")?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
-        std::io::Result::Ok(answer)
-    };
-    ask().is_ok_and(|answer| answer.contains(r#""health":"true""#))
+    http::request(("127.0.0.1", port), "GET /health")
+        .is_ok_and(|answer| answer.contains(r#""health":"true""#))
 }
 
 #[test]

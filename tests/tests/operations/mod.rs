@@ -9,12 +9,12 @@ mod nodes;
 mod s3;
 
 use std::fs::{self, File};
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use treewarden_test_support::{DEADLINE, free_port, until_blocking};
+
+use crate::http::exchange;
 
 type Variables = Vec<(&'static str, String)>;
 
@@ -99,13 +99,6 @@ impl Drop for Counter {
             println!("{}:\n{log}", self.log.display());
         }
     }
-}
-
-fn exchange(port: u16, request: &str) -> std::io::Result<String> {
-    let (mut stream, mut response) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
-    stream.set_read_timeout(Some(DEADLINE))?;
-    stream.write_all(request.as_bytes())?;
-    stream.read_to_string(&mut response).map(|_| response)
 }
 
 /// Runs the command, and returns its exit code and its output.
