@@ -8,7 +8,7 @@ use treewarden::runtime::Failure;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
 
 use super::bank::{ACCOUNTS, Bank, REVIEW};
-use super::clients::Clients;
+use super::clients::{Clients, problems};
 use super::eventually;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -77,6 +77,9 @@ pub(super) async fn survive_a_lasting_fault(cluster: &mut TestCluster<Bank>) {
         cluster.inject(faulty, fault);
     }
     sleep(LASTING).await;
+    if cluster.database().is_none() {
+        check_disk_report(cluster, faulty, fault).await;
+    }
     eventually("the healthy nodes serve every account", async || {
         for node in cluster.running().into_iter().filter(|&node| node != faulty) {
             for key in 0..ACCOUNTS as u32 {
@@ -94,4 +97,22 @@ pub(super) async fn survive_a_lasting_fault(cluster: &mut TestCluster<Bank>) {
     .await;
     cluster.repair(faulty).await.unwrap();
     cluster.ready().await;
+}
+
+/// The failing calls alone make a node unhealthy, but the operator also needs their cause.
+async fn check_disk_report(cluster: &TestCluster<Bank>, node: usize, fault: NodeFault) {
+    let reason = match fault {
+        NodeFault::DiskFull => "the disk is full",
+        NodeFault::DiskHangs => "the disk hangs",
+        NodeFault::DiskFails => "the disk returns errors",
+        _ => return,
+    };
+    eventually(&format!("node {node} reports that {reason}"), async || {
+        let problems = problems(cluster.system(node));
+        match problems.iter().any(|it| it.reason == reason) {
+            true => Ok(()),
+            false => Err(Failure::msg(format!("it reports {problems:?}"))),
+        }
+    })
+    .await;
 }

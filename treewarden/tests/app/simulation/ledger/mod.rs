@@ -5,7 +5,8 @@
 //! - Half of the runs upgrade their formats during the faults.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
-//! - Health: a node reports each long outage, and all reports clear afterwards.
+//! - Health: a node reports each long outage and each lasting disk fault, and all reports clear
+//!   afterwards.
 
 mod bank;
 mod clients;
