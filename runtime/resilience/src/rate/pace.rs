@@ -42,7 +42,8 @@ impl Pace {
         self.own_ns.saturating_add(self.own_length(since_ns))
     }
 
-    /// When its clock will say so.
+    /// Returns the real time at which the paced clock reaches `own_ns`.
+    #[cfg(any(feature = "tokio", test))]
     pub(super) fn time(&self, own_ns: u64) -> u64 {
         let since_ns = self.length(own_ns.saturating_sub(self.own_ns));
         self.since_ns.saturating_add(since_ns)
