@@ -9,5 +9,9 @@ use my_durable_service::{Shop, http};
 #[tokio::main]
 async fn main() -> ExitCode {
     // The name is stored with the data, so keep it if you rename the package.
-    App::run("my-service", async |app| Ok(http::routes(Shop::new(app)?))).await
+    App::run("my-service", async |app| {
+        let shop = Shop::new(app)?;
+        Ok(http::routes(shop))
+    })
+    .await
 }
