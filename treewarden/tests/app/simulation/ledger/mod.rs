@@ -148,7 +148,20 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             "the backup has other transfers"
         );
     }
-    check_distant_timers(&mut restored).await;
+    check_clock_jump(&mut restored).await;
+}
+
+/// A clock jump of many years fires the distant timers, but expires no idempotency key.
+async fn check_clock_jump(cluster: &mut TestCluster<Bank>) {
+    /// A node that has just started checks the age of its keys within this time.
+    const EXPIRY_CHECK: Duration = Duration::from_secs(40);
+    let tally = cluster.node(0).tallies.of(0);
+    let count = async || tally.count().idempotency_key("clock jump").await.unwrap();
+    let first = count().await;
+    sleep(EXPIRY_CHECK).await;
+    check_distant_timers(cluster).await;
+    sleep(EXPIRY_CHECK).await;
+    assert_eq!(count().await, first, "a clock jump has expired a key");
 }
 
 /// Sets the clocks past all distant timers, of which exactly one must fire for each transfer.
