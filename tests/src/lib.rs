@@ -8,8 +8,7 @@ pub mod fuzzing;
 pub mod nodes;
 pub mod processes;
 pub mod samples;
-pub mod sim;
-pub mod supervision;
 pub mod voters;
 
+pub use treewarden_test_simulators::{sim, supervision};
 pub use treewarden_wordcount::netns;

@@ -6,23 +6,23 @@
 //! scaled down to milliseconds.
 //!
 //! ```text
-//! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-tests --test all otp_differential
+//! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-test-simulators --test all otp_differential
 //! ```
 //!
 //! Where `erl` is missing, traces that were recorded from the real thing are replayed (`tests/otp/recorded.txt`;
 //! written anew by `TREEWARDEN_BLESS=1`).
 //!
-//! That mistakes are found is tested with [planted bugs](../planted/run).
+//! That mistakes are found is tested with [planted bugs](../../planted/run).
 //!
-//! The differences that are meant are listed at [`treewarden_tests::supervision`].
+//! The differences that are meant are listed at [`treewarden_test_simulators::supervision`].
 
 use std::fmt::Write as _;
 use std::path::Path;
 
+use treewarden_test_simulators::supervision::{difference, generate, machine, otp};
 use treewarden_test_support::skip;
-use treewarden_tests::supervision::{difference, generate, machine, otp};
 
-const RECORDED: &str = "otp/recorded.txt";
+const RECORDED: &str = "../otp/recorded.txt";
 const RECORDED_SCRIPTS: u64 = 150;
 
 fn number_from_environment(name: &str, default: u64) -> u64 {

@@ -19,9 +19,18 @@ pub fn formed(nodes: usize, seed: u64) -> World {
 
 /// The same with other settings.
 pub fn formed_with(membership: Config, nodes: usize, seed: u64) -> World {
+    form(membership, SECOND, nodes, seed)
+}
+
+/// Like [`formed`], but the partition policy waits a day before it downs a member.
+pub fn formed_without_downing(nodes: usize, seed: u64) -> World {
+    form(Config::local(), SECOND * 24 * 3600, nodes, seed)
+}
+
+fn form(membership: Config, stable_after: Duration, nodes: usize, seed: u64) -> World {
     let config = WorldConfig {
         membership,
-        stable_after: SECOND,
+        stable_after,
         policy: keep_majority,
         nodes,
         seeds: 2,

@@ -4,9 +4,14 @@
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
+use treewarden_cluster::membership::Event;
+use treewarden_test_simulators::sim::formed::{
+    accused, formed_without_downing, run_for, run_until_true, told,
+};
+use treewarden_test_simulators::sim::{Fault, Scenario};
 use treewarden_test_support::soak;
-use treewarden_tests::sim::Scenario;
 
 #[test]
 fn every_live_node_ends_with_the_true_view() {
@@ -14,10 +19,7 @@ fn every_live_node_ends_with_the_true_view() {
     let (first, count) = (seeds.start, seeds.end - seeds.start);
     let next = AtomicU64::new(first);
     let failures = Mutex::new(Vec::new());
-    let (steps, slowest) = (
-        AtomicU64::new(0),
-        Mutex::new((std::time::Duration::ZERO, 0)),
-    );
+    let (steps, slowest) = (AtomicU64::new(0), Mutex::new((Duration::ZERO, 0)));
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..threads {
@@ -58,6 +60,24 @@ fn histories_that_once_did_not_come_to_rest_do() {
         if let Err(report) = Scenario::from_seed(seed).run() {
             panic!("{report}");
         }
+    }
+}
+
+/// In the random histories one side goes down, and its attempts to rejoin heal the partition. Here
+/// only the periodic contact with unreachable members can heal it.
+#[test]
+fn partition_heals_when_neither_side_went_down() {
+    for seed in 0..soak(4, 20) {
+        let mut world = formed_without_downing(5, seed);
+        let split_at = world.now();
+        world.commit(Fault::split(&[0, 1], &[2, 3, 4]));
+        run_for(&mut world, Duration::from_secs(120));
+        let went_down = |event: &Event| matches!(event, Event::SelfDown { .. });
+        assert_eq!(told(&world, split_at, went_down), [], "seed {seed}");
+        assert_ne!(told(&world, split_at, accused), [], "seed {seed}");
+
+        world.commit(Fault::Heal);
+        run_until_true(&mut world, Duration::from_secs(10));
     }
 }
 
