@@ -9,6 +9,7 @@ mod examples;
 mod fuzz_corpus;
 mod http;
 mod http_shutdown;
+mod manifests;
 mod manual;
 mod membership_notices;
 mod membership_scale;
