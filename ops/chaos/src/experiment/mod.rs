@@ -7,6 +7,7 @@
 
 mod condition;
 mod file;
+mod history;
 mod kept;
 mod machine;
 mod markdown;

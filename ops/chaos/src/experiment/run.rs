@@ -12,6 +12,7 @@ use treewarden_operate::alerts::{Evaluator, Expr, Needs, series};
 
 use super::{
     Experiment,
+    history::History,
     machine::{Command, Machine, Phase, Seen, Terms, rounded},
     report::{FaultReport, MeasureReport, Moment, Report, Spread},
     service::{Looked, Told},
@@ -147,8 +148,8 @@ struct Run<'e> {
     begun_at: SystemTime,
     machine: Machine,
     evaluator: Evaluator,
-    /// The last event that was seen of each node.
-    last_events: Vec<u64>,
+    /// The events that were seen on each node.
+    histories: Vec<History>,
     faults: Vec<FaultReport>,
     measures: Vec<MeasureReport>,
     /// How often faults were felt when each began; `None`: it has not.
@@ -163,7 +164,7 @@ struct Run<'e> {
 impl<'e> Run<'e> {
     fn begin(experiment: &'e Experiment, by: &str) -> Result<Self, RunError> {
         let mut evaluator = Evaluator::new(Vec::new(), Needs::Cluster).keep(RANGE_MAX);
-        let mut last_events = Vec::new();
+        let mut histories = Vec::new();
         for place in &experiment.nodes {
             let mut looks = 0;
             loop {
@@ -180,7 +181,9 @@ impl<'e> Run<'e> {
                     return Err(RunError::Off { node });
                 }
                 if here.iter().all(|active| *active == 0.0) {
-                    last_events.push(looked.events.first().map_or(0, |event| event.number));
+                    let mut history = History::default();
+                    history.update(looked.events);
+                    histories.push(history);
                     break;
                 }
                 if looks == LOOKS_MAX {
@@ -207,7 +210,7 @@ impl<'e> Run<'e> {
             begun: Instant::now(),
             begun_at: now,
             machine: Machine::new(experiment.terms()),
-            last_events,
+            histories,
             faults: Vec::new(),
             measures: steady.map(measure).collect(),
             felt_before: vec![None; experiment.faults.len()],
@@ -278,20 +281,11 @@ impl<'e> Run<'e> {
         };
         self.evaluator.read(now, Some(name), &looked.metrics);
         self.evaluator.read(now, Some(name), "up 1");
-        let newest = looked.events.first().map_or(0, |event| event.number);
-        let last = &mut self.last_events[number];
-        if newest < *last {
-            // Another process: it counts anew.
-            *last = 0;
+        let changes = self.histories[number].update(looked.events);
+        if looked.has_more {
+            self.events_left_out += changes.skipped;
         }
-        let since = std::mem::replace(last, newest);
-        let mut new: Vec<Told> = looked.events;
-        let oldest = new.last().map_or(0, |event| event.number);
-        if looked.has_more && oldest > since + 1 {
-            self.events_left_out += oldest - since - 1;
-        }
-        new.retain(|event| event.number > since);
-        for event in new.into_iter().rev() {
+        for event in changes.events {
             let is_ours = event.kind.starts_with("fault.") || event.kind.starts_with("action.");
             seen.has_trouble |= event.is_trouble && !is_ours;
             seen.events.push(event.kind.clone());

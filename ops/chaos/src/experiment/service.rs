@@ -18,6 +18,10 @@ pub(super) struct Told {
     pub(super) number: u64,
     /// Milliseconds since 1970, by the clock of the node.
     pub(super) at: u64,
+    /// The time of its latest occurrence.
+    pub(super) last_at: u64,
+    /// How often it has occurred.
+    pub(super) count: u64,
     pub(super) kind: String,
     pub(super) path: String,
     pub(super) text: String,
@@ -83,6 +87,8 @@ fn told_of(event: &Value) -> Told {
     Told {
         number: event["number"].as_u64().unwrap_or(0),
         at: event["at"].as_u64().unwrap_or(0),
+        last_at: event["last"].as_u64().unwrap_or(0),
+        count: event["count"].as_u64().unwrap_or(1),
         kind: text("kind"),
         path: text("path"),
         text: text("text"),
