@@ -6,11 +6,13 @@
 //! Lock order: a ledger, and then the holds.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, OnceCell, mpsc, watch};
 use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::is_same_opening;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
@@ -71,8 +73,35 @@ pub(crate) struct Holds {
     saved: Mutex<Option<(Stored, u64)>>,
 }
 
+/// The holds that are in use, one for each range and opening of its store.
+///
+/// A trial or a request for a slot can outlive the other state of its range. A second copy of the
+/// holds would count that trial as a crash, and overwrite the changes of the first copy.
+#[derive(Default)]
+pub(super) struct OpenHolds(std::sync::Mutex<BTreeMap<Range, Vec<Weak<Holds>>>>);
+
+impl OpenHolds {
+    pub(super) fn get(
+        &self,
+        range: Range,
+        store: &Store,
+        quarantine: &Arc<Quarantine>,
+    ) -> Arc<Holds> {
+        let mut ranges = self.0.locked();
+        let open = ranges.entry(range).or_default();
+        open.retain(|holds| holds.strong_count() > 0);
+        let mut live = open.iter().filter_map(Weak::upgrade);
+        if let Some(holds) = live.find(|it| is_same_opening(it.journal.store(), store)) {
+            return holds;
+        }
+        let holds = Holds::new(range, store, quarantine.clone());
+        open.push(Arc::downgrade(&holds));
+        holds
+    }
+}
+
 impl Holds {
-    pub(super) fn new(range: Range, store: &Store, quarantine: Arc<Quarantine>) -> Arc<Self> {
+    fn new(range: Range, store: &Store, quarantine: Arc<Quarantine>) -> Arc<Self> {
         Arc::new(Self {
             range,
             quarantine,
@@ -142,5 +171,33 @@ impl Holds {
         }
         *saved = Some((stored, changes));
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_persistence::storage::SimulatedDisk;
+
+    use super::*;
+    use crate::messaging::Messaging;
+    use crate::messaging::quarantine::Suspicion;
+
+    #[tokio::test]
+    async fn trial_that_starts_before_the_worker_of_its_range_is_not_a_crash() {
+        let store = Store::open(SimulatedDisk::seeded(1).storage())
+            .await
+            .unwrap();
+        let messaging = Messaging::new(&Default::default(), Default::default(), Weak::new(), false);
+        let early = messaging.range(Range(0), &store).holds.clone();
+        early.load().await.unwrap();
+        let trial = early
+            .admit(|| Subject::recovery("probes/a"), Suspicion::Interrupted)
+            .await;
+        assert!(trial.is_ok());
+
+        let state = messaging.range(Range(0), &store);
+        state.holds.load().await.unwrap();
+        assert_eq!(state.holds.read(|it| it.stored.suspects.len()), 1);
+        assert_eq!(state.holds.read(|it| it.suspects().count()), 0);
     }
 }

@@ -98,7 +98,7 @@ impl RangeState {
         let keys = Followed::new(journal(records::KEYS), Keys::new(messaging.keys.clone()));
         Self {
             range,
-            holds: Holds::new(range, store, messaging.quarantine.clone()),
+            holds: messaging.holds.get(range, store, &messaging.quarantine),
             store: store.clone(),
             messages: ledger(Kind::Messages),
             distant: Distant::new(range, &timers),
