@@ -52,6 +52,9 @@ pub(super) struct Quarantine {
     long_turn: Arc<tokio::sync::Semaphore>,
     /// The target of the suspect that has the turn.
     turn_of: Mutex<Weak<String>>,
+    /// The targets of the suspects that still run after a short turn, each with the time at which a
+    /// full turn would end.
+    overruns: Mutex<Vec<(Weak<String>, Instant)>>,
     cluster: OnceLock<Weak<dyn Peers>>,
     notices: Mutex<Vec<(Instant, Range, Suspect)>>,
 }
@@ -66,6 +69,7 @@ impl Quarantine {
             turn: Arc::default(),
             long_turn: Arc::new(tokio::sync::Semaphore::new(LONG_TURN_SHARES as usize)),
             turn_of: Mutex::default(),
+            overruns: Mutex::default(),
             cluster: OnceLock::new(),
             notices: Mutex::default(),
         })

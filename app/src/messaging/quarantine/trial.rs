@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::{Instant, timeout, timeout_at};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
-use super::turn::{TURN_MAX, Turn};
+use super::turn::{TAKEN, TURN_MAX, Turn};
 use super::{LONG_TURN_SHARES, Subject, Suspect};
 use crate::App;
 use crate::messaging::drain::{Busy, Phase};
@@ -201,6 +201,11 @@ impl Holds {
         let mut turn = None;
         if needs_turn && !self.is_part_of_a_turn(subject) {
             turn = Some(Turn::take(&self.quarantine, subject).await?);
+            // The crash that quarantines work must be its own.
+            if record.is_quarantined() && self.quarantine.has_overrun_beside(subject) {
+                Turn::end(turn).await;
+                return Err(TAKEN.into());
+            }
         }
         let busy = self.quarantine.drain.recording();
         if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
@@ -238,6 +243,7 @@ impl Holds {
         mut turn: Option<Turn>,
         _held: (Busy, Option<OwnedSemaphorePermit>),
     ) {
+        let full_turn_end = Instant::now() + TURN_MAX;
         let excuse_at = Instant::now() + ACTIVITY_TRIAL;
         let mut ended = std::pin::pin!(async {
             tokio::select! {
@@ -256,6 +262,7 @@ impl Holds {
         let has_survived = match timeout(alone, &mut ended).await {
             Ok(has_survived) => has_survived,
             Err(_) => {
+                let _overrun = self.quarantine.overrun(&record.subject, full_turn_end);
                 Turn::end(turn.take()).await;
                 match timeout_at(excuse_at, &mut ended).await {
                     Ok(has_survived) => has_survived,

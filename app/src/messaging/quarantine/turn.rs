@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::sync::OwnedMutexGuard;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 
@@ -60,5 +60,25 @@ impl Turn {
             // Otherwise the lease expires.
             let _ = timeout(REQUEST_TIMEOUT, cluster.release(*token)).await;
         }
+    }
+}
+
+impl Quarantine {
+    /// Records that `subject` runs beyond its turn, until `until` or until the result is dropped.
+    pub(super) fn overrun(&self, subject: &Subject, until: Instant) -> Arc<String> {
+        let (target, mut overruns) = (Arc::new(subject.target.clone()), self.overruns.locked());
+        overruns.retain(|(_, until)| Instant::now() < *until);
+        overruns.push((Arc::downgrade(&target), until));
+        target
+    }
+
+    /// Returns whether another suspect runs beyond its turn, and may still kill the process. A
+    /// recovery ignores the commands of its own entity, because they wait for it.
+    pub(super) fn has_overrun_beside(&self, subject: &Subject) -> bool {
+        let overruns = self.overruns.locked();
+        let current = overruns.iter().filter(|(_, until)| Instant::now() < *until);
+        current
+            .filter_map(|(target, _)| target.upgrade())
+            .any(|target| !subject.is_recovery() || *target != subject.target)
     }
 }

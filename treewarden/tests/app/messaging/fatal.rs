@@ -1,17 +1,18 @@
 //! Work that kills its process. Each test runs itself again as the processes of an app.
 
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::OnceLock;
 
 use treewarden::app::{Admin, CallError, View};
 use treewarden::cluster::NodeConfig;
 use treewarden::cluster::node::{ConsensusSettings, Key};
 use treewarden::supervisor::{Supervisor, Tree};
-use treewarden_test_support::{free_port, temp_dir, this_test, until_async, until_some};
+use treewarden_test_support::{DEADLINE, free_port, temp_dir, this_test, until_async, until_some};
 
 use super::activities::{Outside, Task, activity};
 use super::*;
+use crate::app::simulate_small;
 
 const ARGUMENTS: &str = "TREEWARDEN_TEST_FATAL";
 /// The exit code of a process that ends without a signal, as if it was killed for its memory.
@@ -72,6 +73,15 @@ impl Process {
         let text = std::env::var(ARGUMENTS).ok()?;
         let (dir, words) = text.split_once('\n')?;
         Some((dir.into(), words.split(' ').map(Into::into).collect()))
+    }
+
+    /// Waits longer than the process does, so that its log names a condition that was never met.
+    async fn exit(&mut self) -> Option<ExitStatus> {
+        let start = std::time::Instant::now();
+        while !self.has_ended() && start.elapsed() < 2 * DEADLINE {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        self.0.try_wait().unwrap()
     }
 
     fn has_ended(&mut self) -> bool {
@@ -189,8 +199,13 @@ async fn expect_quarantined(app: &Service, kind: &str) {
         _ => 1.0,
     };
     until("only the fatal work is left", || {
-        metric(&app.system, "app_quarantined", "") == 1.0
-            && metric(&app.system, "app_queue_pending", "") == left
+        let quarantined = metric(&app.system, "app_quarantined", "");
+        assert!(
+            quarantined <= 1.0,
+            "{:?}",
+            problem(&app.system, "quarantine")
+        );
+        quarantined == 1.0 && metric(&app.system, "app_queue_pending", "") == left
     })
     .await;
     let target = match kind {
@@ -242,7 +257,8 @@ async fn check_crash_loops(kinds: &[&str], aborts: bool, crashes_max: usize) {
         let dir = temp_dir();
         let survives = async |life| {
             let mut process = Process::start(dir.path(), &format!("{kind} {life}"));
-            let status = until_some("the exit", async || process.0.try_wait().unwrap()).await;
+            let status = process.exit().await;
+            let status = status.unwrap_or_else(|| panic!("{kind} {life} hangs"));
             let is_expected = matches!(status.code(), None | Some(0 | KILLED));
             assert!(is_expected, "{kind} {life}: {}", read(dir.path(), "log"));
             status.success()
@@ -390,4 +406,41 @@ async fn timeout_does_not_clear_a_suspect_whose_handler_still_runs() {
         crash(&mut app).await;
     }
     until("the quarantine", || is_quarantined(&app)).await;
+}
+
+#[test]
+fn slow_death_does_not_quarantine_other_work_that_has_more_crashes() {
+    simulate_small(async || {
+        let (mut app, script) = start().await;
+        script.with(|it| it.held.extend(["innocent".into(), "culprit".into()]));
+        let started = async |text, runs| until(text, || script.runs(text) == runs).await;
+        let switch_innocent = async |app: &Cluster, verb| {
+            operate(app, "deliveries", verb, "entities/probes/b")
+                .await
+                .unwrap();
+        };
+        // The innocent message gets two recorded crashes, and the culprit gets one.
+        act(&app, "a", [send("b", [run("innocent")])]).await;
+        started("innocent", 1).await;
+        crash(&mut app).await;
+        started("innocent", 2).await;
+        act(&app, "a", [send("c", [run("culprit")])]).await;
+        started("culprit", 1).await;
+        crash(&mut app).await;
+        started("innocent", 3).await;
+        started("culprit", 2).await;
+        switch_innocent(&app, "pause").await;
+        crash(&mut app).await;
+
+        // The culprit starts first, and takes a while to kill the process.
+        started("culprit", 3).await;
+        switch_innocent(&app, "resume").await;
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        app.kill(0);
+        script.with(|it| it.held.clear());
+        app.restart(0).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        assert_eq!(problem(app.system(0), "quarantine"), None);
+        until_metric(&app, "app_queue_pending", "", 0).await;
+    });
 }
