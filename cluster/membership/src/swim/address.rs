@@ -1,11 +1,11 @@
-//! One form for every address.
+//! The canonical form of socket addresses.
 //!
-//! A socket of IPv6 that also serves IPv4 names its IPv4 peers `::ffff:10.0.0.1`. Sessions, seeds and records compare addresses, so whatever
-//! comes in is brought into one form, in which IPv4 is IPv4.
+//! A dual-stack IPv6 socket reports an IPv4 peer as `::ffff:10.0.0.1`. Sessions, seeds and records
+//! compare addresses, so every incoming IPv4-mapped address is converted to plain IPv4.
 
 use std::net::SocketAddr;
 
-/// The address as all others write it: IPv4 if it is one that is mapped into IPv6.
+/// Converts an IPv4-mapped IPv6 address to IPv4. Other addresses are returned unchanged.
 pub fn canonical(addr: SocketAddr) -> SocketAddr {
     match addr {
         SocketAddr::V6(v6) => match v6.ip().to_ipv4_mapped() {
@@ -16,7 +16,7 @@ pub fn canonical(addr: SocketAddr) -> SocketAddr {
     }
 }
 
-/// The address as a socket of IPv6 takes it on any system.
+/// Returns the address in a form that an IPv6 socket accepts on every operating system.
 pub fn for_ipv6_socket(addr: SocketAddr) -> SocketAddr {
     match addr {
         SocketAddr::V4(v4) => SocketAddr::from((v4.ip().to_ipv6_mapped(), v4.port())),
@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ipv4_is_ipv4_however_a_socket_names_it() {
+    fn ipv4_mapped_address_is_canonicalized_to_ipv4() {
         let check = |text: &str, expected: &str| {
             let addr = text.parse().unwrap();
             assert_eq!(canonical(addr).to_string(), expected);

@@ -1,17 +1,20 @@
-//! News waiting to be piggybacked, least often sent first, newest first among those.
+//! The queue of updates to piggyback on packets, ordered by fewest transmissions, then newest
+//! first.
 //!
-//! A subject has at most one entry, so the queue is never longer than the table. What is sent is read from the table at that moment; newer
-//! news about the same subject therefore replace older ones and begin anew.
+//! A subject has at most one entry, so the queue is never longer than the table. The content of an
+//! update is read from the table when it is sent. A newer update about the same subject therefore
+//! replaces the older one, and restarts its transmission count.
 //!
-//! Hearing what waits here from somebody else can count like sending it: where everybody knows already, nobody goes on telling (the counters
-//! with feedback of Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
+//! Receiving a queued update from another member can count as a transmission, so that gossip stops
+//! once all members have the update. These are the counters with feedback of Demers et al.,
+//! "Epidemic algorithms for replicated database maintenance", 1987.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::table::RowIndex;
 
-/// Whom news are about.
+/// The member that an update is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     Myself,
@@ -28,14 +31,14 @@ struct Rank {
 struct Entry {
     rank: Rank,
     with_record: bool,
-    /// Nobody waits for it.
+    /// Whether the update has low priority.
     unhurried: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Broadcasts {
     entries: BTreeMap<Subject, Entry>,
-    /// How many of them are unhurried.
+    /// The number of low-priority entries.
     unhurried: usize,
     by_rank: BTreeSet<(Rank, Subject)>,
     next_stamp: u64,
@@ -55,18 +58,21 @@ impl Broadcasts {
         self.by_rank.last().map_or(0, |(rank, _)| rank.transmits)
     }
 
-    /// Queues news; a record that was waiting stays part of them.
+    /// Queues an update. If the replaced entry included the record, the new entry does too.
     pub(super) fn add(&mut self, subject: Subject, with_record: bool) {
         let waiting = self.remove(subject);
         self.put_as_if_sent(subject, 0, with_record || waiting, false);
     }
 
-    /// Queues news of which the first `sent` transmissions count as done. A record that was waiting stays part of them, and then none does.
+    /// Queues an update whose first `sent` transmissions count as done.
+    ///
+    /// If the replaced entry included the record, the new entry keeps it and starts at zero
+    /// instead.
     pub(super) fn add_briefly(&mut self, subject: Subject, sent: u32) {
         self.add_in_part(subject, sent, false);
     }
 
-    /// The same for news that nobody waits for, unless a record was waiting.
+    /// Like `add_briefly`, but with low priority, unless the replaced entry included the record.
     pub(super) fn add_unhurried(&mut self, subject: Subject, sent: u32) {
         self.add_in_part(subject, sent, true);
     }
@@ -78,13 +84,13 @@ impl Broadcasts {
         }
     }
 
-    /// Whether nobody waits for any of these news.
+    /// Returns whether all queued updates have low priority.
     pub(super) fn all_unhurried(&self) -> bool {
         self.unhurried == self.entries.len()
     }
 
-    /// Queues an addition to news that may still be waiting: those go on being sent as often as they would have been, and all of it at
-    /// least as often as by [`add_briefly`](Self::add_briefly).
+    /// Queues an addition to an update that may still be queued. The entry keeps its remaining
+    /// transmissions, and gets at least as many as with [`add_briefly`](Self::add_briefly).
     pub(super) fn add_to(&mut self, subject: Subject, sent: u32, unhurried: bool) {
         let waiting = self.entries.get(&subject).copied();
         let with_record = self.remove(subject);
@@ -113,7 +119,10 @@ impl Broadcasts {
         self.put(subject, entry);
     }
 
-    /// Somebody else tells what waits here. Records, which are rare, are told to the end all the same: who lacks one cannot be reached.
+    /// Counts a queued update as sent once, because another member is also gossiping it.
+    ///
+    /// Entries with a record are rare and get all their transmissions, because a member cannot be
+    /// contacted without its record.
     pub(super) fn heard(&mut self, subject: Subject, transmits_allowed: u32) {
         if self
             .entries
@@ -130,7 +139,7 @@ impl Broadcasts {
         self.by_rank.insert((entry.rank, subject));
     }
 
-    /// Drops an entry; true if a record was waiting in it.
+    /// Removes an entry, and returns whether it included the record.
     pub(super) fn remove(&mut self, subject: Subject) -> bool {
         let Some(entry) = self.entries.remove(&subject) else {
             return false;
@@ -146,7 +155,7 @@ impl Broadcasts {
         self.by_rank.clear();
     }
 
-    /// The first `limit` entries in order, with whether their record goes along.
+    /// Returns the first `limit` entries in order, each with whether to include its record.
     pub(super) fn first(&self, limit: usize) -> Vec<(Subject, bool)> {
         self.by_rank
             .iter()
@@ -162,7 +171,7 @@ impl Broadcasts {
             .collect()
     }
 
-    /// Counts a transmission, the last of `transmits_allowed` of which ends the entry.
+    /// Counts a transmission, and removes the entry after `transmits_allowed` transmissions.
     pub(super) fn sent(&mut self, subject: Subject, transmits_allowed: u32) {
         let Some(entry) = self.entries.get(&subject).copied() else {
             return;
@@ -194,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_others_tell_counts_as_sent_unless_there_is_a_record_to_tell() {
+    fn received_update_counts_as_sent_unless_it_has_a_record() {
         let mut queue = Broadcasts::default();
         queue.add(Subject::Myself, false);
         queue.heard(Subject::Myself, 2);
@@ -208,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn brief_news_are_sent_less_often_unless_a_record_was_waiting() {
+    fn brief_update_is_sent_less_often_unless_it_has_a_record() {
         let mut queue = Broadcasts::default();
         queue.add_briefly(Subject::Myself, 1);
         queue.sent(Subject::Myself, 2);
@@ -220,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn an_addition_does_not_cut_short_what_it_adds_to() {
+    fn addition_keeps_the_remaining_transmissions() {
         let mut queue = Broadcasts::default();
         let left_after = |queue: &mut Broadcasts| {
             queue.add_to(Subject::Myself, 7, false);
@@ -237,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn news_that_nobody_waits_for_are_so_until_others_join_them() {
+    fn low_priority_is_lost_when_merged_with_a_normal_update() {
         let mut queue = Broadcasts::default();
         assert!(queue.all_unhurried());
         queue.add_unhurried(Subject::Myself, 1);
@@ -256,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn newer_news_begin_anew_and_keep_a_waiting_record() {
+    fn newer_update_resets_the_count_and_keeps_the_record() {
         let mut queue = Broadcasts::default();
         queue.add(Subject::Myself, true);
         queue.sent(Subject::Myself, 9);

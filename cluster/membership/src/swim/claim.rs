@@ -1,14 +1,16 @@
-//! What can be said of a boot, and which of two statements wins.
+//! Claims about the state of a boot, and their precedence.
 //!
-//! Statements about one name form a lattice, so that every order of arrival gives the same end:
+//! Claims about one name form a lattice, so the result does not depend on their order of arrival:
 //!
 //! 1. A greater boot beats a smaller one.
 //! 2. For one boot, *down* beats everything and is terminal.
-//! 3. Otherwise the greater incarnation wins. Only the subject itself makes a greater one: that is how it refutes.
-//! 4. At equal incarnations: unreachable beats suspect beats alive (SWIM, section 4.2, with "unreachable" in the place of "confirm").
+//! 3. Otherwise the greater incarnation wins. Only the subject increases its incarnation, which is
+//!    how it refutes a claim.
+//! 4. At equal incarnations, unreachable beats suspect, and suspect beats alive (SWIM, section 4.2,
+//!    with "unreachable" in place of "confirm").
 //!
-//! A member that hears *unreachable* takes it for *suspect* until it has itself given the accused the least time to
-//! refute: otherwise one member with a bad connection could impose its verdict on all.
+//! A member that receives *unreachable* treats it as *suspect* until the minimum suspicion timeout
+//! has passed locally. Otherwise one member with a bad connection could impose its verdict on all.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,6 +1,7 @@
-//! The settings of a machine, three presets, and the formulas that follow the size of the cluster.
+//! The SWIM configuration, three presets, and the formulas that scale with the cluster size.
 //!
-//! All members should have the same settings. Different ones work, but the most impatient member sets the rate of false suspicions.
+//! All members should have the same configuration. Different ones work, but the member with the
+//! shortest timeouts determines the rate of false suspicions.
 
 use std::time::Duration;
 
@@ -306,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_that_do_not_fit_are_named() {
+    fn invalid_config_returns_the_matching_error() {
         let check = |change: fn(&mut Config), expected| {
             let mut config = Config::lan();
             change(&mut config);
@@ -359,7 +360,7 @@ mod tests {
                 "most at {members}: {most:?}"
             );
         };
-        // Suspicions as HashiCorp's LAN defaults give them.
+        // These suspicion timeouts match HashiCorp's LAN defaults.
         check(1, 4, 4.0, 24.0);
         check(10, 5, 4.0, 24.0);
         check(128, 9, 8.4, 50.6);

@@ -1,4 +1,4 @@
-//! What the machine tells its owner.
+//! The outputs of the state machine: datagrams, stream requests, events and counters.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

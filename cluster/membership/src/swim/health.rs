@@ -1,18 +1,19 @@
-//! Local health: how far a member trusts its own eyes (Lifeguard, section IV-A).
+//! Local health: a member's estimate of its own reliability (Lifeguard, section IV-A).
 //!
-//! A counter from 0 (healthy) to a bound. Signs that this process is slow or cut off raise it; a probe that succeeds lowers it. Interval
-//! *and* timeout of probes are multiplied by one more than it, as the paper says.
+//! The counter ranges from 0 (healthy) to a maximum. Signs that this process is slow or cut off
+//! increase it, and a successful probe decreases it. As in the paper, both the probe interval and
+//! the probe timeout are multiplied by the counter plus one.
 
 use std::time::Duration;
 
-/// What moves the counter.
+/// An observation that changes the counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Sign {
     /// A probe was answered.
     ProbeAnswered,
-    /// A probe failed, and `missing` of the asked members did not even send their nack; without anybody to ask, 1.
+    /// A probe failed, and `missing` relays did not send a nack. Without relays, `missing` is 1.
     ProbeFailed { missing: usize },
-    /// Others suspected this member while it lives.
+    /// Another member falsely suspected this member.
     Accused,
     /// Timers were handled much too late.
     Paused,
@@ -76,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn switched_off_it_never_scales() {
+    fn disabled_local_health_never_scales_timeouts() {
         let mut health = LocalHealth::new(3, false);
         health.note(Sign::Accused);
         assert_eq!(health.scale(Duration::from_secs(1)), Duration::from_secs(1));

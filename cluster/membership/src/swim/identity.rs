@@ -1,7 +1,8 @@
-//! Who a member is: a name that stays, and a boot that changes with every process.
+//! The identity of a member: a stable name, and a boot that changes with every process.
 //!
-//! The unit of membership is the pair of both. Of one name only the greatest boot counts: its predecessors are dead by definition, so a
-//! table keeps one row for each name, and a verdict on a boot can never touch its successor.
+//! The unit of membership is the pair of name and boot. Only the greatest boot of a name counts,
+//! and its predecessors are dead by definition. The table therefore keeps one row per name, and a
+//! verdict on a boot never affects its successor.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -15,7 +16,8 @@ use super::metadata::Metadata;
 /// The maximum length of a node name in bytes.
 pub const NAME_BYTES_MAX: usize = 64;
 
-/// The name of a node: 1 to [`NAME_BYTES_MAX`] bytes of UTF-8 without control characters, unique in its cluster.
+/// The name of a node: 1 to [`NAME_BYTES_MAX`] bytes of UTF-8 without control characters, unique in
+/// its cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct NodeName(Arc<str>);

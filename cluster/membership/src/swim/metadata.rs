@@ -1,7 +1,7 @@
-//! What a member tells the others about itself, within bounds.
+//! The size-limited data that a member publishes about itself.
 //!
-//! The member is the only author. It replaces the whole, which then has a greater version; receivers keep the greatest they saw. Nothing
-//! here is merged from two sides.
+//! Only the member writes its record. Each change replaces the whole record and increases its
+//! version, and receivers keep the greatest version. Records are never merged.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

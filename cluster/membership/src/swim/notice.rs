@@ -1,4 +1,4 @@
-//! A notice: a small message of the application to all members, carried by the gossip.
+//! Notices: small application messages that are broadcast to all members through gossip.
 
 use std::sync::Arc;
 
@@ -52,7 +52,8 @@ pub enum NoticeError {
     /// several rounds of gossip, and for as long as there are no other members.
     #[error("{NOTICES_OF_ONES_OWN_MAX} earlier notices are still queued; nothing was posted")]
     TooManyWaiting,
-    /// [`wire_version_max`](super::Config::wire_version_max) pins this member to a version of the protocol that has no notices.
+    /// [`wire_version_max`](super::Config::wire_version_max) pins this member to a protocol version
+    /// without notices.
     #[error("wire_version_max pins this member to a version without notices; nothing was posted")]
     VersionPinned,
 }

@@ -1,10 +1,12 @@
-//! Notices that wait to be passed on, those that have arrived, and which ones have been seen.
+//! The send queue, the receive queue and the duplicate detection of notices.
 //!
 //! Rules:
-//! - A notice is new once: of each origin the numbers seen are kept in a window, and whatever is too old for it counts as seen.
-//! - Of one origin and name only the newest waits; an older one that arrives while it waits is not new any more.
-//! - Everything is bounded. What gives way to a bound is counted by the caller, who is told.
-//! - Least often sent first, and the longest waiting first among those.
+//! - A notice is accepted once. The numbers from each origin are tracked in a sliding window, and a
+//!   number below the window counts as a duplicate.
+//! - Only the newest notice with a given origin and name is queued. An older one that arrives in
+//!   the meantime is dropped.
+//! - All collections are bounded. Evictions are reported to the caller, which counts them.
+//! - Notices are sent in order of fewest transmissions, then oldest first.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -14,11 +16,11 @@ use super::identity::{BootUid, NodeId, NodeName};
 use super::notice::{NOTICES_OF_ONES_OWN_MAX, Notice};
 use crate::window::Window;
 
-/// How many notices wait to be passed on, one's own among them.
+/// The capacity of the send queue, including this member's own notices.
 pub(super) const WAITING_MAX: usize = 512;
-/// How many that have arrived wait for the owner of the machine.
+/// The capacity of the queue of received notices that the driver has not polled.
 const ARRIVED_MAX: usize = 1024;
-/// Of how many origins the numbers are remembered: about 250 bytes each.
+/// The maximum number of origins whose numbers are tracked. Each takes about 250 bytes.
 const ORIGINS_MAX: usize = 4096;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,27 +42,27 @@ struct Heard {
     at: Duration,
 }
 
-/// What became of a notice that arrived.
+/// The outcome of receiving a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Arrival {
-    /// It is news, and waits for the owner and to be passed on.
+    /// The notice is new, and is queued for the driver and for forwarding.
     New,
-    /// It was here before, or is so old that nobody knows.
+    /// The notice is a duplicate, or is too old to be checked.
     Repeated,
-    /// A newer one of its origin and name waits here, or a later process of its origin has spoken.
+    /// A newer notice with its origin and name is queued, or a later boot of its origin has posted.
     Superseded,
-    /// Too many origins have spoken lately.
+    /// Too many origins have posted recently.
     NoRoom,
 }
 
-/// How many notices gave way to a bound.
+/// The numbers of notices that were evicted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct GaveWay {
-    /// Replaced by a newer one of the same origin and name before they had been sent to the end.
+    /// Replaced by a newer notice with the same origin and name before their last transmission.
     pub(super) replaced: u64,
-    /// Passed on less often than they should have been: too many waited.
+    /// Forwarded fewer times than planned, because the send queue was full.
     pub(super) cut_short: u64,
-    /// Not taken by the owner of the machine.
+    /// Dropped before the driver polled them.
     pub(super) unread: u64,
 }
 
@@ -84,20 +86,20 @@ impl Notices {
         self.waiting.len()
     }
 
-    /// How often the most-sent one has been sent.
+    /// Returns the greatest transmission count of any queued notice.
     pub(super) fn sent_max(&self) -> u32 {
         self.waiting
             .last_key_value()
             .map_or(0, |(rank, _)| rank.sent)
     }
 
-    /// Whether one more of one's own can wait. One that replaces an earlier one needs no room.
+    /// Returns whether this member can post another notice. A replacement needs no capacity.
     pub(super) fn has_room(&self, me: &NodeId, name: &Arc<str>) -> bool {
         let replaces = self.named.contains_key(&(me.name.clone(), name.clone()));
         self.own < NOTICES_OF_ONES_OWN_MAX || replaces
     }
 
-    /// Queues one of one's own, and says which number it got. The caller has looked whether there is room.
+    /// Queues a notice from this member, and returns its number. The caller must check `has_room`.
     pub(super) fn post(
         &mut self,
         me: &NodeId,
@@ -116,14 +118,14 @@ impl Notices {
         (self.posted, gave_way)
     }
 
-    /// This member is another boot from now on, also in what waits.
+    /// Changes the origin of this member's queued notices to its new boot.
     pub(super) fn begin_boot(&mut self, me: &NodeId) {
         for waiting in self.waiting.values_mut().filter(|waiting| waiting.is_own) {
             waiting.notice.origin = me.clone();
         }
     }
 
-    /// Takes in what came in a packet.
+    /// Handles a notice from a received packet.
     pub(super) fn arrive(&mut self, now: Duration, notice: &Notice) -> (Arrival, GaveWay) {
         let none = GaveWay::default();
         let is_stranger = !self.heard.contains_key(&notice.origin.name);
@@ -161,12 +163,12 @@ impl Notices {
         (Arrival::New, gave_way)
     }
 
-    /// The next for the owner.
+    /// Removes and returns the next received notice.
     pub(super) fn take(&mut self) -> Option<Notice> {
         self.arrived.pop_front()
     }
 
-    /// The first `limit` that wait, in order.
+    /// Returns the first `limit` notices of the send queue, in order.
     pub(super) fn first(&self, limit: usize) -> Vec<(Rank, Notice)> {
         let first = self.waiting.iter().take(limit);
         first
@@ -174,7 +176,7 @@ impl Notices {
             .collect()
     }
 
-    /// Counts a transmission, the last of `allowed` of which ends the wait.
+    /// Counts a transmission, and removes the notice after `allowed` transmissions.
     pub(super) fn sent(&mut self, rank: Rank, allowed: u32) {
         let Some(waiting) = self.remove(rank) else {
             return;
@@ -188,7 +190,7 @@ impl Notices {
         }
     }
 
-    /// Drops what waits, and says how many that were.
+    /// Clears the send queue, and returns the number of dropped notices.
     pub(super) fn clear_waiting(&mut self) -> u64 {
         let dropped = self.waiting.len() as u64;
         self.waiting.clear();
@@ -202,7 +204,7 @@ impl Notices {
         self.heard.retain(|_, heard| heard.at >= before);
     }
 
-    /// The one of the same origin and name that waits.
+    /// Returns the rank of the queued notice with the same origin and name.
     fn named_like(&self, notice: &Notice) -> Option<Rank> {
         let key = (notice.origin.name.clone(), notice.name.clone());
         self.named.get(&key).copied()
@@ -225,7 +227,8 @@ impl Notices {
         gave_way
     }
 
-    /// Whichever has been sent most often has reached most others. One's own are few, and stay.
+    /// Evicts the most-sent notice, which has reached the most members. This member's own notices
+    /// are few, and are never evicted.
     fn cut_one_short(&mut self) -> bool {
         let mut from_last = self.waiting.iter().rev();
         let most_sent = from_last.find(|(_, waiting)| !waiting.is_own);
@@ -253,7 +256,7 @@ impl Notices {
     }
 }
 
-/// Of two notices of one origin the greater is the newer.
+/// Returns a key that orders the notices of one origin. The greater key is the newer notice.
 fn age(notice: &Notice) -> (BootUid, u64) {
     (notice.origin.boot, notice.number)
 }
@@ -284,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notice_is_new_once_in_whatever_order_they_come() {
+    fn notice_is_accepted_once_in_any_order_of_arrival() {
         let mut notices = Notices::default();
         let mut check = |boot, number, expected| {
             let notice = notice(origin("a", boot), number, "");
@@ -296,14 +299,14 @@ mod tests {
         check(5, 1, Arrival::Repeated);
         check(5, 0, Arrival::Repeated);
         check(5, 5000, Arrival::New);
-        check(5, 3, Arrival::Repeated); // too old to tell
+        check(5, 3, Arrival::Repeated); // Too old to check for duplicates.
         check(6, 1, Arrival::New);
         check(5, 5001, Arrival::Superseded);
         check(6, 1, Arrival::Repeated);
     }
 
     #[test]
-    fn the_newest_of_a_name_replaces_the_one_that_waits_and_an_older_one_is_no_news() {
+    fn only_the_newest_notice_of_a_name_is_queued() {
         let mut notices = Notices::default();
         let a = origin("a", 1);
         let check = |notices: &mut Notices, notice: Notice, expected, waiting| {
@@ -334,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn one_s_own_have_a_bound_which_a_replacement_does_not_need() {
+    fn own_notices_are_limited_but_replacements_are_allowed() {
         let mut notices = Notices::default();
         let me = origin("me", 1);
         let name = |text: &str| -> Arc<str> { text.into() };
@@ -357,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_queue_that_is_full_cuts_short_what_was_sent_most_often_and_of_others() {
+    fn full_queue_evicts_the_most_sent_forwarded_notice() {
         let mut notices = Notices::default();
         notices.post(&origin("me", 1), "own".into(), [].into());
         let own = notices.first(1)[0].0;
@@ -379,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_bounded_whoever_says_whatever() {
+    fn memory_is_bounded_for_any_number_of_origins() {
         let mut notices = Notices::default();
         let mut refused = 0;
         for index in 0..2 * ORIGINS_MAX {
@@ -403,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_often_sent_goes_first_and_each_ends_after_its_transmissions() {
+    fn least_sent_notice_goes_first_until_its_limit() {
         let mut notices = Notices::default();
         for number in 1..=2 {
             arrive(&mut notices, &notice(origin("a", 1), number, ""));

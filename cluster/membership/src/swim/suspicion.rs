@@ -1,4 +1,5 @@
-//! One suspicion: it starts long, and each independent confirmation shortens it (Lifeguard, section IV-B).
+//! The timeout of one suspicion. It starts long, and each independent confirmation shortens it
+//! (Lifeguard, section IV-B).
 //!
 //! With C confirmations of the K that are wanted, it ends at
 //! `max(least, most - (most - least) * ln(C + 1) / ln(K + 1))` after its start.
@@ -13,9 +14,9 @@ pub(super) struct Suspicion {
     least: Duration,
     most: Duration,
     confirmations_wanted: usize,
-    /// When it ends, if nothing more is heard.
+    /// The deadline, unless further confirmations arrive.
     ends_at: Duration,
-    /// The first accuser, and those who confirmed; at most one more than wanted.
+    /// The first accuser and the confirming members, at most `confirmations_wanted + 1` in total.
     accusers: Vec<NodeName>,
 }
 
@@ -40,29 +41,30 @@ impl Suspicion {
         suspicion
     }
 
-    /// Counts an accuser; true if it is a new one that matters, which is then worth passing on.
+    /// Counts an accuser. Returns `true` if it is new and still needed, and so worth gossiping.
     pub(super) fn confirm(&mut self, now: Duration, accuser: &NodeName) -> bool {
         let news =
             self.accusers.len() <= self.confirmations_wanted && !self.accusers.contains(accuser);
         if news {
             self.accusers.push(accuser.clone());
-            // A late confirmation may put the end into the past: then it ends now, which is no delay of anybody's.
+            // A late confirmation may move the deadline into the past. Clamp it to now, so that the
+            // timer does not appear to fire late.
             self.ends_at = self.end_by_formula().max(now);
         }
         news
     }
 
-    /// Somebody else's suspicion has ended: this one needs no more than its least length.
+    /// Reduces the timeout to its minimum, because another member's suspicion has timed out.
     pub(super) fn hasten(&mut self, now: Duration) {
         self.ends_at = self.ends_at.min(self.started + self.least).max(now);
     }
 
-    /// Whether the accused had time enough to be heard here.
+    /// Returns whether the minimum timeout has passed.
     pub(super) fn is_ripe(&self, now: Duration) -> bool {
         now >= self.started + self.least
     }
 
-    /// Whether nobody else accuses.
+    /// Returns whether `accuser` is the only accuser.
     pub(super) fn is_only_by(&self, accuser: &NodeName) -> bool {
         matches!(&self.accusers[..], [only] if only == accuser)
     }
@@ -75,7 +77,7 @@ impl Suspicion {
         if self.confirmations_wanted == 0 {
             return self.started + self.least;
         }
-        let confirmed = self.accusers.len() as f64; // the first accuser is no confirmation: this is C + 1
+        let confirmed = self.accusers.len() as f64; // C + 1, including the first accuser.
         let share = confirmed.ln() / ((self.confirmations_wanted + 1) as f64).ln();
         let shortened = self
             .most
@@ -125,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn without_anybody_to_confirm_it_has_its_least_length() {
+    fn timeout_is_minimal_if_no_confirmations_are_wanted() {
         let suspicion = Suspicion::new(
             Duration::ZERO,
             (Duration::from_secs(4), Duration::from_secs(24)),

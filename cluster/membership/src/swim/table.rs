@@ -1,10 +1,13 @@
-//! The other members: one row for each name, grouped by what is believed, with digests kept up to date.
+//! The table of other members. It has one row per name, groups the rows by state, and maintains
+//! their digests incrementally.
 //!
 //! Rules:
-//! - All changes of a claim go through [`Table::set_claim`] and [`Table::replace`], so that groups, digests and rows cannot disagree.
-//! - The order of every list follows from the order of changes alone; the hash map is only looked up in, never walked.
-//! - A row's digest does not depend on who accused whom, and a member that is down has none: tables that differ only in what they have
-//!   already forgotten are equal.
+//! - All changes of a claim go through [`Table::set_claim`] and [`Table::replace`], so that groups,
+//!   digests and rows stay consistent.
+//! - The order of every list depends only on the order of changes. The hash map is used for
+//!   lookups, and is never iterated.
+//! - A row's digest does not depend on the accuser, and a member that is down has no digest. Tables
+//!   that differ only in which down members they have forgotten are therefore equal.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -20,7 +23,7 @@ use super::wire::BUCKETS;
 use hashbrown::HashTable;
 use treewarden_base::random::mix;
 
-/// Place of a row. Valid until the row is forgotten.
+/// The index of a row. It is valid until the row is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct RowIndex(u32);
 
@@ -30,14 +33,14 @@ impl RowIndex {
     }
 }
 
-/// What is believed of a member, coarsely.
+/// A coarse classification of a member's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Group {
     /// Alive or suspect: probed, gossiped to, counted.
     Live,
     /// Unreachable: re-contacted.
     Unreachable,
-    /// Down: remembered, so that late news do not revive it.
+    /// Down: remembered, so that late updates do not revive the member.
     Down,
 }
 
@@ -49,7 +52,7 @@ fn group_of(claim: &Claim) -> Group {
     }
 }
 
-/// A row.
+/// A row of the table.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) id: NodeId,
@@ -59,17 +62,18 @@ pub(super) struct Member {
     pub(super) unknown: Box<[u8]>,
     /// Present exactly while the claim is `Suspect`.
     pub(super) suspicion: Option<Box<Suspicion>>,
-    /// When a packet of exactly this boot last arrived here whose sender saw the cluster just as this machine did.
+    /// When this boot last sent a packet whose fingerprint matched the local view, by arrival time.
     pub(super) agreed_at: Option<Moment>,
-    /// When the youngest ping was sent that this boot has answered.
+    /// When the most recent ping that this boot has answered was sent.
     pub(super) answered_at: Option<Moment>,
-    /// Its host says that the process is gone. Present only while it is unreachable.
+    /// Whether the host reported that the process is gone. Set only while the member is
+    /// unreachable.
     pub(super) refused: bool,
-    /// How often it was accused and came back since it was last left in peace for long.
+    /// The number of recoveries from a suspicion since the member was last stable for a long time.
     pub(super) returns: u8,
-    /// Since when the state is what it is.
+    /// When the member entered its current state.
     pub(super) since: Moment,
-    /// Since when this boot is known.
+    /// When this boot became known.
     pub(super) known_since: Moment,
     position_in_group: u32,
 }
@@ -79,7 +83,8 @@ impl Member {
         self.claim.state()
     }
 
-    /// Whether it was known here before its state became what it is: if it is lost, whether it was lost in this process's own time.
+    /// Returns whether the member was known before it entered its current state. For an unreachable
+    /// member, this means that this process observed the loss.
     pub(super) fn was_known_otherwise(&self) -> bool {
         self.since > self.known_since
     }
@@ -94,7 +99,7 @@ impl Member {
         }
     }
 
-    /// The row as an update.
+    /// Returns the row as an update.
     pub(super) fn update(&self, with_record: bool) -> Update {
         Update {
             name: self.id.name.clone(),
@@ -115,7 +120,8 @@ impl Member {
     }
 }
 
-/// FNV-1a, mixed. For buckets and digests, which all members have to compute alike; not against forgery.
+/// Computes FNV-1a with a final mix. All members must compute the same buckets and digests from it.
+/// It does not protect against forgery.
 fn hash_bytes(bytes: &[u8]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325u64;
     for byte in bytes {
@@ -124,7 +130,7 @@ fn hash_bytes(bytes: &[u8]) -> u64 {
     mix(hash)
 }
 
-/// Fingerprint of a row.
+/// Returns the fingerprint of a row.
 pub(super) fn row_digest(
     id: &NodeId,
     incarnation: u64,
@@ -136,7 +142,7 @@ pub(super) fn row_digest(
     mix(word ^ record_version.rotate_left(32))
 }
 
-/// In which bucket of anti-entropy a name lies.
+/// Returns the anti-entropy bucket of a name.
 pub(super) fn bucket_of(name: &NodeName) -> usize {
     hash_bytes(name.as_str().as_bytes()) as usize % BUCKETS
 }
@@ -145,7 +151,7 @@ pub(super) fn bucket_of(name: &NodeName) -> usize {
 pub(super) struct Table {
     rows: Vec<Option<Member>>,
     free: Vec<RowIndex>,
-    /// By the hash of the row's name: the names themselves are in the rows.
+    /// An index by the hash of the name. The names themselves are stored in the rows.
     by_name: HashTable<RowIndex>,
     hasher: RandomState,
     groups: [Vec<RowIndex>; 3],
@@ -179,13 +185,13 @@ impl Table {
         self.get(slot).is_some_and(|member| member.id.name == *name)
     }
 
-    /// Room for so many more rows, and no more.
+    /// Reserves capacity for exactly `rows` more rows.
     pub(super) fn reserve(&mut self, rows: usize) {
         self.rows.reserve_exact(rows);
         self.groups[Group::Live as usize].reserve_exact(rows);
     }
 
-    /// The row of exactly this boot.
+    /// Returns the row with exactly this name and boot.
     pub(super) fn find_boot(&self, id: &NodeId) -> Option<RowIndex> {
         self.find(&id.name)
             .filter(|slot| self.boot(*slot) == id.boot)
@@ -203,7 +209,7 @@ impl Table {
         self.get(slot).map_or(BootUid(0), |member| member.id.boot)
     }
 
-    /// Members of a group, in an order that means nothing.
+    /// Returns the members of a group, in an arbitrary order.
     pub(super) fn group(&self, group: Group) -> &[RowIndex] {
         &self.groups[group as usize]
     }
@@ -219,7 +225,7 @@ impl Table {
         &self.buckets
     }
 
-    /// A new row, for a name that has none.
+    /// Inserts a row. The name must not have one yet.
     pub(super) fn insert(
         &mut self,
         update: &Update,
@@ -262,7 +268,7 @@ impl Table {
         slot
     }
 
-    /// Puts a greater boot in the place of a smaller one.
+    /// Replaces the boot in a row with a greater one.
     pub(super) fn replace(
         &mut self,
         slot: RowIndex,
@@ -285,7 +291,7 @@ impl Table {
         });
     }
 
-    /// Changes what is believed of the boot in a row.
+    /// Changes the claim about the boot in a row.
     pub(super) fn set_claim(
         &mut self,
         slot: RowIndex,
@@ -303,7 +309,7 @@ impl Table {
             if claim.state() != State::Suspect {
                 member.suspicion = None;
             }
-            // A verdict of down may come from one that has seen less of the subject.
+            // A down verdict may come from a member that knows only an older incarnation.
             member.incarnation = member.incarnation.max(incarnation);
             member.claim = claim;
         });
@@ -346,7 +352,7 @@ impl Table {
         }
     }
 
-    /// Forgets a row altogether.
+    /// Removes a row.
     pub(super) fn forget(&mut self, slot: RowIndex) {
         let Some(member) = self.get(slot) else { return };
         let (name, digest, group) = (
@@ -365,7 +371,7 @@ impl Table {
     }
 }
 
-/// What holds whatever was changed; see `machine/invariants`.
+/// Invariant checks. See `machine/invariants`.
 #[cfg(debug_assertions)]
 impl Table {
     pub(super) fn check_sizes(&self) {
@@ -392,7 +398,7 @@ impl Table {
         );
     }
 
-    /// A place that may have a row.
+    /// Maps a random number to a slot, which may be empty.
     pub(super) fn some_slot(&self, random: u64) -> Option<RowIndex> {
         let rows = self.rows.len();
         (rows > 0).then(|| RowIndex(treewarden_base::random::below(random, rows) as u32))
@@ -475,7 +481,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_with_the_same_rows_have_the_same_digest_whatever_the_way_there() {
+    fn digest_depends_on_the_rows_and_not_on_their_history() {
         let now = Duration::ZERO;
         let mut one = Table::new();
         one.insert(&update("a", 2, 3, Claim::Alive), record(1), now);

@@ -1,4 +1,4 @@
-//! The machine's time: every timer by name, and a clock that stands still while the process does not run.
+//! The timers of the state machine, and a clock that stops while the process is paused.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::table::RowIndex;
 
-/// A moment of running time in half the space of a `Duration`: a table has several for each member.
+/// A point in running time. It is half the size of a `Duration`, because each row stores several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Moment(NonZeroU64);
 
@@ -23,7 +23,7 @@ impl From<Moment> for Duration {
     }
 }
 
-/// Timers of which there is one each.
+/// The timers that exist at most once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Timer {
     /// Next step of the probe in progress, or the next probe.
@@ -32,7 +32,7 @@ pub(super) enum Timer {
     Gossip,
     /// Next attempt to reach the dead and the seeds.
     Contact,
-    /// Next look at the partition policy.
+    /// Next evaluation of the partition policy.
     Policy,
     /// End of leaving.
     Leave,
@@ -46,7 +46,7 @@ const TIMERS: [Timer; 5] = [
     Timer::Leave,
 ];
 
-/// What is due.
+/// An expired timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Due {
     Timer(Timer),
@@ -80,7 +80,7 @@ impl Timers {
         self.suspicions.remove(&(at, slot));
     }
 
-    /// Who is suspect here.
+    /// Iterates over the members that are suspect in the local view.
     pub(super) fn suspects(&self) -> impl Iterator<Item = RowIndex> {
         self.suspicions.iter().map(|(_, slot)| *slot)
     }
@@ -96,7 +96,8 @@ impl Timers {
         [single, suspicion].into_iter().flatten().min()
     }
 
-    /// Takes the earliest of what is due; at the same time, suspicions last, so that whatever could refute them comes first.
+    /// Removes and returns the earliest expired timer. At equal deadlines suspicions come last, so
+    /// that anything that could refute them runs first.
     pub(super) fn pop(&mut self, now: Duration) -> Option<(Duration, Due)> {
         let single = TIMERS
             .into_iter()
@@ -119,7 +120,7 @@ impl Timers {
     }
 }
 
-/// Turns the shell's time into running time: the same, less the pauses.
+/// Converts the driver's time to running time, which excludes pauses of the process.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RunningClock {
     lost: Duration,
@@ -127,9 +128,11 @@ pub(super) struct RunningClock {
 }
 
 impl RunningClock {
-    /// Running time at the shell's `now`. When the earliest timer, due at `due`, is handled more than `threshold` late, the process did
-    /// not run: the clock is set to shortly before that timer, so that there is a `grace` to work off packets which arrived meanwhile
-    /// before any deadline counts. Returns how late it was in that case.
+    /// Returns the running time for the driver's `now`, and the delay if a pause was detected.
+    ///
+    /// The process was paused if the earliest timer, due at `due`, is more than `threshold` late.
+    /// The clock is then set to `grace` before that timer, so that the packets that arrived during
+    /// the pause are handled before any deadline expires.
     pub(super) fn observe(
         &mut self,
         now: Duration,

@@ -1,4 +1,4 @@
-//! What the owner asks of the machine.
+//! The commands that the driver calls, such as join, leave and rejoin.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ pub enum CommandError {
     BootNotGreater,
 }
 
-/// Checks what the author of a record may put into it.
+/// Checks that a record is within the metadata limits.
 pub fn check_record(record: &Record) -> Result<(), MetadataError> {
     let metadata = &record.metadata;
     let texts = metadata
@@ -212,7 +212,7 @@ impl Machine {
             ..Record::clone(&self.record)
         };
         check_record(&record)?;
-        // A member that is pinned to the first version adds nothing to it.
+        // A member that is pinned to the first protocol version does not append the epoch.
         if self.config.versions() != Versions::FIRST {
             record.unknown = epoch_bytes(self.epoch_seen);
             if record_bytes(&record) > RECORD_BYTES_MAX {
@@ -250,7 +250,7 @@ impl Machine {
             decider: self.id.name.clone(),
         };
         self.apply_claim(slot, incarnation, claim);
-        self.send_gossip(addr, Some(slot)); // it shall hear it from here
+        self.send_gossip(addr, Some(slot)); // Notify the affected member directly.
         Ok(())
     }
 
@@ -306,7 +306,7 @@ mod tests {
         machine.note_epoch(now, u64::MAX);
         let epoch_bytes = machine.record().unknown.len();
         assert!(epoch_bytes > 0);
-        // As much metadata as there may be without an epoch.
+        // Fill the metadata to the maximum size that fits without an epoch.
         metadata.values.insert("a".into(), "x".repeat(250));
         machine.set_metadata(now, metadata.clone()).unwrap();
         let taken = record_bytes(machine.record()) - epoch_bytes + "\0b\0".len();

@@ -1,8 +1,9 @@
-//! Finding the first members, and finding lost ones again, for ever.
+//! Discovery of the first members, and reconnection to lost ones.
 //!
-//! Seeds without a known member, unreachable members and members that others declared down are tried again and again, so that any
-//! partition heals however long it lasted. The rate falls with the number of live members, who share the work. A member that was declared
-//! down itself uses the same addresses for its [way back](super::rejoin).
+//! Seeds without a known member, unreachable members and members that were declared down are
+//! retried forever, so that a partition heals however long it lasted. The live members share this
+//! work, so each one's rate falls as their number grows. A member that was itself declared down
+//! uses the same addresses to [rejoin](super::rejoin).
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -16,21 +17,21 @@ use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
-/// More addresses of a kind than this are not kept.
+/// The maximum number of addresses in each list of `Contacts`.
 const ADDRESSES_MAX: usize = 1024;
-/// How many are tried at a time while nobody is known.
+/// The number of addresses that are tried at once while no live member is known.
 const BURST_ALONE: usize = 4;
-/// Attempts for each lost member and interval, by all live members together.
+/// The number of attempts per lost member and interval, summed over all live members.
 const ATTEMPTS_TOGETHER: f64 = 3.0;
 
 /// Addresses at which the cluster may be found.
 #[derive(Debug, Default)]
 pub(super) struct Contacts {
-    /// What was said once, the oldest first.
+    /// Seeds that were passed to `join`, oldest first.
     said: Vec<SocketAddr>,
-    /// What names stand for at the moment.
+    /// The current results of name resolution.
     resolved: Vec<SocketAddr>,
-    /// Where members were in earlier lives of this process, the oldest first.
+    /// The addresses of members that earlier boots of this process knew, oldest first.
     former: Vec<SocketAddr>,
     spoke_with_somebody: bool,
 }
@@ -40,7 +41,7 @@ impl Contacts {
         remember(&mut self.said, addresses);
     }
 
-    /// Instead of those of the last time.
+    /// Replaces the addresses from the previous name resolution.
     pub(super) fn replace_resolved(&mut self, addresses: &[SocketAddr]) {
         self.resolved.clear();
         remember(&mut self.resolved, addresses);
@@ -52,13 +53,13 @@ impl Contacts {
             .flatten()
     }
 
-    /// True the first time.
+    /// Records a contact with another member, and returns whether it is the first.
     pub(super) fn note_first(&mut self) -> bool {
         !std::mem::replace(&mut self.spoke_with_somebody, true)
     }
 }
 
-/// Adds what is new; at the limit, the oldest go.
+/// Adds the addresses that are not yet known. At the limit, the oldest are evicted.
 fn remember(known: &mut Vec<SocketAddr>, addresses: &[SocketAddr]) {
     for addr in addresses {
         if !known.contains(addr) {
@@ -71,11 +72,11 @@ fn remember(known: &mut Vec<SocketAddr>, addresses: &[SocketAddr]) {
 }
 
 impl Machine {
-    /// The contact timer fired.
+    /// Handles the contact timer.
     pub(super) fn contact(&mut self) {
         self.forget_the_departed();
         self.forget_silent_origins();
-        // Whoever has no part in the cluster has nothing else to do.
+        // A member outside the cluster has no other work, so it retries more often.
         let interval = match (&self.life, self.table.group(Group::Live).len()) {
             (Life::Downed(_), _) => self.try_to_come_back(),
             (_, 0) => {
@@ -92,7 +93,7 @@ impl Machine {
             .set(Timer::Contact, self.now + interval + jitter);
     }
 
-    /// Who has no part in the cluster trusts no row, and tries any address.
+    /// Tries random addresses in any state, because the table is stale outside the cluster.
     pub(super) fn try_some(&mut self, attempts: usize) {
         let mut all = self.addresses(&[Group::Live, Group::Unreachable, Group::Down]);
         for _ in 0..attempts.min(all.len()) {
@@ -101,8 +102,10 @@ impl Machine {
         }
     }
 
-    /// At most one address is tried: one at which no live member is known. Where few of many are lost, one is drawn first and only that one
-    /// looked at, so that this is cheap in large clusters.
+    /// Tries at most one address at which no live member is known.
+    ///
+    /// If few of many members are lost, only the drawn address is compared with the live members.
+    /// That keeps this method cheap in large clusters.
     fn try_one_by_chance(&mut self, live: usize) {
         let mut candidates = self.addresses(&[Group::Unreachable, Group::Down]);
         let probability = |count: usize| ATTEMPTS_TOGETHER * count as f64 / live as f64;
@@ -125,7 +128,8 @@ impl Machine {
         live.filter_map(|slot| Some(self.table.get(*slot)?.record.addr))
     }
 
-    /// Where members of these groups are or were, and the seeds, each once. Not where somebody has left.
+    /// Returns the addresses of the members in `groups` and of the seeds, without duplicates.
+    /// Members that have left are skipped.
     fn addresses(&self, groups: &[Group]) -> Vec<(SocketAddr, Option<RowIndex>)> {
         let mut seen: BTreeSet<SocketAddr> = BTreeSet::from([self.record.addr]);
         let mut found = Vec::new();
@@ -147,7 +151,8 @@ impl Machine {
         found
     }
 
-    /// Pings an address, tells it who asks, and asks who it is.
+    /// Pings an address, and requests the receiver's record. Includes this member's record unless
+    /// it was declared down.
     pub(super) fn introduce_to(&mut self, addr: SocketAddr, slot: Option<RowIndex>) {
         let seq = self.next_seq();
         self.send(
@@ -194,7 +199,7 @@ impl Machine {
         }
     }
 
-    /// Keeps where everybody was, for a new life.
+    /// Saves the addresses of all known members for the next boot.
     pub(super) fn keep_addresses(&mut self) {
         let addresses: Vec<SocketAddr> = self
             .table

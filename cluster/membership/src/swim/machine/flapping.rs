@@ -1,10 +1,15 @@
-//! Members that are accused and come back, again and again.
+//! Gossip damping for members that are repeatedly suspected and then recover.
 //!
-//! One that hangs for seconds at a time, or whose connection flaps, is news three times over each time: suspect, unreachable, alive. In a cluster
-//! with some of them that is most of what is sent. From the third time on such a member is *flapping*: what is news of it is told a third as often, stops
-//! being told where all know, and waits for packets that are sent anyway, or for one round of gossip in the place of ten. Who misses that it is accused
-//! hears the verdict, and gives it its time then; who misses that it is back hears it by anti-entropy. It refutes by itself as ever. The first who finds
-//! it dead does so no later, and the news of members that are not flapping wait for nothing.
+//! A member that hangs for seconds at a time, or whose connection flaps, causes three updates per
+//! cycle: suspect, unreachable and alive. A few such members cause most of a cluster's gossip. From
+//! the third cycle on, a member counts as *flapping*. Updates about it are sent a third as often,
+//! and stop early when other members already have them. They are piggybacked on packets that are
+//! sent anyway, or wait for a gossip round at a tenth of the usual rate.
+//!
+//! A member that misses the suspicion receives the verdict, and starts its own timeout then. A
+//! member that misses the recovery learns of it through anti-entropy. The flapping member refutes
+//! as usual. The first detection of its failure is not delayed, nor are updates about other
+//! members.
 
 use std::time::Duration;
 
@@ -13,17 +18,17 @@ use crate::swim::broadcasts::Subject;
 use crate::swim::claim::{DownReason, State};
 use crate::swim::table::RowIndex;
 
-/// Who has come back so often is flapping.
+/// The number of recoveries after which a member counts as flapping.
 const RETURNS: u8 = 2;
-/// Who is left in peace for so many probe intervals begins anew.
+/// The number of probe intervals without a suspicion after which the recovery count is reset.
 const CALM_INTERVALS: u32 = 60;
-/// Where nothing else is to be told, rounds of gossip are so many times as far apart.
+/// The factor by which the gossip interval grows while only low-priority updates are queued.
 const UNHURRIED_ROUNDS: u32 = 10;
-/// Each member tells what is news of a flapping one at least so often.
+/// The minimum number of times that each member sends an update about a flapping member.
 const TRANSMITS_LEAST: u32 = 2;
 
 impl Machine {
-    /// The state of a member is about to change. Whoever leaves in order has not been accused.
+    /// Updates a member's recovery count before its state changes. A graceful leave resets it.
     pub(super) fn note_return(&mut self, slot: RowIndex, after: State) {
         let calm = self.config.probe_interval * CALM_INTERVALS;
         let now = self.now;
@@ -45,7 +50,7 @@ impl Machine {
         member.is_some_and(|member| member.returns >= RETURNS)
     }
 
-    /// Queues the news that a flapping member is accused again, lost, or back.
+    /// Queues a low-priority update that a flapping member is suspect, unreachable or alive.
     pub(super) fn tell_of_flapping(&mut self, slot: RowIndex) {
         let allowed = self.config.retransmits(self.live_count());
         self.broadcasts.add_unhurried(
@@ -55,7 +60,7 @@ impl Machine {
         self.arm_gossip();
     }
 
-    /// After which time the next round of gossip is due.
+    /// Returns the delay between the previous gossip round and the next.
     pub(super) fn gossip_pause(&self) -> Duration {
         let unhurried = self.broadcasts.all_unhurried() && !self.has_notices_to_send();
         self.config.gossip_interval * if unhurried { UNHURRIED_ROUNDS } else { 1 }

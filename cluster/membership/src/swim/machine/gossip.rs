@@ -1,4 +1,4 @@
-//! Making packets, and filling them with news.
+//! Packet composition and gossip rounds.
 
 use std::net::SocketAddr;
 
@@ -10,25 +10,28 @@ use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::{Body, Header, PacketWriter, Phase, Versions};
 
-/// After so many updates that did not fit, a packet counts as full.
+/// A packet counts as full after this many updates did not fit.
 const MISFITS_MAX: usize = 3;
-/// No update is shorter.
+/// A lower bound on the encoded size of an update.
 const UPDATE_BYTES_LEAST: usize = 12;
 
-/// What a packet asks and gives besides its body.
+/// Options for a packet, in addition to its body.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Extras {
-    /// The receiver shall send its record.
+    /// Whether the receiver is asked to send its record.
     pub(super) introduce: bool,
-    /// This member's record goes along.
+    /// Whether this member's record is included.
     pub(super) own_record: bool,
-    /// Which versions the receiver reads, where that is known otherwise than by its row or its packet.
+    /// The versions that the receiver reads. Overrides those from its row or its packet.
     pub(super) versions: Option<Versions>,
 }
 
 impl Machine {
-    /// In which version to write to whoever is at `to`. A row says so only while its member is believed to work: otherwise another boot may be
-    /// there, with an older program. Whoever is down itself learns nothing of that, so it trusts no row.
+    /// Returns the protocol version to use for the address `to`.
+    ///
+    /// The receiver's row is used only while that member is reachable. Otherwise another boot with
+    /// an older build may be at the address. A member that is itself down receives no updates about
+    /// other members, so it uses no row.
     pub(super) fn version_for(&self, to: SocketAddr, receiver: Option<RowIndex>) -> u8 {
         let ours = self.config.versions();
         let by_row = receiver
@@ -62,8 +65,10 @@ impl Machine {
         }
     }
 
-    /// Sends a packet, with as many news as fit. What the receiver stands accused of goes first (Lifeguard's buddy system): an accused
-    /// member has to hear of it at the first opportunity.
+    /// Sends a packet with as many updates as fit.
+    ///
+    /// A suspicion of the receiver goes first (Lifeguard's buddy system), so that a suspected
+    /// member learns of it as early as possible.
     pub(super) fn send(
         &mut self,
         to: SocketAddr,
@@ -75,7 +80,7 @@ impl Machine {
         self.transmit(to, packet);
     }
 
-    /// The same, without sending it.
+    /// Builds the packet that `send` would send.
     pub(super) fn compose(
         &mut self,
         to: SocketAddr,
@@ -93,7 +98,8 @@ impl Machine {
             self.config.packet_bytes_max,
         );
         let receiver = receiver.and_then(|slot| self.table.get(slot));
-        // Whoever is down learns that, and nothing else counts for it; and it has nothing to say of others itself.
+        // A receiver that is down gets its own verdict and no gossip. A sender that is down sends
+        // no updates about other members.
         let is_over = receiver.is_some_and(|member| member.state().is_down());
         if let Some(member) = receiver.filter(|_| self.takes_part()) {
             let tell = match member.state() {
@@ -114,7 +120,7 @@ impl Machine {
                 self.fill_with_notices(&mut packet);
             }
         } else {
-            packet.push(&self.own_update(false)); // others need not find out by themselves
+            packet.push(&self.own_update(false)); // Announce that this member is down.
         }
         packet
     }
@@ -157,7 +163,8 @@ impl Machine {
         }
     }
 
-    /// Queues news and sees to it that they go out. What anti-entropy could repair at once, because all have the record, is sent less often.
+    /// Queues an update and schedules gossip. An update without a record is sent less often,
+    /// because all members have the record and anti-entropy can repair a loss immediately.
     pub(super) fn broadcast(&mut self, subject: Subject, with_record: bool) {
         if with_record {
             self.broadcasts.add(subject, true);
@@ -168,7 +175,8 @@ impl Machine {
         self.arm_gossip();
     }
 
-    /// The first news after a silence go out at once, later ones wait for the interval.
+    /// Schedules a gossip round. After an idle period it runs immediately, and otherwise after the
+    /// gossip interval.
     pub(super) fn arm_gossip(&mut self) {
         if self.broadcasts.is_empty() && !self.has_notices_to_send() {
             return;
@@ -182,10 +190,10 @@ impl Machine {
         }
     }
 
-    /// One round: the same news to a few random members.
+    /// Runs one gossip round, which sends the queued updates to a few random members.
     pub(super) fn gossip(&mut self) {
         if self.table.group(Group::Live).is_empty() {
-            return; // a first member brings news of its own, which set the timer again
+            return; // The first member to join queues an update, which sets the timer again.
         }
         self.gossiped_at = Some(self.now);
         for slot in self.choose_for_gossip() {
@@ -199,12 +207,12 @@ impl Machine {
         self.arm_gossip();
     }
 
-    /// A packet of news for one receiver.
+    /// Sends a gossip packet to one receiver.
     pub(super) fn send_gossip(&mut self, to: SocketAddr, receiver: Option<RowIndex>) {
         self.send(to, receiver, &Body::Gossip, Extras::default());
     }
 
-    /// Up to `count` different live members other than `except`, at random.
+    /// Chooses up to `count` distinct live members at random, other than `except`.
     pub(super) fn choose_live(&mut self, count: usize, except: Option<RowIndex>) -> Vec<RowIndex> {
         let live = self.table.group(Group::Live);
         let mut chosen: Vec<RowIndex> = Vec::with_capacity(count);

@@ -1,17 +1,18 @@
-//! What holds after every event. Checked in builds with debug assertions, when the owner has taken the last datagram that came of an event.
+//! Invariants that hold after every event. In builds with debug assertions, they are checked when
+//! the driver has polled the last datagram of an event.
 //!
-//! The work for each event is bounded, so that simulations of thousands of members stay quick: of the rows, some are looked at, and others the
-//! next time.
+//! Each check inspects only a sample of the rows, so that simulations with thousands of members
+//! stay fast.
 
 use super::{Life, Machine};
 use crate::swim::claim::State;
 use crate::swim::table::RowIndex;
 
-/// Rows that are looked at after each event.
+/// The number of rows that are checked after each event.
 const ROWS: usize = 2;
 
 impl Machine {
-    /// Panics if something does not hold.
+    /// Panics if an invariant is violated.
     pub(super) fn check_invariants(&self) {
         assert!(
             self.table.find(&self.id.name).is_none(),
@@ -25,7 +26,7 @@ impl Machine {
         );
         self.table.check_sizes();
         for row in 0..ROWS as u64 {
-            // Other rows each time, without a counter that would be state.
+            // Sample different rows each time, without adding a counter to the state.
             let random = treewarden_base::random::mix(self.now.as_nanos() as u64 ^ row);
             if let Some(slot) = self.table.some_slot(random) {
                 self.check_row(slot);
@@ -78,11 +79,11 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_that_contradicts_itself_is_found_out_after_the_event() {
+    fn violated_invariant_panics_after_the_event() {
         let mut machine = machine();
         machine.handle_timeout(Duration::from_secs(1));
         while machine.poll_transmit().is_some() {}
-        // As if a change of a claim had forgotten the suspicion that belongs to it.
+        // Simulate a bug that sets a suspect claim without starting its suspicion.
         let accused = Update {
             name: NodeName::new("b").unwrap(),
             boot: BootUid(1),

@@ -1,4 +1,5 @@
-//! Taking in news. The lattice of [`claim`](crate::swim::Claim) decides; this file carries out what follows.
+//! Merging of received updates. The lattice of [`claim`](crate::swim::Claim) decides which claim
+//! wins, and this module applies the result.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use crate::swim::timers::Timer;
 use crate::swim::wire::epoch_of;
 
 impl Machine {
-    /// Takes in one update, and passes it on if it is news.
+    /// Merges one update, and gossips it if it is new.
     pub(super) fn merge(&mut self, update: &Update) {
         if let Some(record) = &update.record {
             self.epoch_seen = self.epoch_seen.max(epoch_of(record));
@@ -31,13 +32,14 @@ impl Machine {
             return;
         };
         match update.boot.cmp(&held) {
-            std::cmp::Ordering::Less => {} // news of the dead
+            std::cmp::Ordering::Less => {} // The update is about a replaced boot.
             std::cmp::Ordering::Greater => self.succeed(slot, update),
             std::cmp::Ordering::Equal => self.hear_about(slot, update),
         }
     }
 
-    /// A name that is new here. Without its record it could not be reached: then anti-entropy will bring it.
+    /// Adds a member with an unknown name. An update without a record has no address, so it is
+    /// ignored and anti-entropy adds the member later.
     fn meet(&mut self, update: &Update) {
         let Some(record) = update.record.clone() else {
             return;
@@ -50,7 +52,7 @@ impl Machine {
         self.greet(slot, update);
     }
 
-    /// A greater boot of a known name: the smaller one is dead.
+    /// Replaces the boot of a known name with a greater one. The smaller boot is dead.
     fn succeed(&mut self, slot: RowIndex, update: &Update) {
         let Some(member) = self.table.get(slot) else {
             return;
@@ -78,7 +80,7 @@ impl Machine {
         self.greet(slot, update);
     }
 
-    /// What follows from a boot that was not known before.
+    /// Emits the events, and schedules the probes and gossip, for a newly known boot.
     fn greet(&mut self, slot: RowIndex, update: &Update) {
         self.sync.view_changed(self.now);
         if !update.claim.state().is_down() {
@@ -92,12 +94,12 @@ impl Machine {
             self.probes.add(slot, &mut self.rng);
             self.follow_claim(slot, State::Alive);
         }
-        // One that is only just taking in the whole table tells nobody what everybody knows.
+        // During its initial sync, a member does not gossip rows that the others already have.
         if !self.sync.is_fresh() {
             self.broadcast(Subject::Member(slot), true);
         }
         if !self.notices.is_empty() {
-            self.arm_gossip(); // it may be the first that can hear them
+            self.arm_gossip(); // This may be the first member that can receive the notices.
         }
     }
 
@@ -107,7 +109,7 @@ impl Machine {
         };
         if member.state().is_down() {
             if update.claim.state().is_down() {
-                // Where all decide by themselves, all know.
+                // If members reach the verdict independently, they need less gossip about it.
                 let allowed = self.config.retransmits(self.live_count());
                 self.broadcasts.heard(Subject::Member(slot), allowed);
             }
@@ -144,7 +146,8 @@ impl Machine {
                 Claim::Suspect { accuser } => self.confirm_suspicion(slot, accuser),
                 _ => false,
             };
-            // A suspicion is told to the end: whoever misses it is a whole suspicion late when the verdict comes.
+            // A suspicion gets all its transmissions. A member that misses it would start its
+            // suspicion timeout only when the verdict arrives.
             let to_the_end =
                 matches!(update.claim, Claim::Suspect { .. }) && !self.is_flapping(slot);
             if known && !confirmed && !to_the_end {
@@ -154,8 +157,10 @@ impl Machine {
         }
     }
 
-    /// Somebody's suspicion has ended before the accused had time to be heard here. One member's verdict does not bind the others: they
-    /// suspect, for the least time.
+    /// Handles an *unreachable* verdict that arrives before the minimum timeout has passed locally.
+    ///
+    /// One member's verdict does not bind the others. This member suspects the subject instead,
+    /// with the minimum timeout.
     fn doubt(&mut self, slot: RowIndex, incarnation: u64, accuser: &NodeName) {
         let claim = Claim::Suspect {
             accuser: accuser.clone(),
@@ -191,7 +196,7 @@ impl Machine {
         self.broadcast(Subject::Member(slot), true);
     }
 
-    /// Puts a claim that has won into the table, and does what follows from it.
+    /// Stores a winning claim in the table, emits its events, and gossips it.
     pub(super) fn apply_claim(&mut self, slot: RowIndex, incarnation: u64, claim: Claim) {
         let Some(before) = self.table.get(slot).map(|member| member.state()) else {
             return;
@@ -214,7 +219,7 @@ impl Machine {
         }
     }
 
-    /// Events and timers that follow from the claim now in the table.
+    /// Emits the events and sets the timers for the claim that is now in the table.
     fn follow_claim(&mut self, slot: RowIndex, before: State) {
         let Some(member) = self.table.get(slot) else {
             return;
@@ -284,7 +289,7 @@ impl Machine {
         }
     }
 
-    /// Counts an accuser of a member that is suspect; true if that was news.
+    /// Counts an accuser of a suspect member, and returns whether that is a new confirmation.
     pub(super) fn confirm_suspicion(&mut self, slot: RowIndex, accuser: &NodeName) -> bool {
         let Some(member) = self.table.get_mut(slot) else {
             return false;
@@ -302,7 +307,9 @@ impl Machine {
         };
         self.timers.remove_suspicion(before, slot);
         self.timers.add_suspicion(after, slot);
-        // One round of gossip, or one packet: it has to reach some of those who suspect, and the first whose suspicion ends tells everybody.
+        // Send the confirmation in one gossip round, or in one packet if the member is flapping. It
+        // needs to reach only some members, because the first whose suspicion times out gossips the
+        // verdict to all.
         let allowed = self.config.retransmits(self.live_count());
         let flapping = self.is_flapping(slot);
         let times = if flapping {
@@ -319,7 +326,7 @@ impl Machine {
         true
     }
 
-    /// Others speak of this member: false accusations are refuted, verdicts are final.
+    /// Handles an update about this member. A suspicion is refuted, and a down verdict is final.
     fn hear_about_myself(&mut self, update: &Update) {
         match update.boot.cmp(&self.id.boot) {
             std::cmp::Ordering::Less => return,
@@ -327,7 +334,7 @@ impl Machine {
             std::cmp::Ordering::Equal => {}
         }
         if !matches!(self.life, Life::Up) {
-            return; // a leaving member has nothing to refute
+            return; // A leaving member has nothing to refute.
         }
         if let Some(record) = &update.record
             && record.version > self.record.version
@@ -355,7 +362,8 @@ impl Machine {
         }
     }
 
-    /// Others had lost this member. Whom it alone suspects it did not hear for the same reason, and they need not learn of it.
+    /// Withdraws the suspicions that only this member has, after it was itself unreachable. They
+    /// were caused by the same outage, so they need not be gossiped.
     fn take_back_suspicions(&mut self) {
         let is_mine = |slot: &RowIndex| {
             let suspicion = self.table.get(*slot).and_then(|row| row.suspicion.as_ref());
@@ -393,7 +401,7 @@ impl Machine {
         self.broadcast(Subject::Myself, false);
     }
 
-    /// The end of this boot. It stays in contact only to learn when it can rejoin.
+    /// Ends this boot. The member stays in contact only to learn when it can rejoin.
     pub(super) fn go_down(&mut self, reason: DownReason, decider: NodeName) {
         if matches!(self.life, Life::Downed(_) | Life::Left) {
             return;

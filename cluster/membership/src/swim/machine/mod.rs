@@ -1,4 +1,5 @@
-//! The machine itself: its state, and what its owner calls. What each part does lies in the files beside this one.
+//! The state and the main entry points of the SWIM state machine. Each submodule implements one
+//! part of the protocol.
 
 mod commands;
 mod contact;
@@ -46,7 +47,7 @@ use streams::Conversation;
 use sync::Sync;
 use verdicts::Lease;
 
-/// In which part of its life this machine is.
+/// The lifecycle phase of this member.
 #[derive(Debug)]
 enum Life {
     Up,
@@ -62,7 +63,7 @@ pub struct Machine {
     policy: Box<dyn PartitionPolicy>,
     rng: Rng,
     clock: RunningClock,
-    /// Running time of the call in progress.
+    /// The running time (excluding pauses) of the current call.
     now: Duration,
 
     id: NodeId,
@@ -70,9 +71,9 @@ pub struct Machine {
     record: Arc<Record>,
     life: Life,
     lives: Lives,
-    /// The greatest epoch of a singleton that it has heard of.
+    /// The greatest singleton epoch that this member knows.
     epoch_seen: u64,
-    /// Others have known this boot.
+    /// Whether another member has known this boot.
     was_member: bool,
 
     table: Table,
@@ -88,13 +89,14 @@ pub struct Machine {
     unreachable_changed_at: Duration,
     lease: Lease,
     questions: Questions,
-    /// How many members the last view before a rejoin had, until more than half of so many are known again.
+    /// The size of the last view before a rejoin. It is reset to zero once more than half that many
+    /// members are known again.
     electorate: usize,
 
     transmits: VecDeque<Transmit>,
     calls: VecDeque<StreamCall>,
     conversation: Option<Conversation>,
-    /// From where the packet comes that is being handled, and which versions its sender reads.
+    /// The source address of the packet being handled, and the versions that its sender reads.
     speaker: Option<(SocketAddr, Versions)>,
     events: VecDeque<Event>,
     stats: Stats,
@@ -292,7 +294,7 @@ impl Machine {
         [self.timers.next(), relay].into_iter().flatten().min()
     }
 
-    /// Takes in the time; must be the first thing that every entry does.
+    /// Advances the clock and detects pauses. Every entry point must call this first.
     fn observe(&mut self, now: Duration) {
         let grace = self.config.probe_timeout / 4;
         let (running, late) =
@@ -306,13 +308,13 @@ impl Machine {
         }
     }
 
-    // What several parts need.
+    // Shared helpers.
 
     fn takes_part(&self) -> bool {
         matches!(self.life, Life::Up | Life::Leaving)
     }
 
-    /// What this member says of itself.
+    /// Returns this member's update about itself.
     fn own_update(&self, with_record: bool) -> Update {
         let claim = match &self.life {
             Life::Leaving | Life::Left => Claim::Down {

@@ -1,12 +1,14 @@
-//! Notices: small messages of the application that travel with the gossip.
+//! Notices: small application messages that are piggybacked on gossip.
 //!
-//! A notice is sent `2 * ceil(retransmit_factor * max(1, log10(n + 1)))` times by each member that has it: twice as often as an update, because
-//! no anti-entropy repairs what was missed. It takes whatever room the updates have left in any packet, and rounds of gossip go on while one
-//! waits; so membership news never wait for notices. Only members that read a version with notices are sent any, and a round in which some of
-//! those chosen do not is made up for by others that do.
+//! Each member that has a notice sends it `2 * ceil(retransmit_factor * max(1, log10(n + 1)))`
+//! times. That is twice as often as an update, because anti-entropy does not repair lost notices.
+//! Notices use the space that updates leave in any packet, so they never delay membership updates.
+//! Gossip rounds continue while a notice is queued. Notices are sent only to members whose protocol
+//! version supports them. If a round chooses other members, it adds supporting members as well.
 //!
-//! Best effort: a member that is cut off while a notice travels, or comes later, never hears of it. Whoever hears it hears it once in its
-//! boot, unless a copy were on its way for longer than [`tombstone_for`](crate::swim::Config::tombstone_for). No order is kept.
+//! Delivery is best effort and unordered. A member that is cut off while a notice spreads, or that
+//! joins later, never receives it. A boot receives each notice at most once, unless a copy is in
+//! flight for longer than [`tombstone_for`](crate::swim::Config::tombstone_for).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,9 +20,9 @@ use crate::swim::notices::{Arrival, GaveWay};
 use crate::swim::table::{Group, RowIndex};
 use crate::swim::wire::{PacketWriter, VERSION_OF_NOTICES};
 
-/// No notice is shorter.
+/// A lower bound on the encoded size of a notice.
 const NOTICE_BYTES_LEAST: usize = 15;
-/// After so many notices that did not fit, a packet counts as full.
+/// A packet counts as full after this many notices did not fit.
 const MISFITS_MAX: usize = 3;
 
 impl Machine {
@@ -67,10 +69,10 @@ impl Machine {
         self.notices.take()
     }
 
-    /// Takes in a notice of somebody else, and passes it on if it is news.
+    /// Handles a notice from another member, and forwards it if it is new.
     pub(super) fn hear(&mut self, notice: &Notice) {
         if notice.origin.name == self.id.name {
-            return; // its own, or of an earlier process of its name
+            return; // The notice is from this boot, or from an earlier one with this name.
         }
         let (arrival, gave_way) = self.notices.arrive(self.now, notice);
         self.count(gave_way);
@@ -92,7 +94,7 @@ impl Machine {
         self.stats.notices_unread += gave_way.unread;
     }
 
-    /// This boot has no part in the cluster any more.
+    /// Drops the queued notices, because this boot is no longer part of the cluster.
     pub(super) fn drop_notices(&mut self) {
         self.stats.notices_cut_short += self.notices.clear_waiting();
     }
@@ -121,13 +123,13 @@ impl Machine {
         }
     }
 
-    /// Whether a notice waits that somebody could hear.
+    /// Returns whether a notice is queued and any live member supports notices.
     pub(super) fn has_notices_to_send(&self) -> bool {
         let live = || self.table.group(Group::Live).iter();
         !self.notices.is_empty() && live().any(|slot| self.can_hear(*slot))
     }
 
-    /// Whether a notice waits that this member could hear.
+    /// Returns whether a notice is queued and the member in `slot` supports notices.
     pub(super) fn has_notices_for(&self, slot: RowIndex) -> bool {
         !self.notices.is_empty() && self.can_hear(slot)
     }
@@ -139,7 +141,8 @@ impl Machine {
             .is_some_and(|member| ours.to_speak_with(member.record.versions) >= VERSION_OF_NOTICES)
     }
 
-    /// To whom a round of gossip goes. While notices wait and some of those chosen cannot hear them, others go with them that can.
+    /// Chooses the receivers of a gossip round. If notices are queued and some receivers do not
+    /// support them, members that do are added.
     pub(super) fn choose_for_gossip(&mut self) -> Vec<RowIndex> {
         let mut chosen = self.choose_live(self.config.gossip_fanout, None);
         let hearers = chosen.iter().filter(|slot| self.can_hear(**slot)).count();

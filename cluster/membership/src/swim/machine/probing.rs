@@ -1,10 +1,14 @@
-//! Probes: a ping, then pings through others, then an accusation; and the same done for others as their relay.
+//! Failure detection: a direct ping, then indirect pings through relays, then a suspicion. This
+//! module also implements the relay's side.
 //!
-//! Targets are taken from a shuffled list, end to end (SWIM, section 4.3), so that every member is probed within two rounds of the list.
-//! One probe is in progress at a time. Nobody is accused by a prober that could not hear its own helpers: their missing nacks lower the
-//! prober's own health instead (Lifeguard, section IV-A), unless a helper is accused itself by now: then its silence says nothing of the
-//! prober. The time by which a nack is due travels in the request and leaves it a fifth of the window for both ways, so that a true death does
-//! not look like deaf helpers.
+//! Targets are taken in order from a shuffled list (SWIM, section 4.3), so that every member is
+//! probed within two passes over the list. One probe is in progress at a time.
+//!
+//! If a probe fails, each missing nack from a relay worsens the prober's local health (Lifeguard,
+//! section IV-A). A relay that is itself suspected by then does not count, because its silence says
+//! nothing about the prober. The request carries the deadline for the nack, and reserves a fifth of
+//! the window for the round trip. A real failure of the target therefore does not look like
+//! unresponsive relays.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -20,14 +24,14 @@ use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
-/// More relayed pings than this are not taken on at a time.
+/// The maximum number of concurrent relayed pings.
 const RELAYS_MAX: usize = 256;
-/// Longest time that a relay waits, whatever the request says.
+/// The maximum time that a relay waits before its nack, regardless of the request.
 const NACK_AFTER_MAX: Duration = Duration::from_secs(60);
 
-/// Not every volunteer finds the accused dead in time.
+/// Volunteers per required confirmation. Not every volunteer completes its probe in time.
 const VOLUNTEERS_FOR_EACH_CONFIRMATION: usize = 2;
-/// More suspects than this are not probed out of turn.
+/// The maximum number of suspects that are queued to be probed out of turn.
 const URGENT_MAX: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +65,7 @@ impl Probe {
 
 #[derive(Debug)]
 pub(super) struct Probes {
-    /// Whom to probe, in order from `next` on.
+    /// The probe targets, in order, starting at `next`.
     order: Vec<RowIndex>,
     next: usize,
     /// Suspects that this member has volunteered to probe first.
@@ -84,7 +88,7 @@ impl Probes {
         }
     }
 
-    /// A new member is put at a random place among those still to be probed in this round.
+    /// Inserts a new member at a random position among the remaining targets of this pass.
     pub(super) fn add(&mut self, slot: RowIndex, rng: &mut Rng) {
         if self.order.contains(&slot) {
             return;
@@ -94,7 +98,7 @@ impl Probes {
             .insert(self.next + rng.below(remaining + 1), slot);
     }
 
-    /// Many new members, in an order of chance.
+    /// Adds many new members, and shuffles the remaining targets.
     pub(super) fn add_all(&mut self, slots: Vec<RowIndex>, rng: &mut Rng) {
         self.order.reserve_exact(slots.len());
         self.order.extend(slots);
@@ -125,7 +129,7 @@ impl Probes {
     }
 }
 
-/// A ping made for somebody else.
+/// A ping that is sent on behalf of another member.
 #[derive(Debug)]
 pub(super) struct Relay {
     asker: SocketAddr,
@@ -149,7 +153,7 @@ impl Machine {
         self.probes.next_seq
     }
 
-    /// The probe timer fired: the next step of the probe in progress, or the next probe.
+    /// Handles the probe timer: advances the current probe, or starts the next one.
     pub(super) fn advance_probe(&mut self) {
         match self.probes.current.as_ref().map(|probe| probe.step) {
             Some(Step::Direct) => self.ask_others(),
@@ -186,8 +190,10 @@ impl Machine {
         self.send(addr, Some(slot), &Body::Ping { seq }, Extras::default());
     }
 
-    /// Somebody else accuses a member. A few who hear of it probe the accused next, so that a true death is confirmed soon, and a false
-    /// accusation reaches its subject by several ways. By chance each, so that no one has to choose them.
+    /// Decides whether to probe next a member that another member suspects.
+    ///
+    /// A few members volunteer, so that a real failure is confirmed quickly, and a false suspicion
+    /// reaches its subject on several paths. Each decides at random, which needs no coordination.
     pub(super) fn volunteer(&mut self, slot: RowIndex) {
         let volunteers = self.config.suspicion_confirmations * VOLUNTEERS_FOR_EACH_CONFIRMATION;
         let probability = volunteers as f64 / self.live_count() as f64;
@@ -236,7 +242,7 @@ impl Machine {
         None
     }
 
-    /// No ack in time: ask others to try.
+    /// Sends indirect probes, after the direct ping has timed out.
     fn ask_others(&mut self) {
         let Some(slot) = self.probes.current.as_ref().map(|probe| probe.slot) else {
             return;
@@ -267,7 +273,7 @@ impl Machine {
         for (helper, _, addr) in helpers {
             self.send(addr, Some(helper), &request, Extras::default());
         }
-        // Whoever confirms a suspicion need not: the accuser has tried.
+        // Confirming a suspicion needs no stream, because the first accuser has tried one.
         let alive = self
             .table
             .get(slot)
@@ -316,13 +322,13 @@ impl Machine {
         }
     }
 
-    /// Whether nobody accuses this one.
+    /// Returns whether the named member is alive and not suspected.
     fn is_alive(&self, name: &NodeName) -> bool {
         let row = self.table.find(name).and_then(|slot| self.table.get(slot));
         row.is_some_and(|member| member.state() == State::Alive)
     }
 
-    /// An ack from `sender` itself: for the probe in progress, or for one made as a relay.
+    /// Handles a direct ack from `sender`, for the current probe or for a relayed ping.
     pub(super) fn handle_ack(&mut self, sender: &NodeId, seq: u64) {
         if self
             .probes
@@ -345,7 +351,7 @@ impl Machine {
         }
     }
 
-    /// Says to an asker what became of its request, unless another process has taken its place meanwhile.
+    /// Sends the result of a relayed ping to the requester, unless its boot has been replaced.
     fn answer_asker(&mut self, addr: SocketAddr, id: &NodeId, body: &Body) {
         let row = self
             .table
@@ -388,7 +394,8 @@ impl Machine {
         self.timers.set(Timer::Probe, self.probes.period_ends_at);
     }
 
-    /// Somebody asks to ping a member on its behalf. Only members are pinged, at the address that is known here.
+    /// Handles a request for an indirect probe. Only known members are pinged, at the address in
+    /// the local table.
     pub(super) fn handle_ping_request(
         &mut self,
         asker: SocketAddr,
@@ -431,7 +438,7 @@ impl Machine {
         self.send(addr, Some(slot), &Body::Ping { seq }, Extras::default());
     }
 
-    /// Sends the nacks that are due and forgets what is over.
+    /// Sends the nacks that are due, and removes expired relays.
     pub(super) fn run_relays(&mut self) {
         let now = self.now;
         let mut nacks = Vec::new();

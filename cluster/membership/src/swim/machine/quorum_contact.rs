@@ -1,8 +1,10 @@
-//! Whether this member is in touch with the cluster, by what was answered, and what follows when a process is known to be gone.
+//! Checks whether this member is in contact with a quorum, and handles processes that are known to
+//! be gone.
 //!
-//! Suspicions find out about others, and take their time when nobody can confirm them, as on the small side of a split. Whoever must not go on
-//! alone asks the question the other way round: did enough others answer lately? An answer counts from when its question was sent, so neither a
-//! link that works in one direction alone nor a packet that waited in a buffer passes for contact.
+//! Suspicions detect the failure of other members. They are slow without confirmations, as on the
+//! minority side of a partition. A component that must not run in isolation needs the reverse
+//! check: have enough other members responded recently? A response is dated from when its ping was
+//! sent, so neither a one-way link nor a packet that waited in a buffer counts as contact.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,11 +17,12 @@ use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
-/// Answers of so many others are enough in a cluster of any size: a side that small is found out by its suspicions.
+/// Responses from this many members suffice in a cluster of any size. A side that has this many
+/// members detects a partition through its suspicions.
 const ENOUGH: usize = 4;
-/// So many questions are remembered until they are answered.
+/// The maximum number of sent pings that are remembered.
 const QUESTIONS_MAX: usize = 256;
-/// For each answer that is missing so many members are asked.
+/// The number of members that are pinged for each missing response.
 const ASKED_FOR_EACH: usize = 2;
 
 /// The pings that may still be answered, and when they were sent.
@@ -60,7 +63,7 @@ impl Machine {
             return false;
         }
         let live = self.table.group(Group::Live).to_vec();
-        // Who came back may know few others yet, for example those alone that came back with it.
+        // After a rejoin, this member may know few others, such as only those that rejoined too.
         if (live.len() + 1) * 2 > self.electorate {
             self.electorate = 0;
         }
@@ -165,7 +168,7 @@ impl Machine {
         self.send(addr, Some(slot), &Body::Ping { seq }, Extras::default());
     }
 
-    /// A member has answered a ping of this one.
+    /// Records a member's response to a ping from this member.
     pub(super) fn note_answer(&mut self, slot: RowIndex, seq: u64) {
         if let Some(at) = self.questions.asked_at(seq)
             && let Some(member) = self.table.get_mut(slot)

@@ -1,4 +1,4 @@
-//! Packets: who sent it, what news it brings, what it asks.
+//! Handling of received packets: the sender, the updates and the request.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -34,7 +34,8 @@ impl Machine {
         Ok(())
     }
 
-    /// Reads a packet. Until the [speaker](Machine::speaker) is cleared, whatever goes to its sender is in a version that this one reads.
+    /// Decodes a packet. Until the [speaker](Machine::speaker) is cleared, packets to its sender
+    /// use a version that the sender reads.
     pub(super) fn read(&mut self, from: SocketAddr, bytes: &[u8]) -> Result<Packet, PacketError> {
         let packet = Packet::decode_in(self.config.versions(), bytes)
             .and_then(|packet| {
@@ -61,7 +62,7 @@ impl Machine {
                 self.merge(update);
             }
             if !self.takes_part() || self.id.boot != boot {
-                return; // it was this boot's end
+                return; // The update has ended this boot.
             }
         }
         for notice in &packet.notices {
@@ -126,8 +127,12 @@ impl Machine {
         }
     }
 
-    /// Whether an accusation counts for nothing because of who tells it. Who hung or was cut off accuses everybody whom it did not hear: while it
-    /// is lost here itself, only the accused listen, since it will not take them back otherwise. Once its boot is over it has to learn all anew.
+    /// Returns whether a suspect or unreachable claim is ignored because of its sender.
+    ///
+    /// A member that hung or was cut off suspects every member whose responses it missed. While the
+    /// sender is unreachable in the local view, only the suspected member accepts such a claim,
+    /// because the sender would not withdraw it unless it is refuted. All such claims from a boot
+    /// that has ended are ignored, because that process must rebuild its view.
     fn is_void(&self, teller: &NodeId, update: &Update) -> bool {
         if !matches!(update.claim.state(), State::Suspect | State::Unreachable) {
             return false;
@@ -141,8 +146,10 @@ impl Machine {
         teller.boot <= row.id.boot && (is_over || is_lost)
     }
 
-    /// The row of exactly the boot that sends, if it takes part. Whoever lacks something important is told at once: a stranger is asked
-    /// who it is, one that is over or unreachable here is told so.
+    /// Returns the row of the sender's exact boot, if the packet is to be handled.
+    ///
+    /// Important gaps are closed immediately. An unknown sender is asked for its record. A sender
+    /// that is down, replaced or unreachable in the local view is informed of that.
     fn recognise(&mut self, from: SocketAddr, header: &Header, body: &Body) -> Option<RowIndex> {
         let sender = &header.from;
         if sender.name == self.id.name {
@@ -176,7 +183,8 @@ impl Machine {
                 if header.phase == Phase::Up && !answers_by_itself(body) {
                     self.send_gossip(from, Some(slot));
                 }
-                // Its pings are answered, so that it learns whom it could rejoin; nothing else it says counts.
+                // Its pings are answered, so that it can find a cluster to rejoin. Its other
+                // requests are ignored.
                 matches!(body, Body::Ping { .. }).then_some(slot)
             }
             State::Unreachable => {
@@ -193,7 +201,7 @@ impl Machine {
         }
     }
 
-    /// A process that does not know of its successor hears of it.
+    /// Informs a replaced process of its successor.
     fn tell_replaced(&mut self, from: SocketAddr, slot: RowIndex) {
         if let Some(member) = self.table.get(slot) {
             let update = member.update(true);
@@ -217,7 +225,7 @@ impl Machine {
     }
 }
 
-/// Kinds whose answer goes to the sender anyway and tells it what it stands accused of.
+/// Returns whether the body gets a response anyway, which carries any claim against the sender.
 fn answers_by_itself(body: &Body) -> bool {
     matches!(body, Body::Ping { .. })
 }

@@ -1,9 +1,13 @@
-//! One that was declared down, and its way back.
+//! Rejoining after this member was declared down.
 //!
-//! It asks and answers pings, and may rejoin when it is in touch with a part of the cluster that counts: a live member that sees more members than it
-//! misses, or as many downed ones as make a majority of its last view. A first sign of life is not enough, because whoever hangs for half a minute and
-//! answers for a second would be news to all each time, and no use. So contact has to last for two probe intervals, and for twice as long each
-//! time that the life before was a short one, as routes that flap are damped (RFC 2439).
+//! The member sends and answers pings. It may rejoin when it is in contact with a quorate part of
+//! the cluster. That is either a live member that sees more reachable than unreachable members, or
+//! enough downed members to form a majority of its last view.
+//!
+//! A single response is not enough. A member that hangs for half a minute and responds for a second
+//! would cause cluster-wide gossip each time, and do no useful work. Contact must therefore last
+//! for two probe intervals. That period doubles with each consecutive short-lived boot, as in route
+//! flap damping (RFC 2439).
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,24 +21,25 @@ use crate::swim::identity::{BootUid, NodeName};
 use crate::swim::timers::Timer;
 use crate::swim::wire::{Body, Packet, Phase};
 
-/// How many are tried at a time by one that was declared down, while somebody answers.
+/// The number of addresses that a downed member tries at once while it gets responses.
 const BURST_DOWNED: usize = 8;
-/// And while nobody does: it may be its own output that hangs, and then all of it arrives at once.
+/// The number without responses. The member's own output may be stalled, and would then all arrive
+/// at once.
 const BURST_UNHEARD: usize = 1;
-/// And so many times as often as by others,
+/// The factor by which a downed member shortens the contact interval while it gets responses.
 const TRY_MORE_OFTEN: u32 = 5;
-/// or so many while nobody does.
+/// The factor by which it shortens the contact interval without responses.
 const TRY_MORE_OFTEN_UNHEARD: u32 = 2;
-/// A downed member that answered counts for at least so many intervals.
+/// The minimum number of contact intervals for which a downed member's response counts.
 const HEARD_INTERVALS: u32 = 10;
-/// For so many probe intervals one that was declared down has to be in touch before it may rejoin.
+/// The number of probe intervals for which contact must last before a rejoin.
 const STEADY_INTERVALS: u32 = 2;
-/// Twice as long for each life in a row that ended within so many probe intervals after a rejoin,
+/// A boot that ends within this many probe intervals of its rejoin doubles the required contact.
 const SHORT_LIFE_INTERVALS: u32 = 60;
-/// up to so many.
+/// The maximum number of doublings.
 const SHORT_LIVES_MAX: u32 = 5;
 
-/// How the lives of this process went that began with a rejoin.
+/// The history of this process's rejoins, for flap damping.
 #[derive(Debug, Default)]
 pub(super) struct Lives {
     rejoined_at: Option<Duration>,
@@ -46,7 +51,7 @@ impl Lives {
         self.rejoined_at = Some(now);
     }
 
-    /// For how long it has to be in touch before the next one.
+    /// Records the end of a boot, and returns how long contact must last before the next rejoin.
     pub(super) fn end(&mut self, now: Duration, probe_interval: Duration) -> Duration {
         let calm = probe_interval * SHORT_LIFE_INTERVALS;
         self.short = match self.rejoined_at {
@@ -57,7 +62,7 @@ impl Lives {
     }
 }
 
-/// Contact with a part of the cluster that counts.
+/// Contact with a quorate part of the cluster.
 #[derive(Clone, Copy, Debug)]
 struct Touch {
     since: Duration,
@@ -65,26 +70,26 @@ struct Touch {
     with: SocketAddr,
 }
 
-/// What one that was declared down remembers.
+/// The state of a member that was declared down.
 #[derive(Debug)]
 pub(super) struct Downed {
     pub(super) reason: DownReason,
-    /// Who decided it.
+    /// The member that declared it down.
     pub(super) decider: NodeName,
-    /// How many members its last view had.
+    /// The number of members in its last view.
     pub(super) electorate: usize,
-    /// The greatest boot of its own name that it heard of.
+    /// The greatest known boot with this member's name.
     pub(super) boot_seen: BootUid,
-    /// When it last heard that another process of its name with a greater boot works.
+    /// When it last learned that a process with its name and a greater boot is running.
     pub(super) other_lived_at: Option<Duration>,
     /// Other downed members that answered, and when.
     heard: BTreeMap<NodeName, Duration>,
-    /// For how long it has to be in touch before it may rejoin.
+    /// How long contact must last before it may rejoin.
     steady_for: Duration,
     /// The latest contact.
     touch: Option<Touch>,
     announced_at: Option<Duration>,
-    /// Somebody has answered since the last attempts.
+    /// Whether any member has responded since the last attempts.
     was_heard: bool,
 }
 
@@ -110,19 +115,19 @@ impl Downed {
         }
     }
 
-    /// Where the cluster was found.
+    /// Returns the address at which the cluster was found.
     pub(super) fn reached_through(&self) -> Option<SocketAddr> {
         self.touch.map(|touch| touch.with)
     }
 
-    /// The contact that there is, if it was confirmed within `lapse`.
+    /// Returns the current contact, if it was confirmed within `lapse`.
     fn in_touch(&self, now: Duration, lapse: Duration) -> Option<Touch> {
         self.touch.filter(|touch| touch.latest + lapse >= now)
     }
 }
 
 impl Machine {
-    /// Looks for the cluster, or whether it is still there. Returns how long to wait until the next time.
+    /// Searches for the cluster, or confirms the contact. Returns the delay until the next attempt.
     pub(super) fn try_to_come_back(&mut self) -> Duration {
         let Life::Downed(downed) = &mut self.life else {
             return self.config.contact_interval;
@@ -143,7 +148,8 @@ impl Machine {
         self.config.contact_interval / more_often
     }
 
-    /// Whoever was declared down answers pings, and listens for a chance to come back.
+    /// Handles a packet while this member is down: answers pings, and checks for a chance to
+    /// rejoin.
     pub(super) fn receive_while_down(&mut self, from: SocketAddr, packet: &Packet) {
         let sender = &packet.header.from;
         if sender.name == self.id.name {
@@ -182,7 +188,8 @@ impl Machine {
         }
     }
 
-    /// In touch with a part of the cluster that counts: says so once it has lasted, and sees to it that somebody is asked at that time.
+    /// Records contact with a quorate part of the cluster. Emits `RejoinPossible` once the contact
+    /// has lasted long enough, and until then schedules a ping for that time.
     fn note_chance(&mut self, with: SocketAddr) {
         let (now, interval) = (self.now, self.config.contact_interval);
         let Life::Downed(downed) = &mut self.life else {
@@ -197,7 +204,8 @@ impl Machine {
         });
         let steady_at = since + downed.steady_for;
         let announced_lately = downed.announced_at.is_some_and(|at| at + interval > now);
-        // Another process has this name. Each ping is answered with that, so it is known for as long as it is so.
+        // Another process has this name. Every response to a ping reports that, so the timestamp
+        // stays fresh for as long as that process runs.
         let is_replaced = downed.other_lived_at.is_some_and(|at| at + interval > now);
         if steady_at > now {
             let next = self.timers.get(Timer::Contact);

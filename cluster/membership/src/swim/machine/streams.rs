@@ -1,12 +1,14 @@
-//! Conversations over streams: the way out when datagrams do not get through.
+//! The stream fallback, for when datagrams are lost.
 //!
-//! A probe that its target has not acknowledged is repeated over a stream while others try by datagrams (HashiCorp's memberlist does the
-//! same). An ack that comes only by the stream keeps its sender from being accused, and is told as [`Event::AnsweredByStreamAlone`],
-//! because something between the two drops datagrams and should be mended. News travel with these packets as with all others, and where
-//! the two views differ anti-entropy follows in the same conversation. So a member that no datagram reaches stays, and stays informed.
+//! An unacknowledged probe is repeated over a stream while relays try with datagrams, as in
+//! HashiCorp's memberlist. An ack that arrives only over the stream prevents a suspicion. It is
+//! reported as [`Event::AnsweredByStreamAlone`], because the network between the two members drops
+//! datagrams and should be fixed. Stream packets carry updates like all others, and if the two
+//! views differ, anti-entropy runs on the same stream. A member that no datagram reaches therefore
+//! stays in the cluster, with a current view.
 //!
-//! The machine says whom to call ([`Machine::poll_call`]) and what to answer ([`Machine::handle_stream`]); connections, their encryption
-//! and their bounds are the owner's.
+//! The state machine decides which streams to open ([`Machine::poll_call`]) and what to respond
+//! ([`Machine::handle_stream`]). The driver is responsible for connections, encryption and limits.
 //!
 //! [`Event::AnsweredByStreamAlone`]: crate::swim::Event::AnsweredByStreamAlone
 
@@ -20,7 +22,7 @@ use crate::swim::identity::NodeId;
 use crate::swim::table::RowIndex;
 use crate::swim::wire::{Body, PacketError};
 
-/// A packet from a stream is being handled: what goes to its sender goes there by the stream.
+/// Collects the responses while a stream packet is handled, so that they use the same stream.
 #[derive(Debug)]
 pub(super) struct Conversation {
     pub(super) with: SocketAddr,
@@ -87,7 +89,8 @@ impl Machine {
         });
     }
 
-    /// An ack that came by a stream: it saves the target, and ends the probe only when nothing better comes.
+    /// Handles an ack from a stream. It prevents a suspicion, but the probe still waits for an ack
+    /// by datagram.
     pub(super) fn handle_streamed_ack(&mut self, sender: &NodeId, seq: u64) {
         if let Some(probe) = self.probes.current_mut()
             && probe.is_for(sender, seq)

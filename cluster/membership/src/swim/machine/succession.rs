@@ -1,16 +1,18 @@
-//! Two processes of one name: which of them goes on.
+//! Resolves conflicts between two processes with the same name.
 //!
-//! Of one name only the greatest boot counts, and boots come from wall clocks. So a later process has the greater one, unless a clock was wrong:
-//! then the others remember a boot that is greater than that of the process which has just begun. What a process does that hears of a greater
-//! boot of its own name:
+//! Only the greatest boot of a name counts, and boots are derived from wall clocks. A later process
+//! therefore has the greater boot, unless a clock was wrong. In that case, other members remember a
+//! boot that is greater than the new process's. A process that learns of a greater boot with its
+//! own name reacts as follows:
 //!
-//! | the greater one | this process is new | it was a member already |
-//! |---|---|---|
-//! | is unreachable or down | goes on above it | goes on above it |
-//! | is said to work, at this process's own address | goes on above it: two cannot listen there | is replaced |
-//! | is said to work, elsewhere | stays out until it is gone | is replaced |
+//! - If the greater boot is unreachable or down, the process continues under a boot above it.
+//! - If the greater boot is reachable and the process was already a member, the process is
+//!   replaced.
+//! - If the greater boot is reachable at a new process's own address, that process continues under
+//!   a boot above it, because two processes cannot listen on one address.
+//! - If the greater boot is reachable elsewhere, a new process stays out until that boot is gone.
 //!
-//! A process that is replaced does not come back: the later one may be stopped for a moment, and is the one that is wanted.
+//! A replaced process does not return. Its successor is the intended one, and may only be paused.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,7 +24,8 @@ use crate::swim::health::LocalHealth;
 use crate::swim::identity::{BootUid, NodeId};
 use crate::swim::timers::Timer;
 
-/// So far above a remembered boot the next one lies at most, by chance: two processes that both go on above it are to differ.
+/// The maximum random distance between a remembered boot and the new one. The randomness keeps two
+/// processes from choosing the same boot.
 const DISTANCE_MAX: usize = 1 << 12;
 
 impl Machine {
@@ -44,7 +47,7 @@ impl Machine {
             && !self.was_member
     }
 
-    /// Others speak of a greater boot of this machine's name.
+    /// Handles an update about a greater boot with this member's name.
     pub(super) fn hear_of_greater_boot(&mut self, update: &Update) {
         let greater = NodeId {
             name: update.name.clone(),
@@ -63,7 +66,7 @@ impl Machine {
         }
     }
 
-    /// Goes on under a boot above one that is gone; false if there is none.
+    /// Switches to a boot above `gone`. Returns `false` if the boot number would overflow.
     fn go_on_above(&mut self, gone: &NodeId) -> bool {
         let distance = 1 + self.rng.below(DISTANCE_MAX) as u64;
         let Some(boot) = gone.boot.0.checked_add(distance) else {
@@ -82,7 +85,8 @@ impl Machine {
         true
     }
 
-    /// A process of this name with a greater boot takes its place. `lives`: as far as is known, it still does.
+    /// Yields to a process with this name and a greater boot. `lives` is whether that process is
+    /// believed to be running.
     pub(super) fn be_replaced(&mut self, successor: &NodeId, lives: bool) {
         if !matches!(self.life, Life::Downed(_)) {
             self.go_down(DownReason::Replaced, successor.name.clone());
@@ -94,8 +98,8 @@ impl Machine {
         }
     }
 
-    /// A new life under another boot. What was known of others is forgotten but for their addresses: through these it is learnt anew, first of
-    /// all `through` this one.
+    /// Starts a new boot. The member table is discarded, and rebuilt by contacting its addresses,
+    /// starting with `through`.
     pub(super) fn begin_boot(
         &mut self,
         boot: BootUid,
@@ -109,7 +113,8 @@ impl Machine {
         self.incarnation = 0;
         self.was_member = false;
         self.life = Life::Up;
-        // What it held against itself came from being cut off; it would be slow to find others dead for the best part of a minute.
+        // The poor local health came from being cut off. Keeping it would slow down failure
+        // detection for most of a minute.
         self.health = LocalHealth::new(self.config.health_max, self.config.lifeguard.local_health);
         self.events.push_back(Event::Rejoined {
             id: self.id.clone(),

@@ -1,9 +1,12 @@
-//! Anti-entropy: repairing what gossip missed.
+//! Anti-entropy, which repairs lost gossip.
 //!
-//! Every packet carries a fingerprint of its sender's view. Where two differ and news have had time to settle, one member asks: it sends a
-//! digest for each of 64 buckets of names, gets the rows of those that differ, and sends back its own rows of those that still do. The
-//! digests have a fixed size; rows travel only for buckets that differ, in a bounded number of packets, from a random place on, so that
-//! repeated exchanges bring everything however large the table is.
+//! Every packet carries a fingerprint of its sender's view. If two fingerprints differ after
+//! updates have had time to spread, one member starts an exchange. It sends a digest for each of 64
+//! buckets of names, and receives the rows of the buckets that differ. It then sends back its own
+//! rows of the buckets that still differ.
+//!
+//! The digests have a fixed size. Rows are sent in a bounded number of packets, starting at a
+//! random offset, so that repeated exchanges transfer a table of any size.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -14,14 +17,14 @@ use crate::swim::claim::Update;
 use crate::swim::table::{RowIndex, bucket_of, row_digest};
 use crate::swim::wire::{BUCKETS, Body, PacketWriter};
 
-/// News settle for so many rounds of gossip before a difference counts.
+/// The number of gossip rounds that the view must be unchanged before a difference counts.
 const SETTLE_ROUNDS: u32 = 3;
-/// A view that never settles is compared all the same after so many intervals.
+/// The number of sync intervals after which a constantly changing view is compared anyway.
 const OVERDUE_INTERVALS: u32 = 5;
 
 #[derive(Debug)]
 pub(super) struct Sync {
-    /// No whole exchange since the start: everything is new, and nothing has to wait.
+    /// Whether no exchange has completed yet. The first exchange does not wait for a stable view.
     fresh: bool,
     next_at: Duration,
     started_at: Duration,
@@ -55,7 +58,7 @@ impl Sync {
 }
 
 impl Machine {
-    /// Fingerprints of the view by bucket, this member's own row included.
+    /// Returns the fingerprint of each bucket of the view, including this member's own row.
     pub(super) fn buckets(&self) -> [u64; BUCKETS] {
         let mut buckets = *self.table.buckets();
         if matches!(self.life, Life::Up) {
@@ -65,13 +68,14 @@ impl Machine {
         buckets
     }
 
-    /// A packet from a member shows whether its view differs; if so, and if it is time, an exchange begins.
+    /// Compares a member's fingerprint with the local one. Starts an exchange if they differ and
+    /// one is due.
     pub(super) fn compare_digests(&mut self, slot: RowIndex, digest: u32) {
         if !matches!(self.life, Life::Up) {
             return;
         }
         let agrees = digest == self.digest() as u32;
-        self.was_member |= agrees; // this very boot is part of what the two agree on
+        self.was_member |= agrees; // Equal views mean that the peer knows this boot.
         let now = self.now;
         if agrees && let Some(member) = self.table.get_mut(slot) {
             member.agreed_at = Some(now.into());
@@ -102,7 +106,7 @@ impl Machine {
     }
 
     fn request_sync(&mut self, to: SocketAddr) {
-        // A fresh member's request may be lost like any other packet: it tries again sooner.
+        // The request may be lost, so a member that has not synced yet retries sooner.
         let interval = if self.sync.fresh {
             self.config.probe_timeout
         } else {
@@ -173,7 +177,7 @@ impl Machine {
         }
     }
 
-    /// Sends the rows of some buckets; false if they did not all fit in the packets allowed.
+    /// Sends the rows of the `wanted` buckets. Returns `false` if they exceed the packet limit.
     fn send_rows(&mut self, to: SocketAddr, wanted: &[bool; BUCKETS]) -> bool {
         let mut rows: Vec<Update> = self
             .table

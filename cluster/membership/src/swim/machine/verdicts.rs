@@ -1,4 +1,4 @@
-//! Ends: of a suspicion, and of patience with those who stay unreachable.
+//! Suspicion timeouts, and the partition policy's decisions about unreachable members.
 
 use std::time::Duration;
 
@@ -9,19 +9,19 @@ use crate::swim::event::Event;
 use crate::swim::table::{Group, Member, RowIndex};
 use crate::swim::timers::Timer;
 
-/// A policy that asks for no wait at all is asked again after this.
+/// The minimum delay before the policy is consulted again.
 const WAIT_LEAST: Duration = Duration::from_millis(1);
-/// And one that would rather not be asked at all, after this.
+/// The maximum delay before the policy is consulted again.
 const WAIT_MOST: Duration = Duration::from_secs(24 * 3600);
-/// How many silent members are asked at a time.
+/// The maximum number of silent members that are pinged at once.
 const ASKED_AT_ONCE: usize = 32;
-/// In clusters up to this size everybody asks, so that a slow eldest holds nobody up.
+/// In clusters up to this size, every member pings, so that a slow oldest member causes no delay.
 const ASK_EACH_OTHER_BELOW: usize = 32;
 
-/// What is known of the lease that some policies want. Void when the unreachable change.
+/// The state of the lease that some policies need. It is reset when the unreachable set changes.
 #[derive(Debug, Default)]
 pub(super) struct Lease {
-    /// Counts how often it was asked for, so that a late answer to an earlier question is known as such.
+    /// The number of the latest request, which identifies late responses to earlier ones.
     asked: u64,
     waiting: bool,
     answer: Option<LeaseAnswer>,
@@ -46,7 +46,7 @@ impl Machine {
         }
     }
 
-    /// A suspicion was not refuted in time.
+    /// Marks a member as unreachable, because its suspicion was not refuted in time.
     pub(super) fn end_suspicion(&mut self, slot: RowIndex) {
         let Some(member) = self
             .table
@@ -61,7 +61,7 @@ impl Machine {
         self.apply_claim(slot, member.incarnation, claim);
     }
 
-    /// Asks the policy what to do about the unreachable, and does it.
+    /// Consults the partition policy about the unreachable members, and applies its verdict.
     pub(super) fn ask_policy(&mut self) {
         if !matches!(self.life, Life::Up) || self.table.group(Group::Unreachable).is_empty() {
             return;
@@ -115,8 +115,11 @@ impl Machine {
         });
     }
 
-    /// Pings some of those who have been silent since the last change. Only the oldest member of a side does so, so that the cost is not
-    /// that of everybody asking everybody; the others act on what they hear anyway, or on its verdict.
+    /// Pings some of the members that have not confirmed the view since its last change.
+    ///
+    /// In a large cluster, only the oldest member of a side does this, which avoids a quadratic
+    /// cost. The others act on the packets that they receive anyway, or on the oldest member's
+    /// verdict.
     fn call_the_roll(&mut self) {
         let live = self.table.group(Group::Live);
         let eldest = live
@@ -153,7 +156,8 @@ impl Machine {
             id: member.id.clone(),
             record: member.record.clone(),
         };
-        // Whom this process met as lost already was lost before everybody's time whom it knows.
+        // A member that was already unreachable when it became known was lost before this process
+        // knew any of the others, so it does not determine who is a newcomer.
         let witnessed = |lost: &&Member| lost.was_known_otherwise();
         let first_lost_at = members(Group::Unreachable)
             .filter(witnessed)

@@ -1,4 +1,4 @@
-//! The bytes of a packet. Written by hand, so that every length has one visible check.
+//! The wire format of packets. The codec is explicit, so that every length has one visible check.
 //!
 //! ```text
 //! packet  = version:u8 min_and_max_version:u4,u4 kind_and_flags:u4,u4 name boot:u64 digest:u32 body items [0 trailing]
@@ -13,15 +13,18 @@
 //!
 //! Versions:
 //!
-//! 1. The first. An item that begins with a 0 has no name, so the packet is refused.
-//! 2. Items that begin with a 0 are notices. Nothing else differs: packets without notices have the same bytes but for the first.
+//! 1. The first version. An item that begins with a 0 has no name, so the packet is rejected.
+//! 2. Items that begin with a 0 are notices. A packet without notices differs from version 1 only
+//!    in its first byte.
 //!
-//! A record says nothing of versions if its member reads the first alone. Members of that version keep and pass on the byte that others add.
-//! So they do with the epoch, the greatest of a singleton that the member has heard of.
+//! A record omits the version range if its member reads only version 1. Members of version 1
+//! preserve and forward the version byte that other members add. They do the same with the epoch,
+//! which is the greatest singleton epoch that the record's member knows.
 //!
-//! Integers are little-endian; varints are LEB128 of at most 10 bytes. Trailing bytes of updates and records are kept and passed on, so
-//! that a newer member's additions survive a journey through older ones. Decoding allocates at most what the packet has bytes for, and
-//! never panics; whatever does not fit is a [`PacketError`] and changes nothing.
+//! Integers are little-endian, and varints are LEB128 of at most 10 bytes. Trailing bytes of
+//! updates and records are preserved and forwarded, so that the fields of a newer version survive a
+//! path through older members. Decoding never panics, and its allocations are bounded by the
+//! packet's size. An invalid packet causes a [`PacketError`] and changes nothing.
 
 mod notice;
 mod packet;

@@ -1,10 +1,10 @@
-//! Notices as bytes.
+//! Encoding and decoding of notices.
 
 use super::primitives::{PacketError, Reader, put_text, put_varint};
 use crate::swim::identity::NodeId;
 use crate::swim::notice::{NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, Notice};
 
-/// What an item begins with if it is a notice: an update begins with the length of a name, which is never 0.
+/// The first byte of a notice item. An update begins with the length of a name, which is never 0.
 pub(super) const NOTICE: u8 = 0;
 
 pub(super) fn put_notice(out: &mut Vec<u8>, notice: &Notice) {

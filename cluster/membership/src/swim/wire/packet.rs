@@ -1,4 +1,4 @@
-//! Whole packets: header, body, updates.
+//! Encoding and decoding of whole packets: header, body, updates and notices.
 
 use super::notice::{NOTICE, put_notice, read_notice};
 use super::primitives::{PacketError, Reader, put_text, put_varint};
@@ -9,7 +9,7 @@ use crate::swim::claim::Update;
 use crate::swim::identity::NodeId;
 use crate::swim::notice::Notice;
 
-/// Longest body: all buckets with room for later additions.
+/// The maximum size of a body: all bucket digests, plus space for future fields.
 const BODY_BYTES_MAX: usize = BUCKETS * 4 + 256;
 
 const KIND_PING: u8 = 1;
@@ -25,113 +25,117 @@ const FLAG_INTRODUCE: u8 = 0b100;
 const FLAG_QUORATE: u8 = 0b1000;
 const FLAGS_PHASE: u8 = 0b011;
 
-/// In which part of its life the sender is.
+/// The lifecycle phase of the sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// It takes part.
+    /// The sender is an active member.
     Up,
-    /// It has said good-bye and is about to stop.
+    /// The sender has announced its leave, and is about to stop.
     Leaving,
-    /// It knows that its boot is down, and waits for a chance to rejoin.
+    /// The sender knows that its boot is down, and waits for a chance to rejoin.
     Downed,
 }
 
-/// What every packet starts with.
+/// The header of every packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
-    /// In which version the packet is written.
+    /// The protocol version of this packet.
     pub version: u8,
-    /// Which versions the sender reads.
+    /// The versions that the sender reads.
     pub versions: Versions,
-    /// Who sends.
+    /// The sender.
     pub from: NodeId,
-    /// The part of its life.
+    /// The sender's lifecycle phase.
     pub phase: Phase,
-    /// The receiver shall send its own record back.
+    /// Whether the receiver is asked to respond with its own record.
     pub introduce: bool,
-    /// The sender reaches more members of its view than not. What has been declared down may only rejoin through such a one.
+    /// Whether the sender sees more reachable than unreachable members. A downed member may rejoin
+    /// through a live member only if this is set.
     pub quorate: bool,
-    /// Fingerprint of the sender's whole view; 4 bytes however large the cluster is.
+    /// The fingerprint of the sender's whole view, which is 4 bytes for any cluster size.
     pub digest: u32,
 }
 
-/// What a packet is for.
+/// The request or response that a packet carries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// Asks for an ack.
     Ping {
-        /// Comes back in the ack.
+        /// The sequence number, which the ack echoes.
         seq: u64,
     },
     /// Answers a ping.
     Ack {
-        /// From the ping.
+        /// The sequence number of the ping.
         seq: u64,
     },
-    /// Asks to ping `target` and to relay its ack. It names a member, not an address: the relay knows the address itself, so nobody can
-    /// be made to send to a place of the asker's choice.
+    /// Asks the receiver to ping `target` and to relay its ack.
+    ///
+    /// The target is a member, whose address the relay looks up itself. A requester therefore
+    /// cannot make a relay send to an arbitrary address.
     PingRequest {
-        /// Comes back in the answer.
+        /// The sequence number, which the response echoes.
         seq: u64,
-        /// Whom to ping.
+        /// The member to ping.
         target: NodeId,
-        /// Send a nack if there was no ack by then.
+        /// The time in milliseconds after which the relay sends a nack if it has no ack.
         nack_after_ms: u32,
     },
-    /// The relay lives, but the target has not answered it so far.
+    /// Reports that the relay is alive, but the target has not responded yet.
     Nack {
-        /// From the request.
+        /// The sequence number of the request.
         seq: u64,
     },
     /// The target answered the relay.
     RelayedAck {
-        /// From the request.
+        /// The sequence number of the request.
         seq: u64,
     },
     /// Carries updates only.
     Gossip,
     /// Asks for the rows of those buckets whose digests differ.
     SyncRequest {
-        /// The sender's, by bucket.
+        /// The sender's digest of each bucket.
         buckets: Box<[u32; BUCKETS]>,
     },
-    /// Last packet of an answer. The rows themselves travel before it, and in it, as updates.
+    /// The last packet of a sync response. The rows are sent as updates, in this and earlier
+    /// packets.
     SyncReply {
         /// One bit for each bucket that differed.
         differing: u64,
-        /// The answerer's digests of those buckets, lowest bucket first.
+        /// The responder's digests of those buckets, lowest bucket first.
         digests: Vec<u32>,
-        /// Not all rows fitted in the answer.
+        /// Whether some rows did not fit into the response.
         more: bool,
     },
 }
 
-/// A packet, decoded.
+/// A decoded packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Packet {
-    /// Who sends, and what it knows.
+    /// The sender and the fingerprint of its view.
     pub header: Header,
-    /// What it is for.
+    /// The request or response.
     pub body: Body,
-    /// News.
+    /// The piggybacked membership updates.
     pub updates: Vec<Update>,
-    /// What applications tell each other; none before [`VERSION_OF_NOTICES`].
+    /// The piggybacked application messages. There are none before [`VERSION_OF_NOTICES`].
     pub notices: Vec<Notice>,
 }
 
 impl Packet {
-    /// Reads a packet in any version that this build reads. Costs at most in proportion to `bytes`.
+    /// Decodes a packet in any version that this build reads. The cost is linear in its size.
     ///
     /// # Errors
-    /// [`PacketError`] for anything but a whole packet in such a version.
+    /// Returns a [`PacketError`] if the packet is invalid or its version is not supported.
     pub fn decode(bytes: &[u8]) -> Result<Self, PacketError> {
         Self::decode_in(Versions::up_to(VERSION_MAX), bytes)
     }
 
-    /// The same for one who reads only `read`, as an older build does.
+    /// Decodes a packet, but accepts only the versions in `read`, as an older build would.
     ///
     /// # Errors
-    /// [`PacketError`] for anything but a whole packet in one of these versions.
+    /// Returns a [`PacketError`] if the packet is invalid or its version is not in `read`.
     pub fn decode_in(read: Versions, bytes: &[u8]) -> Result<Self, PacketError> {
         let mut from = Reader::new(bytes);
         let [version, min_and_max] = from.array()?;
@@ -180,7 +184,7 @@ impl Packet {
     }
 }
 
-/// The next item, or `None` at the end of them.
+/// Reads the next item, or returns `None` after the last one.
 fn next_item<'a>(from: &mut Reader<'a>) -> Result<Option<Reader<'a>>, PacketError> {
     if from.is_empty() {
         return Ok(None);
@@ -245,7 +249,7 @@ pub struct PacketWriter {
 }
 
 impl PacketWriter {
-    /// Starts a packet of at most `bytes_max` bytes, which header and body must not exceed by themselves.
+    /// Starts a packet of at most `bytes_max` bytes. The header and body must fit into that size.
     pub fn new(header: &Header, body: &Body, bytes_max: usize) -> Self {
         let mut out = Vec::with_capacity(256);
         let phase = match header.phase {
@@ -276,19 +280,20 @@ impl PacketWriter {
         }
     }
 
-    /// Appends an update; false, and no change, if it does not fit.
+    /// Appends an update. Returns `false` and changes nothing if it does not fit.
     pub fn push(&mut self, update: &Update) -> bool {
         let fits = self.put(|out| put_update(out, update));
         self.updates += usize::from(fits);
         fits
     }
 
-    /// Appends a notice; false, and no change, if it does not fit, or if the version of the packet has none.
+    /// Appends a notice. Returns `false` and changes nothing if it does not fit, or if the packet's
+    /// version does not support notices.
     pub fn push_notice(&mut self, notice: &Notice) -> bool {
         self.has_notices() && self.put(|out| put_notice(out, notice))
     }
 
-    /// Whether the version of the packet has notices.
+    /// Returns whether the packet's version supports notices.
     pub fn has_notices(&self) -> bool {
         self.version >= VERSION_OF_NOTICES
     }
@@ -303,17 +308,17 @@ impl PacketWriter {
         fits
     }
 
-    /// How many updates are in it.
+    /// Returns the number of updates in the packet.
     pub fn updates(&self) -> usize {
         self.updates
     }
 
-    /// How many more bytes fit.
+    /// Returns the remaining capacity in bytes.
     pub fn room(&self) -> usize {
         self.bytes_max.saturating_sub(self.out.len())
     }
 
-    /// The bytes.
+    /// Returns the encoded packet.
     pub fn finish(self) -> Vec<u8> {
         self.out
     }

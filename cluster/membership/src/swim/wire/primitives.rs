@@ -38,7 +38,7 @@ pub enum PacketError {
     FromMyself,
 }
 
-/// What is left to read.
+/// A cursor over the unread bytes.
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'a> {
     rest: &'a [u8],
@@ -103,7 +103,7 @@ impl<'a> Reader<'a> {
         Err(PacketError::Value)
     }
 
-    /// A part with its length in front.
+    /// Reads a length-prefixed section of at most `bytes_max` bytes.
     pub(super) fn part(&mut self, bytes_max: usize) -> Result<Reader<'a>, PacketError> {
         let length = usize::try_from(self.varint()?).map_err(|_| PacketError::TooLong)?;
         if length > bytes_max {
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn varints_come_back() {
+    fn varints_round_trip() {
         for value in [
             0,
             1,

@@ -1,4 +1,4 @@
-//! Round trips, hostile bytes, and what an older version keeps of a newer one's additions.
+//! Tests of round trips, malformed input and forward compatibility.
 
 use std::sync::Arc;
 
@@ -127,7 +127,7 @@ fn packet(body: &Body, updates: &[Update]) -> Vec<u8> {
 }
 
 #[test]
-fn packets_come_back_as_they_were() {
+fn packets_round_trip() {
     let updates: Vec<Update> = all_claims()
         .into_iter()
         .flat_map(|claim| [update(claim.clone(), None), update(claim, Some(record()))])
@@ -225,7 +225,7 @@ fn random_bytes_and_random_changes_never_panic() {
 }
 
 #[test]
-fn what_is_read_can_be_written_and_read_again() {
+fn any_decodable_packet_round_trips() {
     let mut rng = Rng::new(2);
     let mut writer = PacketWriter::new(&header(), &Body::Gossip, 2000);
     assert!(writer.push_notice(&notice(3, 20)));
@@ -256,7 +256,7 @@ fn what_is_read_can_be_written_and_read_again() {
 }
 
 #[test]
-fn refusals_say_why() {
+fn malformed_packet_returns_the_matching_error() {
     let good = packet(&Body::Ping { seq: 1 }, &[]);
     let check = |change: &dyn Fn(&mut Vec<u8>), expected| {
         let mut bytes = good.clone();
@@ -275,7 +275,7 @@ fn refusals_say_why() {
 }
 
 #[test]
-fn what_a_newer_version_appends_is_kept_and_passed_on() {
+fn unknown_trailing_bytes_are_preserved() {
     let record = Arc::new(Record {
         unknown: [1, 2, 3].into(),
         ..Record::clone(&record())
@@ -285,7 +285,7 @@ fn what_a_newer_version_appends_is_kept_and_passed_on() {
         ..update(Claim::Alive, Some(record))
     };
     let mut bytes = packet(&Body::Gossip, std::slice::from_ref(&newer));
-    bytes.extend_from_slice(&[0, 0xfe, 0xff]); // the end of the updates, and a field after it
+    bytes.extend_from_slice(&[0, 0xfe, 0xff]); // The terminator, then an unknown field.
     let read = Packet::decode(&bytes).unwrap();
     assert_eq!(read.updates, [newer]);
     assert_eq!(
@@ -297,7 +297,7 @@ fn what_a_newer_version_appends_is_kept_and_passed_on() {
 }
 
 #[test]
-fn a_claim_that_only_a_newer_version_knows_is_skipped_alone() {
+fn unknown_claim_is_skipped_without_affecting_others() {
     let known = update(Claim::Alive, None);
     let mut bytes = packet(&Body::Gossip, &[update(Claim::Alive, None), known.clone()]);
     let tag_of_the_first = bytes.len() - 2 * known_length(&known) + 1 + 1 + "subject".len() + 8;
@@ -359,7 +359,7 @@ fn the_largest_record_fits_in_the_smallest_packet() {
 }
 
 #[test]
-fn a_packet_of_version_2_without_notices_has_the_bytes_of_version_1_but_for_the_first() {
+fn version_2_without_notices_differs_only_in_the_first_byte() {
     let of = |version| {
         let header = Header {
             version,
@@ -388,12 +388,12 @@ fn version_1_has_no_notices_to_write_and_refuses_to_read_one() {
     let mut bytes = writer.finish();
     let refused = Packet::decode_in(Versions::FIRST, &bytes);
     assert_eq!(refused, Err(PacketError::Version { version: 2 }));
-    bytes[0] = 1; // as if the old one had got it all the same
+    bytes[0] = 1; // Simulate a notice in a packet of version 1.
     assert_eq!(Packet::decode(&bytes), Err(PacketError::Name));
 }
 
 #[test]
-fn a_record_that_says_nothing_of_versions_is_that_of_one_that_reads_the_first() {
+fn record_without_a_version_range_implies_version_1() {
     let of = |versions, unknown: &[u8]| {
         Arc::new(Record {
             versions,

@@ -1,4 +1,4 @@
-//! Updates and records as bytes.
+//! Encoding and decoding of updates and records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +8,8 @@ use super::versions::Versions;
 use crate::swim::claim::{Claim, DownReason, INCARNATION_MAX, Update};
 use crate::swim::metadata::{Metadata, RECORD_BYTES_MAX, Record};
 
-/// Longest item: an update with two names, a record and some room for later additions.
+/// The maximum size of an item: an update with two names and a record, plus space for future
+/// fields.
 pub(super) const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX + 300;
 
 const TAG_ALIVE: u8 = 0;
@@ -23,19 +24,21 @@ const TAG_WITH_RECORD: u8 = 0x80;
 
 const RECORD_HAS_STREAM_ADDR: u8 = 1;
 
-/// Size of a record as bytes.
+/// Returns the encoded size of a record in bytes.
 pub fn record_bytes(record: &Record) -> usize {
     let mut out = Vec::with_capacity(RECORD_BYTES_MAX);
     put_record(&mut out, record);
     out.len()
 }
 
-/// The greatest epoch that the author of a record has heard of; 0: none. It stands behind what the first versions know, which keep and pass it on.
+/// Returns the greatest epoch that the record's member knows, or 0 if it knows none.
+///
+/// The epoch is stored in the trailing bytes, which older versions preserve and forward.
 pub(crate) fn epoch_of(record: &Record) -> u64 {
     Reader::new(&record.unknown).varint().unwrap_or(0)
 }
 
-/// The trailing bytes of a record whose author has heard of this epoch.
+/// Encodes an epoch as the trailing bytes of a record.
 pub(crate) fn epoch_bytes(epoch: u64) -> Box<[u8]> {
     let mut bytes = Vec::new();
     if epoch > 0 {
@@ -156,7 +159,7 @@ fn put_record(out: &mut Vec<u8>, record: &Record) {
         put_text(out, key);
         put_text(out, value);
     }
-    // What stands after it could not be told from it.
+    // Trailing bytes require the version byte, because they would otherwise be mistaken for it.
     if record.versions != Versions::FIRST || !record.unknown.is_empty() {
         out.push(record.versions.to_byte());
     }

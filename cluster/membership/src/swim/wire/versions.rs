@@ -1,9 +1,10 @@
-//! Which versions of the format a member understands, and which one two members speak.
+//! Protocol version negotiation.
 //!
-//! Every packet says in which version it is written and which ones its sender reads; a record says the latter too, so that it is known of a
-//! member that has not been heard itself. A writer takes the newest version that the receiver reads, and the oldest one of its own where
-//! nothing is known of the receiver. So members of two versions live side by side, and what only the newer one can say is said among
-//! those that understand it.
+//! Every packet states its own version and the versions that its sender reads. A record states the
+//! supported versions too, so they are known for members that have not been contacted directly. A
+//! sender uses the newest version that the receiver reads, or its own oldest version if the
+//! receiver is unknown. Members of two versions can therefore coexist, and the newer version's
+//! features are used among the members that support them.
 
 use super::PacketError;
 use super::{VERSION_MAX, VERSION_MIN};
@@ -41,7 +42,7 @@ impl Versions {
         self.newest
     }
 
-    /// Whether a packet of that version can be read.
+    /// Returns whether `version` is in the range.
     pub fn contain(self, version: u8) -> bool {
         (self.oldest..=self.newest).contains(&version)
     }
@@ -85,12 +86,12 @@ mod tests {
         check((1, 2), (1, 1), 1);
         check((1, 1), (1, 2), 1);
         check((1, 2), (2, 5), 2);
-        check((2, 3), (1, 1), 2); // refused there
-        check((1, 1), (2, 3), 1); // refused there
+        check((2, 3), (1, 1), 2); // The peer rejects this version.
+        check((1, 1), (2, 3), 1); // The peer rejects this version.
     }
 
     #[test]
-    fn a_range_is_a_byte_and_what_is_no_range_is_refused() {
+    fn valid_range_round_trips_and_invalid_byte_is_rejected() {
         for byte in 0..=u8::MAX {
             match Versions::from_byte(byte) {
                 Ok(range) => assert_eq!(range.to_byte(), byte),
