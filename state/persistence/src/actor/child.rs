@@ -1,4 +1,4 @@
-//! How a persistent actor becomes a child: [`PersistentChild`], [`PersistentOptions`].
+//! [`PersistentChild`] and [`PersistentOptions`] run a persistent actor as a supervised child.
 
 use std::fmt;
 use std::future::Future;

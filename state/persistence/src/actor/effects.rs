@@ -1,4 +1,4 @@
-//! [`Effects`]: what a handler wants to happen, once its events are durable.
+//! [`Effects`]: collects a handler's writes, and the actions to run once they are durable.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ pub struct Effects<'c, A: EventSourced> {
     pub(super) wanted: Wanted<A>,
 }
 
-/// What a handler has called for.
+/// The writes and effects that a handler has requested.
 pub(super) struct Wanted<A: EventSourced> {
     pub(super) events: Vec<A::Event>,
     /// An event that is applied but not stored.

@@ -1,4 +1,4 @@
-//! [`EventSourced`]: what the user implements.
+//! [`EventSourced`]: the trait that an event-sourced actor implements.
 
 use std::future::Future;
 

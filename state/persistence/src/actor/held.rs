@@ -19,17 +19,17 @@ use super::host::Release;
 use crate::Appending;
 use crate::abbreviated::Abbreviated;
 
-/// So many messages may wait for their events. Then the actor waits as well.
+/// The maximum number of messages whose effects are held. At this limit, the actor waits too.
 const HELD_MAX: usize = 16 << 10;
 
 pub(super) enum Effect {
-    /// Told whether the events are durable.
+    /// A function whose argument is whether the events are durable.
     Run(Box<dyn FnOnce(bool) + Send>),
     Wait(Pin<Box<dyn Future<Output = ()> + Send>>),
 }
 
 impl Effect {
-    /// A function to be called when the events are durable, and not otherwise.
+    /// Creates an effect that calls `function` only if the events are durable.
     pub(super) fn then(function: impl FnOnce() + Send + 'static) -> Self {
         Self::Run(Box::new(|is_durable| {
             if is_durable {
@@ -39,7 +39,7 @@ impl Effect {
     }
 }
 
-/// What one message called for.
+/// The pending append and the effects of one message.
 pub(super) struct Held {
     appending: Option<Appending>,
     effects: Vec<Effect>,
@@ -72,7 +72,7 @@ impl Held {
     }
 }
 
-/// All that an actor holds back.
+/// The held effects of one actor.
 pub(super) struct HeldBack {
     /// The name of the journal, for the log.
     journal: Arc<str>,
@@ -87,7 +87,7 @@ struct Queue {
     waiting: VecDeque<Held>,
     /// Whether a [`Release`] exists.
     is_served: bool,
-    /// Why the state of the actor must not be used any more.
+    /// The failure that has made the state of the actor unusable.
     failure: Option<Failure>,
     on_failure: Option<Box<dyn FnOnce(Failure) + Send>>,
 }
@@ -139,12 +139,12 @@ impl HeldBack {
         Some(Box::pin(self.clone().serve(held)))
     }
 
-    /// Waits until there are fewer than the most that may wait.
+    /// Waits until fewer than `HELD_MAX` messages are queued.
     pub(super) async fn room(&self) {
         self.until(|queue| queue.waiting.len() < HELD_MAX).await;
     }
 
-    /// Waits until everything has happened or been refused.
+    /// Waits until all effects have run or were refused.
     pub(super) async fn settled(&self) {
         self.until(|queue| !queue.is_served).await;
     }
@@ -200,7 +200,7 @@ impl HeldBack {
     }
 }
 
-/// Has effects happen, one after the other.
+/// Runs the effects in order.
 pub(super) async fn happen(effects: Vec<Effect>) {
     for effect in effects {
         match effect {

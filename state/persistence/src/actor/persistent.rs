@@ -41,7 +41,7 @@ pub struct Persistent<A: EventSourced> {
 
 /// The writes and effects that are in progress.
 struct Pipeline {
-    /// `state` has the events of the whole series, whether they are written or not.
+    /// `state` includes the events of the whole series, even those that are not written yet.
     series: Series,
     held: Arc<HeldBack>,
 }
@@ -127,7 +127,8 @@ impl<A: EventSourced> Persistent<A> {
         let is_writing = prepared.is_some();
         let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
         let count = events.len();
-        // Before anything is written: a panic here must not come back at each recovery.
+        // Apply the events before writing them. An event whose `apply` panics must not be stored,
+        // or it would fail every recovery.
         for event in events {
             A::apply_owned(&mut self.state, event);
         }

@@ -1,7 +1,8 @@
-//! From a snapshot and events back to the state.
+//! Recovers the state of an actor from its snapshot and events.
 //!
-//! So many actors of a store recover at once as [`StoreOptions::recoveries`](crate::StoreOptions::recoveries) says; the others wait in order, and stop
-//! waiting when they are told to stop or are killed. An event that can't be read is never passed over: the start fails, for good.
+//! [`StoreOptions::recoveries`](crate::StoreOptions::recoveries) limits how many actors of a store
+//! recover at once. The others wait in order, until it is their turn or they are stopped or killed.
+//! An unreadable event is never skipped: the start fails permanently.
 
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -83,13 +84,13 @@ pub enum RecoveryError {
     Stopped,
 }
 
-/// What a journal leads to.
+/// The result of a recovery.
 #[derive(Default)]
 pub(super) struct Recovered<S> {
     pub(super) state: S,
-    /// The sequence of its last event.
+    /// The sequence number of the last event in `state`.
     pub(super) last: u64,
-    /// How many events were read.
+    /// The number of events that were replayed.
     pub(super) replayed: u64,
     /// The size of the payloads that were read.
     pub(super) bytes: usize,
@@ -104,7 +105,7 @@ pub(super) async fn recover<A: EventSourced>(
     let store = journal.store();
     let before = unless_stopped(cx, journal.load()).await?;
     let before = before.map_err(|error| failed(journal, error))?;
-    // An earlier incarnation may have appends on their way: their fate comes first.
+    // An earlier incarnation may have appends in flight, so wait for their outcome first.
     unless_stopped(cx, store.transaction().commit()).await??;
 
     // The waits above hold no payloads, and a limit would keep their batches small.
@@ -115,7 +116,7 @@ pub(super) async fn recover<A: EventSourced>(
         true => read_state::<A>(journal).await?,
         false => read_events(journal, options, cx).await?,
     };
-    // What was written meanwhile may be on this machine alone.
+    // The standby may not have the events that were written since the journal was loaded.
     if recovered.last > before
         && let Some(copying) = store.copying()
     {
@@ -193,7 +194,7 @@ async fn replay<A: EventSourced>(
             bytes = bytes.saturating_add(event.payload.len());
         }
         progress.report(last);
-        // It may go on for long, and others have their turn.
+        // A replay can take long, so let other tasks run.
         tokio::task::yield_now().await;
     }
     Ok(Recovered {
@@ -204,7 +205,8 @@ async fn replay<A: EventSourced>(
     })
 }
 
-/// Reads the last state of a journal without events. There is no other to fall back to: an older one would be wrong.
+/// Reads the last state of a journal without events. There is no fallback, because an older state
+/// would be wrong.
 async fn read_state<A: EventSourced>(journal: &Journal) -> Result<Recovered<A::State>, Failure> {
     let found = journal.snapshot(u64::MAX).await;
     let found = found.map_err(|error| failed(journal, error.error))?;
@@ -255,7 +257,7 @@ fn failed(journal: &Journal, error: ReadError) -> Failure {
     }
 }
 
-/// Waits for `future`, but not when the actor is told to stop: each order has this polled.
+/// Awaits `future`, but fails if the actor is told to stop. Each control request causes a poll.
 async fn unless_stopped<A: EventSourced, F: Future>(
     cx: &mut dyn Host<A>,
     future: F,
@@ -270,7 +272,7 @@ async fn unless_stopped<A: EventSourced, F: Future>(
     .await
 }
 
-/// Says how far a long recovery is.
+/// Logs the progress of a long recovery.
 struct Progress<'j> {
     journal: &'j Journal,
     of: u64,
@@ -343,7 +345,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_waits_to_recover_obeys_a_stop_and_a_kill() {
+    async fn actor_waiting_to_recover_can_be_stopped_or_killed() {
         let options = StoreOptions::new().inline().recoveries(1);
         let storage = SimulatedDisk::seeded(1).storage();
         let store = options.open(storage).await.expect("it opens");

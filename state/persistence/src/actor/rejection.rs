@@ -1,4 +1,4 @@
-//! Tells a caller's mistake from a failure of the actor.
+//! Distinguishes a caller's mistake from a failure of the actor.
 //!
 //! A message whose data cannot be stored is rejected. The actor keeps running, because a restart
 //! would not help and would let callers use up the restart intensity of its supervisor.

@@ -1,7 +1,8 @@
 //! [`Snapshots`]: when a snapshot of the state is saved, and what happens to the events before it.
 //!
-//! A snapshot is begun when its last event is durable: the state may contain nothing that could still be refused. It is encoded and written beside the
-//! actor, which goes on meanwhile.
+//! Saving starts once the last event of the snapshot is durable, because a snapshot must not
+//! include an event that could still be rejected. The snapshot is encoded and written in the
+//! background while the actor continues.
 
 use std::fmt;
 use std::sync::Arc;
@@ -40,7 +41,7 @@ pub struct Snapshots<S> {
 struct Codec<S> {
     decode: fn(&str, u32, &[u8]) -> Result<S, CodecError>,
     missing_field: fn(&S, u32, &[u8]) -> Option<String>,
-    /// Copies the state, and returns what encodes the copy.
+    /// Clones the state, and returns a closure that encodes the clone.
     encode: fn(&S) -> Encode,
 }
 
@@ -187,12 +188,12 @@ impl<S: Default> Snapshots<S> {
     }
 }
 
-/// What happened since the last snapshot of one actor.
+/// Tracks the events, bytes and time since an actor's last snapshot.
 pub(super) struct Since {
     events: u64,
     bytes: u64,
     begun: Instant,
-    /// Whether one is being saved. It is allocated for the first snapshot.
+    /// Whether a snapshot is being saved. The flag is allocated for the first snapshot.
     is_saving: Option<Arc<Flag>>,
 }
 
@@ -205,7 +206,7 @@ struct Flag {
 }
 
 impl Since {
-    /// For an actor that has read so many events.
+    /// Creates the counters for an actor that has replayed `events` events.
     pub(super) fn new(events: u64) -> Self {
         Self {
             events,
@@ -232,7 +233,8 @@ impl Since {
         (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
     }
 
-    /// Counts events that are in `state` now. If a snapshot is due: what begins it, to be called when they are durable.
+    /// Counts events that were just applied to `state`. If a snapshot is due, returns a function
+    /// that starts saving it. Call that function once the events are durable.
     pub(super) fn note<S>(
         &mut self,
         snapshots: &Snapshots<S>,
@@ -280,7 +282,7 @@ impl Drop for Since {
     }
 }
 
-/// One snapshot on its way.
+/// A snapshot that is being saved.
 struct Saving {
     journal: Journal,
     sequence: u64,
@@ -288,7 +290,7 @@ struct Saving {
     is_saving: IsSaving,
 }
 
-/// The next one may begin when this is dropped.
+/// A guard that allows the next snapshot when it is dropped.
 struct IsSaving(Arc<Flag>);
 
 impl Drop for IsSaving {

@@ -1,4 +1,4 @@
-//! [`Stored`]: values that are written today and read years later.
+//! [`Stored`]: a versioned encoding for values that later releases must be able to read.
 
 use std::error::Error;
 

@@ -15,7 +15,7 @@ impl Backup {
         self.check_before(u64::MAX)
     }
 
-    /// The same for the segments before this one.
+    /// Like `check`, but verifies only the segments before `segment`.
     pub(super) fn check_before(&mut self, segment: u64) -> Result<Checked, BackupError> {
         let found = place::find(&mut *self.storage)?;
         let mut checked = Checked::default();

@@ -1,7 +1,8 @@
-//! Copies what is new in a log to a backup, beside whoever writes the log.
+//! Copies the new part of a log to a backup, concurrently with the log's writer.
 //!
-//! A log only grows, so what was read stays true. A segment that is removed meanwhile is needed no more: the log is looked at again, and copying goes on with
-//! what there is then.
+//! A log is append-only, so bytes that were read stay valid. If a segment is removed during the
+//! copy, the store no longer needs it. The backup then lists the segments again, and continues with
+//! the new list.
 
 use std::sync::Arc;
 
@@ -20,7 +21,8 @@ use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 
-/// How often the log is looked at again because it has changed. Each time something was copied, so this is never reached in practice.
+/// The maximum number of attempts while the log keeps changing. Each attempt copies some data, so
+/// this limit is never reached in practice.
 const LOOKS_MAX: usize = 1000;
 
 /// The log that is copied.
@@ -41,20 +43,20 @@ pub(crate) enum SourceEnd {
     Exactly(u64),
 }
 
-/// What a backup did.
+/// The result of a backup run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Copied {
     pub(crate) cut: Cut,
-    /// Bytes that were new.
+    /// The number of new bytes.
     pub(crate) bytes: u64,
-    /// Bytes that the backup has now.
+    /// The total size of the backup, in bytes.
     pub(crate) bytes_all: u64,
     pub(crate) files: usize,
 }
 
-/// Why a look at the log ended.
+/// The reason why an attempt to copy the log has stopped.
 enum Stopped {
-    /// Something that was there is gone, or looked damaged while it was being written.
+    /// A file was removed, or appeared damaged while it was being written.
     Changed(BackupError),
     For(BackupError),
 }
@@ -73,7 +75,7 @@ pub(crate) fn run(
 ) -> Result<Copied, BackupError> {
     let headers = look(source)?;
     let newest = headers.last().ok_or(BackupError::NoStore)?;
-    // Before anything is changed there.
+    // Run the checks before changing anything in the backup's storage.
     let found = place::find(storage)?;
     check(&found, newest, &headers)?;
     if let Some(manifest) = &found.manifest {
@@ -82,7 +84,7 @@ pub(crate) fn run(
         guard::check_continues(&Reading { reader, manifest }, &headers, source.end)?;
     }
     claim(storage, Epoch(0)).map_err(BackupError::Backup)?;
-    // Another backup may have ended just now.
+    // Another backup may have finished just before the claim.
     let found = place::find(storage)?;
     check(&found, newest, &headers)?;
     let mut copying = Copying {
@@ -114,7 +116,7 @@ fn check(found: &Found, newest: &Header, headers: &[Header]) -> Result<(), Backu
         .map_err(|Diverged { position }| BackupError::OtherHistory { position })
 }
 
-/// The segments of the log, in order. Looks again if they change meanwhile.
+/// Returns the headers of the log's segments in order. Retries if the segments change.
 fn look(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
     let mut before = None;
     for _ in 0..LOOKS_MAX {
@@ -126,7 +128,7 @@ fn look(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
             Err(error) => error,
         };
         let text = error.to_string();
-        // What is the same twice is no matter of the moment.
+        // An error that occurs twice in a row is not caused by a concurrent write.
         if !may_have_changed(&error) || before.as_ref() == Some(&text) {
             return Err(error.into());
         }
@@ -152,7 +154,7 @@ struct Copying<'c, 's> {
     storage: &'c mut dyn Storage,
     found: Found,
     progress: &'c mut dyn FnMut(Progress),
-    /// That were copied.
+    /// The number of bytes that were copied so far.
     bytes: u64,
     buffer: Vec<u8>,
 }
@@ -180,7 +182,7 @@ impl Copying<'_, '_> {
         Err(gave_up())
     }
 
-    /// Cleans up, and marks the place as a backup before anything else is written to it.
+    /// Cleans up, and marks the storage as a backup before anything else is written to it.
     fn begin(&mut self, newest: &Header) -> Result<(), StorageError> {
         self.found.clean(self.storage)?;
         if self.found.manifest.is_none() {
@@ -197,7 +199,7 @@ impl Copying<'_, '_> {
                 Step::Keep(kept) => kept,
                 Step::Copy { from, known, bound } => {
                     let kept = self.copy_segment(header, from, known, bound)?;
-                    // Should the log change, this is not copied again.
+                    // If the log changes, the next attempt does not copy these bytes again.
                     manifest.put(kept);
                     kept
                 }
@@ -233,7 +235,7 @@ impl Copying<'_, '_> {
         let file = file_of(header.segment);
         let mut out = Out::new(self.storage, &file, from.offset, &mut self.buffer);
         match known {
-            // An interrupted backup may have left more.
+            // An interrupted backup may have left further bytes in the file.
             Some(_) => out.result = out.storage.truncate(&file, from.offset),
             None => {
                 out.result = out.storage.create(&file).map(drop);
@@ -251,7 +253,8 @@ impl Copying<'_, '_> {
         if let Ok(end) = &scanned
             && let Some(last) = &end.unproven
         {
-            // Whole is enough: should the store lose it after all, the next segment says so.
+            // A complete frame can be copied without proof that it is durable. If the store loses
+            // the frame, the start position of the next segment makes it void.
             take(last);
         }
         let end = scanned.map(|end| end.expected);
@@ -264,7 +267,7 @@ impl Copying<'_, '_> {
         if let Err(error) = end {
             return match known {
                 Some(_) => Err(error),
-                // It is created again, should the log only have changed.
+                // If the log has only changed, the next attempt creates the file again.
                 None => {
                     self.storage.remove(&file).map_err(BackupError::Backup)?;
                     Err(error)

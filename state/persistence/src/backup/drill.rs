@@ -1,6 +1,7 @@
-//! A drill: restores a backup into a place of its own, opens it, reads everything, compares, and says how long it took.
+//! Restore drills. A drill restores a backup into a scratch location, opens it, reads all journals,
+//! compares them with the live store, and reports the durations.
 //!
-//! Nothing but the store is opened. So no message of an outbox is sent, and no timer fires.
+//! A drill opens only the store, so it sends no outbox messages and fires no timers.
 
 use std::fs;
 use std::io::Write;
@@ -15,7 +16,8 @@ use crate::storage::{Files, Storage, StorageError, StorageErrorKind};
 use crate::{Snapshot, StoreOptions};
 use treewarden_base::clock;
 
-/// The file in a backup that says when it was last restored, in milliseconds since 1970. No file of a store has such a name.
+/// The file in a backup that has the time of the last drill, in Unix milliseconds. No file of a
+/// store can have this name.
 const NOTE: &str = "LAST_DRILL";
 
 /// The result of a successful restore drill.
@@ -106,7 +108,7 @@ impl Backup {
             return;
         };
         let text = format!("{}\n", clock::wall_clock().as_millis());
-        // Where backups are kept, nobody but their job may write.
+        // The backup directory may be writable only by the backup job, so a failure is tolerated.
         let mut options = self.mode.writing();
         let file = options
             .create(true)
@@ -140,7 +142,7 @@ impl Backup {
                 "it was never finished, or is damaged; the backup before it could be restored";
             return Err(BackupError::Damaged(Damage::in_file(file, 0, what)));
         }
-        // Earlier moments need the others.
+        // Earlier restore points need the segments that this restore has not read.
         if let Some(damage) = self.check_before(first)?.damages.into_iter().next() {
             return Err(BackupError::Damaged(damage));
         }
@@ -177,7 +179,7 @@ impl Backup {
     }
 }
 
-/// What a journal has in a range, in a few numbers.
+/// A summary of a range of a journal's events.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Digest {
     events: u64,
@@ -226,7 +228,7 @@ fn unread(journal: &JournalInfo, error: &ReadError) -> BackupError {
     BackupError::Different { what }
 }
 
-/// Whether the store has all that its backup has, and what it has besides.
+/// Checks that the live store has everything in its backup, and returns how far ahead the store is.
 fn compare(
     restored: &Restored,
     copy: &Shared,
@@ -237,7 +239,8 @@ fn compare(
     for journal in journals {
         let mut before = None;
         while let Err(error) = compare_journal(copy, look.shared(), journal) {
-            // The store may have moved or deleted it in the meantime. What is the same twice is so.
+            // The store may have moved or deleted the data in the meantime. Only an error that
+            // occurs twice in a row is real.
             let text = error.to_string();
             if before.as_ref() == Some(&text) {
                 return Err(error);
@@ -284,7 +287,7 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
     let mut theirs = theirs.map_err(|error| unread(journal, &error))?;
     let sequence = |digest: &Digest| digest.whole.as_ref().map(|whole| whole.sequence);
     if sequence(&ours) != sequence(&theirs) {
-        // The store has a newer one.
+        // The store has a newer snapshot or state.
         (ours.whole, theirs.whole) = (None, None);
     }
     if ours != theirs {

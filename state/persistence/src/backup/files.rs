@@ -1,4 +1,4 @@
-//! [`StoreFiles`]: a store from outside, beside the process that writes it, or when nobody does. Reads, and changes nothing.
+//! [`StoreFiles`]: read-only access to a store's files, whether or not a process is writing them.
 
 use std::fmt;
 use std::ops::ControlFlow;
@@ -21,7 +21,7 @@ use crate::pool::block_on;
 use crate::storage::{FileName, Files, Storage, StorageErrorKind};
 use crate::{Event, Snapshot};
 
-/// How much is read at a time.
+/// The limits of one read, in bytes and in events.
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_EVENTS: usize = 8192;
 
@@ -156,7 +156,7 @@ impl StoreFiles {
         for (at, header) in look.view.headers.iter().enumerate() {
             let file = file_of(header.segment);
             let read = || block_on(verify(&reader, header, look.view.bound(at), None));
-            // What is written at this moment can look damaged; nothing is so twice.
+            // A frame that is being written can appear damaged, but not in two consecutive reads.
             let verified = read().or_else(|_| read());
             match verified {
                 Ok(verified) => checked.bytes += verified.bytes,
@@ -167,7 +167,7 @@ impl StoreFiles {
                         checked.damages.push(damage);
                     }
                 }
-                // The store needs it no more, and has removed it.
+                // The store no longer needs the file, and has removed it.
                 Err(VerifyError::Storage(error))
                     if error.kind == StorageErrorKind::NotFound && self.is_gone(&file)? =>
                 {
@@ -314,17 +314,17 @@ impl StoreView {
     }
 }
 
-/// All journals, by name.
+/// Returns all journals, sorted by name.
 pub(super) fn journals_of(shared: &Shared) -> Vec<JournalInfo> {
     let index = shared.index();
-    // 0: it was named, and never written to.
+    // A last sequence number of 0 means that the journal has a name but was never written to.
     let written = index.journals().filter(|journal| journal.last > 0);
     let mut journals: Vec<JournalInfo> = written.map(JournalInfo::of).collect();
     journals.sort_unstable_by(|a, b| a.name.cmp(&b.name));
     journals
 }
 
-/// Hands events to `visit`, from a sequence on, until it says to stop.
+/// Calls `visit` with each event from the sequence number `from` on, until it breaks.
 pub(super) fn read(
     shared: &Shared,
     journal: &str,

@@ -1,4 +1,4 @@
-//! The manifest: what a backup has. A small text, so that a person can read it too. Decides, and touches no file.
+//! The manifest, a short human-readable text that lists the contents of a backup. Sans-I/O.
 //!
 //! ```text
 //! treewarden backup, format 1
@@ -9,8 +9,8 @@
 //! end 5d6e7f80
 //! ```
 //!
-//! Each frame of a log has the checksum of the one before it, so the checksum of the last one stands for the whole file. The last line has the
-//! checksum of all lines before it.
+//! Each frame of a log contains the checksum of the previous frame, so the checksum of the last
+//! frame covers the whole file. The last line has the checksum of all lines before it.
 
 use std::fmt::Write;
 
@@ -22,28 +22,29 @@ use crate::storage::FileName;
 const FIRST_LINE: &str = "treewarden backup, format ";
 /// The format that this version writes, and the newest that it reads.
 pub(super) const VERSION: u32 = 1;
-/// Of more cuts the newest are listed. Any moment can be restored, listed or not.
+/// The manifest lists only this many of the newest cuts. Unlisted points can still be restored.
 const CUTS_MAX: usize = 1000;
 
-/// What a backup has.
+/// The contents of a backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Manifest {
     pub(super) store: StoreId,
     pub(super) histories: Vec<History>,
-    /// In the order of the log. Old ones stay, also when the store needs them no more: earlier moments do.
+    /// The segments in log order. Those that the store has retired stay in the list, because
+    /// earlier restore points need them.
     pub(super) segments: Vec<Kept>,
     pub(super) cuts: Vec<Cut>,
 }
 
-/// How much of a segment the backup has.
+/// The part of a segment that the backup has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Kept {
     pub(super) segment: u64,
-    /// Position of its first entry.
+    /// The position of the segment's first entry.
     pub(super) first: u64,
-    /// Behind its last frame.
+    /// The end of the last frame that was copied.
     pub(super) end: Expected,
-    /// The latest time in its frames, in milliseconds since 1970.
+    /// The latest timestamp of its frames, in Unix milliseconds.
     pub(super) latest_ms: u64,
 }
 
@@ -59,7 +60,7 @@ pub struct Cut {
     pub written_ms: u64,
 }
 
-/// Why a text is no manifest.
+/// The reason why a manifest cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unreadable {
     /// It was never finished, or is damaged.
@@ -79,7 +80,7 @@ impl Manifest {
         }
     }
 
-    /// Behind the last entry.
+    /// Returns the position after the last entry.
     pub(super) fn position(&self) -> u64 {
         self.segments.last().map_or(0, |last| last.end.position)
     }
@@ -95,7 +96,7 @@ impl Manifest {
         at.ok().map(|at| &self.segments[at])
     }
 
-    /// Adds a segment, or more of one.
+    /// Adds a segment, or replaces the record of a segment that has grown.
     pub(super) fn put(&mut self, new: Kept) {
         let number = |kept: &Kept| kept.segment;
         match self.segments.binary_search_by_key(&new.segment, number) {
@@ -139,7 +140,7 @@ impl Manifest {
             let (version, _) = rest.split_once('\n')?;
             version.parse().ok()
         });
-        // Zeros may follow, if the power went before the file was cut.
+        // Zeros may follow if the power failed before the file was truncated.
         let text = text.trim_end_matches('\0');
         let lines = text
             .rfind("\nend ")
@@ -234,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_comes_back_also_with_zeros_behind_it() {
+    fn manifest_round_trips_even_with_trailing_zeros() {
         let mut bytes = manifest().encode().into_bytes();
         assert_eq!(Manifest::decode(&bytes), Ok(manifest()));
         bytes.extend_from_slice(&[0; 100]);
@@ -257,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_format_says_so() {
+    fn later_format_is_reported_with_its_version() {
         let text = manifest().encode().replace("format 1", "format 2");
         let (lines, _) = text.rsplit_once("end ").expect("an end");
         let text = format!("{lines}end {:08x}\n", crc32c::crc32c(lines.as_bytes()));
@@ -266,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn of_many_cuts_the_newest_are_listed() {
+    fn manifest_lists_only_the_newest_cuts() {
         let mut many = manifest();
         let cut = |position| Cut {
             position,

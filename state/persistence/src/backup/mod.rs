@@ -59,7 +59,8 @@ use crate::{Hold, Store};
 #[deprecated(since = "0.1.0", note = "renamed to `StoreView`")]
 pub type Look = StoreView;
 
-/// The files of a backup grow as they are written; nothing is reserved for them.
+/// This length is small, so that the files of a backup grow as they are written instead of being
+/// preallocated.
 const FILE_LENGTH: u64 = 64 << 10;
 
 /// The progress of a backup, a restore or a check.
@@ -75,7 +76,7 @@ pub struct Progress {
 /// The location of one store's backup.
 pub struct Backup {
     storage: Box<dyn Storage>,
-    /// Where it is, if it is in a directory.
+    /// The directory of the backup, if it is stored in one.
     directory: Option<PathBuf>,
     mode: Mode,
     progress: Box<dyn FnMut(Progress) + Send>,
@@ -212,7 +213,7 @@ impl Backup {
         restored.map(|(restored, _)| restored)
     }
 
-    /// The same, with the first segment of the backup that was needed.
+    /// Restores the backup, and also returns the first segment that the restore needed.
     fn restore_from(
         &mut self,
         storage: impl Storage,
@@ -318,7 +319,8 @@ impl Store {
 
     fn back_up(&self, backup: &mut Backup) -> Result<BackupReport, BackupError> {
         let shared = &self.inner.shared;
-        // Nothing has to be copied that the store deletes meanwhile, so it may as well wait; not for ever, though.
+        // The hold delays the removal of files, so that the backup need not copy the data that
+        // compaction moves. The limit keeps it from retaining files indefinitely.
         let bytes: u64 = shared.index().finished().map(|(_, bytes)| bytes).sum();
         let _hold: Hold = self.hold(bytes.saturating_mul(2).max(1 << 30));
         guard::refuse_internal(shared)?;

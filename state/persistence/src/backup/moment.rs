@@ -1,4 +1,4 @@
-//! [`Moment`]: up to where a backup is restored; and times as people write them.
+//! [`Moment`], the point up to which a backup is restored, and the parsing and display of times.
 
 use std::fmt;
 use std::str::FromStr;
@@ -68,7 +68,7 @@ impl fmt::Display for Utc {
     }
 }
 
-/// `YYYY-MM-DDThh:mm[:ss[.fff]]` and a zone: `Z` or `+hh:mm`.
+/// Parses `YYYY-MM-DDThh:mm[:ss[.fff]]` followed by a zone, which is `Z` or `+hh:mm`.
 fn time(text: &str) -> Option<u64> {
     let (date, rest) = text.split_once(['T', 't', ' '])?;
     let (clock, offset) = match rest.strip_suffix(['Z', 'z']) {
@@ -88,7 +88,7 @@ fn time(text: &str) -> Option<u64> {
     let (year, month) = (number(year, 9999)?, number(date.next()?, 12)?);
     let day = number(date.next()?, 31)?;
     let days = days_to(year, month, day);
-    // The 30th of February is another day.
+    // An invalid date, such as February 30, converts back to another date.
     if date_of(days) != (year, month, day) {
         return None;
     }
@@ -112,7 +112,8 @@ fn number(text: &str, max: i64) -> Option<i64> {
     (number <= max).then_some(number)
 }
 
-/// Days from 1970 to a date. Years begin in March here, so that a leap day is the last one.
+/// Returns the number of days from 1970 to a date. The calculation starts each year in March, so
+/// that a leap day is the last day of its year.
 fn days_to(year: i64, month: i64, day: i64) -> i64 {
     let (year, month) = match month {
         ..=2 => (year - 1, month + 9),
@@ -140,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_read_as_people_write_them() {
+    fn restore_points_are_parsed_from_text() {
         let check = |text: &str, moment| assert_eq!(text.parse(), Ok(moment), "{text}");
         check("newest", Moment::Newest);
         check("4711", Moment::Position(4711));
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_be_misunderstood_is_refused() {
+    fn ambiguous_or_invalid_restore_points_are_rejected() {
         for text in [
             "",
             "-1",
@@ -174,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_is_written_as_it_was_read() {
+    fn displayed_time_parses_to_the_same_time() {
         for day in (0..80_000).step_by(13) {
             let text = Utc(day * 86_400_000 + 3_723_000).to_string();
             let read = text.replace(" UTC", "Z").parse();

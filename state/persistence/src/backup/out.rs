@@ -1,24 +1,24 @@
-//! Writes frames to a file, in large pieces.
+//! Writes frames to a file through a large buffer.
 
 use crate::log::format::frame::ALIGNMENT;
 use crate::storage::{FileName, Storage, StorageError};
 
-/// So many bytes are written at a time.
+/// The buffer is flushed when it has this many bytes.
 const WRITE: usize = 1 << 20;
 
-/// A file that grows.
+/// A buffered writer that appends to one file.
 pub(super) struct Out<'o> {
     pub(super) storage: &'o mut dyn Storage,
     file: &'o FileName,
-    /// Where the buffer goes.
+    /// The file offset at which the buffer will be written.
     pub(super) at: u64,
     buffer: &'o mut Vec<u8>,
-    /// After an error nothing more is written.
+    /// The first error. Nothing more is written after it.
     pub(super) result: Result<(), StorageError>,
 }
 
 impl<'o> Out<'o> {
-    /// Goes on at `at`, with the memory of others.
+    /// Creates a writer that starts at the offset `at`, and reuses the caller's buffer.
     pub(super) fn new(
         storage: &'o mut dyn Storage,
         file: &'o FileName,
@@ -35,7 +35,7 @@ impl<'o> Out<'o> {
         }
     }
 
-    /// Bytes that belong at this offset. Frames follow each other, up to their alignment.
+    /// Adds bytes at `offset`. Frames must be consecutive, apart from their alignment padding.
     pub(super) fn put(&mut self, offset: u64, bytes: &[u8]) {
         debug_assert!(offset - (self.at + self.buffer.len() as u64) < ALIGNMENT);
         self.buffer.resize((offset - self.at) as usize, 0);

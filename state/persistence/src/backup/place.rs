@@ -1,30 +1,31 @@
 //! The files of a backup: manifests, and copies of segments.
 //!
-//! A manifest is written once, when everything that it lists is durable. The one before it stays, should the power go meanwhile.
+//! A manifest is written once, after everything that it lists is durable. The previous manifest is
+//! kept, in case the power fails during that write.
 
 use super::BackupError;
 use super::manifest::{Manifest, Unreadable, VERSION};
 use crate::log::{is_own, manifest_file, manifest_of, segment_of};
 use crate::storage::{FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
-/// No manifest is longer: more than a hundred TiB of log.
+/// The maximum size of a manifest, which is enough for more than a hundred TiB of log.
 const MANIFEST_MAX: u64 = 256 << 20;
 
-/// What is in the place of a backup.
+/// The contents of a backup's storage.
 #[derive(Debug)]
 pub(super) struct Found {
-    /// The newest manifest that is whole.
+    /// The newest intact manifest.
     pub(super) manifest: Option<Manifest>,
-    /// Its number, 0 if there is none.
+    /// The number of `manifest`, or 0 if there is none.
     number: u64,
-    /// The one before it.
+    /// The previous intact manifest, with its number.
     older: Option<(u64, Manifest)>,
-    /// A newer one that is not whole: its backup was interrupted, or it is damaged.
+    /// A newer manifest that is unreadable, because its backup was interrupted or it is damaged.
     pub(super) broken: Option<FileName>,
     pub(super) files: Vec<FileInfo>,
 }
 
-/// The files, none if there is no directory yet.
+/// Lists the files. The list is empty if the directory does not exist yet.
 pub(super) fn list(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, StorageError> {
     match storage.list() {
         Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
@@ -32,7 +33,7 @@ pub(super) fn list(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, StorageEr
     }
 }
 
-/// Looks for a backup, and changes nothing.
+/// Reads the manifests in `storage`, without changing anything.
 pub(super) fn find(storage: &mut dyn Storage) -> Result<Found, BackupError> {
     let files = list(storage).map_err(BackupError::Backup)?;
     let mut found = Found {
@@ -96,7 +97,7 @@ impl Found {
                 .iter()
                 .flatten()
                 .any(|manifest| manifest.find(segment).is_some()),
-            // Nothing that we have made.
+            // The backup did not create this file.
             (None, None) => true,
         };
         let files = self.files.iter().map(|file| &file.name);
@@ -106,7 +107,7 @@ impl Found {
         storage.sync()
     }
 
-    /// Writes a manifest, which is the newest from then on. What it lists is durable already.
+    /// Writes a new manifest, which becomes the newest. Everything that it lists must be durable.
     pub(super) fn publish(
         &mut self,
         storage: &mut dyn Storage,

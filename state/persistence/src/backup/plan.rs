@@ -1,39 +1,41 @@
-//! What a backup copies, and which part of a backup a moment needs. Decides, and touches no file.
+//! Decides which parts of a log a backup run copies, and whether it may continue a backup.
+//! Sans-I/O.
 
 use super::manifest::{Kept, Manifest};
 use crate::log::format::header::Header;
 use crate::log::scan::Expected;
 use crate::log::survey::start_of;
 
-/// What happens to one segment of the store.
+/// The action for one segment of the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// The backup has all of it.
+    /// The backup already has the whole segment.
     Keep(Kept),
-    /// What follows this place is new. `known` is what the backup has already.
+    /// The frames from `from` on are new. `known` is the part that the backup already has.
     Copy {
         from: Expected,
         known: Option<Kept>,
-        /// Where the next segment begins, if there is one.
+        /// The first position of the next segment, if there is one.
         bound: Option<u64>,
     },
 }
 
-/// The store went another way than the backup.
+/// The store and the backup have diverged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Diverged {
-    /// From which position on.
+    /// The first position at which they differ.
     pub(super) position: u64,
 }
 
-/// Whether a backup can go on with this store: what the backup has must be what the store has at the same positions.
+/// Checks that the backup can continue with this store. The store must have the same entries as the
+/// backup at the same positions.
 pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Diverged> {
     let Some(last) = backup.histories.last() else {
         return Ok(());
     };
     let store = &newest.histories;
     let Some(at) = store.iter().position(|history| history == last) else {
-        // Either one went on without the other.
+        // The store lacks the backup's last history, so one of them continued without the other.
         let common = backup.histories.iter().zip(store);
         let common = common.take_while(|(ours, theirs)| ours == theirs).count();
         let first = |histories: &[crate::History]| histories.get(common).map(|one| one.first);
@@ -50,8 +52,11 @@ pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Di
     }
 }
 
-/// Whether the segments that the backup has are those of the store with the same numbers. A copy that takes over numbers its segments by itself, and
-/// the original may have begun one of that number without writing anything new: positions do not show that.
+/// Checks that the backup's segments are the same as the store's segments with the same numbers.
+///
+/// A replica that takes over numbers its segments independently. The original store may have
+/// started a segment with the same number without writing a new entry, which positions alone do not
+/// reveal.
 pub(super) fn check_segments(backup: &Manifest, store: &[Header]) -> Result<(), Diverged> {
     let (Some(last), Some(newest)) = (backup.histories.last(), store.last()) else {
         return Ok(());
@@ -72,13 +77,13 @@ pub(super) fn check_segments(backup: &Manifest, store: &[Header]) -> Result<(), 
     Ok(())
 }
 
-/// What to do for each segment of the store.
+/// Returns the action for each segment of the store.
 pub(super) fn steps(backup: &Manifest, store: &[Header]) -> Vec<Step> {
     let step = |(at, header): (usize, &Header)| {
         let bound = store.get(at + 1).map(|next| next.position);
         let known = backup.find(header.segment).copied();
         match known {
-            // What it has beyond the bound is void: the next segment has it.
+            // Any entries beyond the bound are void, because the next segment has those positions.
             Some(kept) if bound.is_some_and(|bound| kept.end.position >= bound) => Step::Keep(kept),
             Some(kept) => Step::Copy {
                 from: kept.end,
@@ -95,7 +100,8 @@ pub(super) fn steps(backup: &Manifest, store: &[Header]) -> Vec<Step> {
     store.iter().enumerate().map(step).collect()
 }
 
-/// The segments that the backup has afterwards: older ones that the store needs no more, and those of the store.
+/// Returns the segments that the backup has after a run: the older ones that the store has retired,
+/// followed by those of the store.
 pub(super) fn merge(backup: &Manifest, copied: &[Kept]) -> Vec<Kept> {
     let first = copied.first().map_or(u64::MAX, |first| first.segment);
     let older = backup.segments.iter().filter(|kept| kept.segment < first);
@@ -145,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_new_is_copied() {
+    fn only_new_data_is_copied() {
         let backup = backup(&[], &[kept(2, 10, 20), kept(3, 20, 25)]);
         let store = [header(2, 10, &[]), header(3, 20, &[]), header(4, 30, &[])];
         let [keep, go_on, begin] = steps(&backup, &store)[..] else {
@@ -159,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_keeps_what_the_store_has_deleted_and_drops_what_is_void() {
+    fn backup_keeps_retired_segments_and_drops_void_ones() {
         let backup = backup(&[], &[kept(1, 0, 10), kept(2, 10, 20), kept(3, 20, 20)]);
         let copied = [kept(2, 10, 20), kept(4, 20, 30)];
         let segments: Vec<u64> = merge(&backup, &copied).iter().map(|k| k.segment).collect();
@@ -167,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_that_went_another_way_is_refused() {
+    fn diverged_store_is_refused() {
         let (a, b, c) = (history(1, 0), history(2, 15), history(3, 12));
         let check = |backup_has: &[History], store_has: &[History]| {
             let backup = backup(backup_has, &[kept(1, 0, 15)]);

@@ -1,4 +1,4 @@
-//! Reads a backup: where a moment is in it, which of its files that needs, and whether they are whole.
+//! Reads a backup: locates a restore point, finds the segments that it needs, and verifies them.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::storage::{Reader, StorageError, StorageErrorKind};
 /// Where the restored log ends.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct End {
-    /// Behind its last entry.
+    /// The position after the last entry.
     pub(super) position: u64,
     /// Segments before this one are not needed.
     pub(super) oldest: u64,
@@ -25,14 +25,14 @@ pub(super) struct End {
     pub(super) written_ms: u64,
 }
 
-/// The backup, as it is read.
+/// A reader of one backup.
 pub(super) struct Reading<'r> {
     pub(super) reader: Arc<dyn Reader>,
     pub(super) manifest: &'r Manifest,
 }
 
 impl Reading<'_> {
-    /// The segment in which the restored log ends.
+    /// Returns the segment in which the restored log ends.
     pub(super) fn segment_of(&self, moment: Moment) -> Result<Kept, BackupError> {
         let segments = &self.manifest.segments;
         let last = segments.last().ok_or(BackupError::NoBackup)?;
@@ -59,7 +59,8 @@ impl Reading<'_> {
         }
     }
 
-    /// Behind the last entry of a segment that counts. What the next one has as well is void.
+    /// Returns the position after the last valid entry of a segment. Entries whose positions are
+    /// also in the next segment are void.
     fn end_of(&self, kept: &Kept) -> u64 {
         let segments = &self.manifest.segments;
         let next = segments.partition_point(|other| other.segment <= kept.segment);
@@ -67,7 +68,7 @@ impl Reading<'_> {
         kept.end.position.min(next)
     }
 
-    /// Where exactly the restored log ends in its last segment.
+    /// Finds the exact end of the restored log in its last segment.
     pub(super) fn end(&self, last: Kept, moment: Moment) -> Result<End, BackupError> {
         let header = self.header(last.segment)?;
         let mut end = End {
@@ -107,7 +108,7 @@ impl Reading<'_> {
         Ok(end)
     }
 
-    /// The segments that the restored log needs, in order.
+    /// Returns the segments that the restored log needs, in order.
     pub(super) fn members(
         &self,
         last: Kept,
@@ -170,7 +171,8 @@ impl Reading<'_> {
         }
     }
 
-    /// Goes through the frames of a segment, and through all of them that the manifest promises. `None` from `visit`: a frame makes no sense.
+    /// Visits the frames of a segment, and checks that it has all frames that the manifest lists.
+    /// `visit` returns `None` for a malformed frame.
     pub(super) fn scan(
         &self,
         kept: &Kept,
@@ -211,7 +213,7 @@ impl Reading<'_> {
     }
 }
 
-/// Goes on through frames without entries, up to `to` at most.
+/// Advances over frames without entries, at most up to `to`.
 fn seals(
     place: ChecksumSeed,
     source: &mut Buffered,
@@ -232,7 +234,7 @@ fn seals(
     Ok(at)
 }
 
-/// A file that the manifest lists has to be there.
+/// Converts a storage error. A file that is missing although the manifest lists it is damage.
 fn missing(segment: u64, error: StorageError) -> BackupError {
     match error.kind {
         StorageErrorKind::NotFound => BackupError::Damaged(listed_but_missing(segment)),

@@ -1,7 +1,7 @@
-//! Writes a store from a backup, up to a moment, with an identity of its own.
+//! Restores a backup, up to a restore point, into a store with a new identity.
 //!
-//! Checksums cover the store that bytes belong to, so every frame is read, checked and written anew. Until the end a marker keeps anybody from opening what is
-//! not whole.
+//! Checksums include the identity of the store, so every frame is read, verified and written again.
+//! A marker file prevents the store from being opened until the restore is complete.
 
 use std::sync::Arc;
 
@@ -22,14 +22,14 @@ use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileName, Storage, StorageError};
 
-/// What was restored.
+/// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Written {
     pub(crate) store: StoreId,
     pub(crate) position: u64,
     pub(crate) written_ms: u64,
     pub(crate) bytes: u64,
-    /// The first segment that was needed. Those before it are for earlier moments.
+    /// The first segment that was needed. Only earlier restore points need the segments before it.
     pub(crate) first: u64,
     pub(crate) skipped: Option<FileName>,
 }
@@ -92,7 +92,7 @@ pub(crate) fn run(
     })
 }
 
-/// From here on nobody opens it.
+/// Creates the marker that prevents the store from being opened.
 fn mark(storage: &mut dyn Storage) -> Result<(), StorageError> {
     claim(storage, Epoch(0))?;
     storage.create(&marker())?;
@@ -104,7 +104,7 @@ fn marker() -> FileName {
     FileName::new(RESTORING).expect("a good name")
 }
 
-/// Opens the log once: it begins its own history, and may be opened by others then.
+/// Opens the log once to start its new history, and then removes the marker.
 fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
     let opening = Opening {
         on_damage: OnDamage::Refuse,
@@ -120,7 +120,7 @@ fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
     closed.map_err(BackupError::Store)
 }
 
-/// The store, as it is written.
+/// Writes the segments of the restored store.
 struct Writing<'w> {
     storage: &'w mut dyn Storage,
     shared: Arc<Shared>,
@@ -158,7 +158,7 @@ impl Writing<'_> {
             if is_over || found.head.position != expected.position {
                 return Some(());
             }
-            // Entries keep their places; only the checksums are others.
+            // Entries keep their offsets. Only the checksums change.
             let offset = expected.offset;
             frame.begin(place, offset);
             let mut body = found.body();

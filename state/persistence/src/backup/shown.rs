@@ -1,4 +1,4 @@
-//! What a service says of its backups, for `treewarden audit`: how old the newest is, and when one was last restored.
+//! Reports the times of a store's last backup and last restore drill to `treewarden audit`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -60,7 +60,7 @@ impl Found {
     fn add(&mut self, directory: &Path) {
         let mut backup = Backup::at(directory);
         self.drilled = self.drilled.max(backup.drilled_at());
-        // None is here, or it cannot be read: it is no backup then.
+        // A directory without a readable backup counts as having none.
         let cut = backup
             .info()
             .ok()

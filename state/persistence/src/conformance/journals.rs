@@ -1,4 +1,4 @@
-//! Events: order, ranges, groups, deletion, sizes.
+//! Test cases for events: order, ranges, group commit, deletion and sizes.
 
 use super::{Case, Reopened, event, texts};
 use crate::{AppendError, Expected, NewEvent, ReadError};

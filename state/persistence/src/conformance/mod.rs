@@ -60,10 +60,10 @@ where
     }
 }
 
-/// Opens the storage of a case once more.
+/// A function that opens the storage of a test case, each time that it is called.
 type Open<'o> = &'o mut dyn FnMut() -> Box<dyn Storage>;
 
-/// A case for the whole store, and its name.
+/// A named test case for a whole store.
 type Case = (&'static str, fn(&mut Reopened<'_>));
 
 /// A store that can be closed and opened again.
@@ -73,7 +73,7 @@ struct Reopened<'o> {
 }
 
 impl Reopened<'_> {
-    /// The store, opened again if it was open.
+    /// Opens the store, after closing it if it was open.
     fn reopen(&mut self) -> Store {
         if let Some(store) = self.store.take() {
             store.close_blocking().expect("it closes");
@@ -86,7 +86,7 @@ impl Reopened<'_> {
     }
 }
 
-/// The events of a journal, as `sequence:payload`.
+/// Returns the events of a journal, each as `sequence:payload`.
 fn texts(journal: &Journal, sequences: impl std::ops::RangeBounds<u64>) -> Vec<String> {
     let mut replay = journal.replay(sequences);
     let mut texts = Vec::new();

@@ -1,4 +1,4 @@
-//! Snapshots, and states with revisions.
+//! Test cases for snapshots, and for states with revisions.
 
 use super::{Case, Reopened};
 use crate::{AppendError, Expected, Journal, NewEvent};
@@ -50,6 +50,6 @@ fn states(reopened: &mut Reopened<'_>) {
     let journal = reopened.reopen().journal("a");
     assert_eq!(newest(&journal, u64::MAX), Some((2, b"b".to_vec())));
     assert_eq!(put(&journal, Expected::At(2), b"d").expect("a state"), 3);
-    // Only the last one is true.
+    // Only the latest state can be read.
     assert_eq!(newest(&journal, 2), None);
 }

@@ -1,9 +1,9 @@
-//! The verbs of a storage, without a store on top.
+//! Test cases for the operations of a storage, without a store on top.
 
 use super::Open;
 use crate::storage::{DurableEnd, Epoch, FileInfo, FileName, Storage, StorageErrorKind};
 
-/// A case for the storage alone, and its name.
+/// A named test case for the storage alone.
 type Case = (&'static str, fn(Open<'_>));
 
 pub(super) const CASES: &[Case] = &[
@@ -45,7 +45,7 @@ fn kept(open: Open<'_>) {
     let names = |files: Vec<FileInfo>| files.into_iter().map(|file| file.name).collect::<Vec<_>>();
     assert_eq!(names(storage.list().expect("a list")), [a, b.clone()]);
     assert_eq!(read(&*storage, &b, 5002, 1), [7]);
-    // Reserved bytes read as zeros.
+    // Preallocated bytes read as zeros.
     assert!(read(&*storage, &b, 5003, 100).iter().all(|&byte| byte == 0));
 }
 
@@ -69,7 +69,7 @@ fn fenced(open: Open<'_>) {
     first.sync().expect("a sync");
     let mut second = open();
     match second.claim(Epoch(0)) {
-        // It knows that the first one lives.
+        // The storage has detected that the first writer is still running.
         Err(error) => {
             assert_eq!(error.kind, StorageErrorKind::InUse);
             first.append(&file, 5, b"!").expect("it was not disturbed");

@@ -1,4 +1,4 @@
-//! [`Batch`]: some events, and the cursor behind them.
+//! [`Batch`]: a sequence of events, and the cursor after them.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -23,9 +23,9 @@ pub struct Batch {
     #[cfg(feature = "actors")]
     pub(super) origin: Stage,
     pub(super) cursor: Cursor,
-    /// When the first of it was written, in milliseconds since 1970; 0 if that is not known.
+    /// When the first event was written, in Unix milliseconds, or 0 if that is unknown.
     pub(super) written_ms: u64,
-    /// Whether the reader has to remember the cursor, even without events.
+    /// Whether the reader must save the cursor even if the batch has no events.
     pub(super) is_milestone: bool,
     pub(super) is_last: bool,
 }
@@ -49,7 +49,7 @@ struct Span {
         expect(dead_code, reason = "only projections split batches")
     )]
     place: u64,
-    /// Where its payload is.
+    /// The range of its payload in `Batch::bytes`.
     start: usize,
     end: usize,
 }
@@ -133,7 +133,7 @@ impl Batch {
         (self.written_ms > 0).then(|| SystemTime::UNIX_EPOCH + since)
     }
 
-    /// How many bytes the payloads have.
+    /// Returns the total size of the payloads, in bytes.
     pub(super) fn size(&self) -> usize {
         self.bytes.len()
     }
@@ -156,7 +156,7 @@ impl Batch {
         });
     }
 
-    /// Adds an event, if it is one of those that are followed.
+    /// Adds an event if the filter selects it.
     pub(super) fn add(
         &mut self,
         shared: &Shared,

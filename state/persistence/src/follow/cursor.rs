@@ -1,4 +1,4 @@
-//! [`Cursor`]: how far a reader is.
+//! [`Cursor`]: the position of a reader.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,20 +25,20 @@ pub struct Cursor {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Nothing is read yet.
+    /// Nothing has been read yet.
     #[default]
     Start,
-    /// What was there when the reader began, journal by journal.
+    /// The reader is reading the events that existed when it began, journal by journal.
     Existing {
         history: u64,
-        /// The position in the log at which it began.
+        /// The log position at which the reader began.
         begun: u64,
         /// The journal that is being read.
         journal: u64,
-        /// Its next event.
+        /// The sequence number of the next event in that journal.
         sequence: u64,
     },
-    /// All that was written since, in the order of the log. The position is the next.
+    /// The reader is reading the later events in log order. `position` is that of the next entry.
     Log { history: u64, position: u64 },
 }
 
@@ -79,7 +79,8 @@ impl Cursor {
         }
     }
 
-    /// Whether what it has read is what a store with these histories has at the same positions.
+    /// Returns whether a store with these histories has the entries that the reader has seen, at
+    /// the same positions.
     pub(super) fn is_of(&self, histories: &[History]) -> bool {
         let (history, position) = match self.stage {
             Stage::Start => return true,
@@ -95,7 +96,7 @@ impl Cursor {
 }
 
 impl Stage {
-    /// The first position of the log that is still needed.
+    /// Returns the first log position that the reader still needs.
     pub(super) fn position(self) -> u64 {
         match self {
             Self::Start => 0,
@@ -162,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cursor_is_read_back_from_its_text() {
+    fn cursor_round_trips_through_text() {
         let existing = Stage::Existing {
             history: 7,
             begun: 100,
@@ -188,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cursor_is_refused_if_positions_that_it_has_read_were_used_again() {
+    fn cursor_is_refused_if_its_positions_were_reused() {
         let histories = [History { id: 1, first: 0 }, History { id: 2, first: 50 }];
         let check = |history, position, is_of| {
             let cursor = Cursor::log(history, position);

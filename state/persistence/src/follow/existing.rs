@@ -1,6 +1,7 @@
-//! What was there when a reader began: journal by journal, from the index.
+//! Reads the events that existed when a reader began, journal by journal, through the index.
 //!
-//! Old events may have been written again behind newer ones, when their segment went. So the log doesn't have their order any more; the journals do.
+//! Compaction may have copied old events to positions after newer ones. The log therefore no longer
+//! has them in order, but each journal does.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -22,15 +23,15 @@ const STATE_WEIGHT: usize = 8;
 /// The number of journals in index files from which the number of existing events is estimated.
 const SAMPLE: u64 = 1 << 16;
 
-/// Events that are still to be read.
+/// The existing events that have not been read yet.
 #[derive(Debug)]
 pub(super) struct Existing {
-    /// One page of journals, the next one last.
+    /// One page of journals in reverse order, so the next journal is the last element.
     rest: Vec<Rest>,
     /// The numbers of the journals after that page.
     unlisted: Range<u64>,
     appended: Appended,
-    /// In the next journal.
+    /// The read position in the next journal.
     cursor: Option<Cursor>,
     memory: read::Batch,
     prefetched: Prefetched,
@@ -44,9 +45,9 @@ pub(super) struct Existing {
 struct Rest {
     journal: u64,
     name: Arc<str>,
-    /// The next event.
+    /// The sequence number of the next event.
     next: u64,
-    /// Behind the last.
+    /// The sequence number after the last event.
     end: u64,
     /// Where its state was when it was listed, if it holds one. `next` is then the revision.
     state: Option<Located>,
@@ -81,7 +82,8 @@ impl Rest {
 }
 
 impl Existing {
-    /// What was there at the position `begun`, from the event `sequence` of `journal` on.
+    /// Finds the events that existed at the position `begun`, starting at event `sequence` of
+    /// `journal`.
     pub(super) async fn find(
         shared: &Shared,
         filter: &mut Filter,
@@ -137,7 +139,7 @@ impl Existing {
             if let Some(first) = rest.first_mut().filter(|first| first.journal == resumed) {
                 first.next = sequence.max(first.next);
             }
-            // The log is read after the journals, so that it lacks nothing that they have.
+            // Read the log after the journals, so that it covers every event that they have.
             self.appended.read(shared, start..end).await?;
             rest.retain_mut(|journal| self.appended.cut(journal) > 0);
             rest.reverse();
@@ -183,7 +185,7 @@ impl Existing {
         Ok(listed + (left as f64 / share) as u64)
     }
 
-    /// The journal and event at which it goes on; `None` at the end.
+    /// Returns the journal and sequence number of the next event, or `None` at the end.
     pub(super) fn next(&self) -> Option<(u64, u64)> {
         self.rest.last().map(|rest| (rest.journal, rest.next))
     }
@@ -340,12 +342,12 @@ pub(super) async fn find_deleted(
     store.run_read(search).await
 }
 
-/// What was appended since the reader began. The reader gets it later, from the log.
+/// Tracks the appends since the reader began. The reader gets their events later, from the log.
 #[derive(Debug)]
 struct Appended {
     begun: u64,
     tail: Tail,
-    /// The first such event of each unlisted journal.
+    /// The sequence number of the first appended event of each unlisted journal.
     firsts: BTreeMap<u64, u64>,
 }
 

@@ -1,4 +1,4 @@
-//! [`Follower`]: hands out what is new, and waits for it.
+//! [`Follower`]: returns batches of events, and waits for new ones.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,8 +16,9 @@ use crate::storage::{StorageError, StorageErrorKind};
 use crate::store::bookmarks::Bookmark;
 use crate::{AppendError, ReadError, Store};
 
-/// A busy store commits thousands of times in a second. A reader that looked after each would take the time of the writers, and most often find
-/// nothing.
+/// The delay between a commit and the next read. A busy store commits thousands of times per
+/// second. Reading after each commit would take time from the writers, and usually find no selected
+/// event.
 const GATHER: Duration = Duration::from_millis(1);
 
 /// Reads each selected event once, in order, and waits for new events.
@@ -29,9 +30,9 @@ const GATHER: Duration = Duration::from_millis(1);
 pub struct Follower {
     store: Store,
     follow: Follow,
-    /// Behind what was handed out.
+    /// The cursor after the last batch that was returned.
     cursor: Cursor,
-    /// Missing while events are read, and after a future that was dropped meanwhile.
+    /// `None` during a read, and after the future of a read was dropped.
     reading: Option<Reading>,
     /// The segment in which the last batch ended.
     segment: u32,
@@ -52,11 +53,11 @@ impl Follower {
             Stage::Start => shared.index().position,
             stage => stage.position(),
         };
-        // If it is not there any more, the first read says so.
+        // If the log no longer has this position, the first read reports the error.
         let segment = tail::segment_at(shared, needed).map_or(0, |(segment, _)| segment);
         let bookmark = store.bookmark(follow.name.as_ref(), segment, follow.keep);
         let stage = match cursor.stage {
-            // Only now, so that the file that has this position is kept.
+            // Read the position after creating the bookmark, so that its file is retained.
             Stage::Start => Stage::Existing {
                 history: store.history(),
                 begun: shared.index().position,
@@ -154,14 +155,14 @@ impl Follower {
         }
     }
 
-    /// The reader is done with all that it was given.
+    /// Records that the caller has processed all batches that were returned.
     pub(super) fn is_done(&self) {
         if let Some(reading) = &self.reading {
             self.progress.is_at(reading);
         }
     }
 
-    /// Reads some of what is there.
+    /// Reads one batch of the available events.
     async fn read(&mut self) -> Result<Batch, FollowError> {
         let (reading, store) = (self.reading.take(), self.store.clone());
         let (follow, cursor) = (self.follow.clone(), self.cursor.clone());
@@ -203,7 +204,7 @@ impl Follower {
     }
 }
 
-/// The store has ended before a copy had what was read.
+/// Converts the error of a store that has stopped before a replica had the events that were read.
 fn not_copied(error: AppendError) -> ReadError {
     ReadError::Storage(match error {
         AppendError::Fenced(error) | AppendError::Unknown(error) | AppendError::Failed(error) => {

@@ -21,24 +21,25 @@ pub struct Lag {
     pub age: Duration,
 }
 
-/// What a reader says of itself.
+/// The progress that a reader publishes, from which its lag is computed.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     existing: AtomicU64,
     position: AtomicU64,
-    /// When the oldest event was written that the reader is busy with, in milliseconds since 1970. 0: it isn't busy.
+    /// When the oldest event that the reader is processing was written, in Unix milliseconds. It is
+    /// 0 while the reader is idle.
     busy_with_ms: AtomicU64,
 }
 
 impl Progress {
-    /// Everything before this was read, and the reader is done with it.
+    /// Records that the reader has processed everything before the position of `reading`.
     pub(super) fn is_at(&self, reading: &Reading) {
         self.existing.store(reading.existing(), Ordering::Relaxed);
         self.position.store(reading.position().0, Ordering::Relaxed);
         self.busy_with_ms.store(0, Ordering::Relaxed);
     }
 
-    /// The reader has events that were written then.
+    /// Records that the reader is processing events that were written at `written_ms`.
     pub(super) fn is_busy_with(&self, written_ms: u64) {
         self.busy_with_ms.store(written_ms, Ordering::Relaxed);
     }

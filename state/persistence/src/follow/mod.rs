@@ -84,6 +84,6 @@ pub type NoCursor = ParseCursorError;
 /// [`Follow::with_deletions`].
 pub const DELETED: &str = "$deleted";
 
-/// A batch is handed out when it has so many bytes or events.
+/// A batch is complete when it has this many bytes or events.
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_EVENTS: usize = 8192;

@@ -1,4 +1,4 @@
-//! Reads one batch after the other: first what was there, then the log.
+//! Reads consecutive batches: first the events that existed when the reader began, then the log.
 
 use super::batch::Batch;
 use super::cursor::{Cursor, Stage};
@@ -11,24 +11,25 @@ use crate::log::Shared;
 use crate::log::format::entry::{Entry, Kind, Record};
 use crate::rows::Table;
 
-/// So much of the log is read for one batch, if it has few events that are followed.
+/// The number of log bytes after which a batch ends, even if few of their events are selected.
 const READ_MAX: usize = 4 << 20;
 
 #[derive(Debug)]
 pub(super) struct Reading {
     filter: Filter,
     history: u64,
-    /// Where the reader began, or the next position.
+    /// The position at which the reader began while it reads existing events, and afterwards the
+    /// next position.
     position: u64,
-    /// `None`: it is past that.
+    /// `None` once all existing events have been read.
     existing: Option<Existing>,
-    /// The same if the store has rows. Only the segment of the tail is used then.
+    /// Replaces `existing` if the store has rows. Only the segment of `tail` is used then.
     existing_rows: Option<Box<ExistingRows>>,
     tail: Tail,
 }
 
 impl Reading {
-    /// Finds the place of a cursor, which is of this store.
+    /// Creates a reader at `cursor`, which must belong to this store.
     pub(super) async fn new(
         shared: &Shared,
         follow: Follow,
@@ -60,12 +61,12 @@ impl Reading {
         })
     }
 
-    /// Whether it goes on behind this cursor, with the same events.
+    /// Returns whether this reader is at `cursor`, and has the same selection.
     pub(super) fn fits(&self, follow: &Follow, cursor: &Cursor) -> bool {
         self.filter.follow == *follow && self.cursor() == *cursor
     }
 
-    /// How many events of what was there are left.
+    /// Returns the number of existing events that have not been read yet.
     pub(super) fn existing(&self) -> u64 {
         let rows = self.existing_rows.as_ref().map_or(0, |rows| rows.left());
         self.existing
@@ -73,7 +74,7 @@ impl Reading {
             .map_or(rows, |existing| existing.left)
     }
 
-    /// The next events. There may be none that are followed, and only the cursor has moved.
+    /// Reads the next batch. If no event is selected, the batch only advances the cursor.
     pub(super) async fn read(&mut self, shared: &Shared) -> Result<Batch, FollowError> {
         let mut batch = Batch::default();
         #[cfg(feature = "actors")]
@@ -134,7 +135,7 @@ impl Reading {
                 }
                 *next = frame.end().max(*next);
                 read += frame.head.length;
-                // Always whole frames: a transaction is in one of them.
+                // A batch ends only between frames, so a transaction is never split.
                 match batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX {
                     true => Visit::Continue,
                     false => Visit::Stop,
@@ -159,7 +160,7 @@ impl Reading {
         }
     }
 
-    /// Behind what was read.
+    /// Returns the cursor after the last event that was read.
     pub(super) fn cursor(&self) -> Cursor {
         let next = self.existing.as_ref().and_then(Existing::next);
         match next.or_else(|| self.existing_rows.as_ref()?.next()) {
@@ -175,7 +176,7 @@ impl Reading {
         }
     }
 
-    /// The next position in the log, and the segment that has it.
+    /// Returns the next log position, and the segment that contains it.
     pub(super) fn position(&self) -> (u64, u32) {
         (self.position, self.tail.segment)
     }

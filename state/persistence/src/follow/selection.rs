@@ -1,4 +1,4 @@
-//! [`Follow`]: which events, and what is kept for their reader.
+//! [`Follow`]: selects the events to read, and sets how much of the log is retained for the reader.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use crate::Store;
 use crate::log::{Shared, index};
 use crate::rows::head::Head;
 
-/// Names of journals that begin so belong to the store's own parts: outboxes, timers, bookmarks.
+/// The prefix of internal journals, such as those of outboxes, timers and bookmarks.
 const INTERNAL: char = '$';
 
 /// Selects the journals and events to read, and sets how much of the log is retained for the
@@ -156,7 +156,7 @@ impl Follow {
     }
 }
 
-/// Finds the names of what is followed, by the numbers in the log.
+/// Resolves the numbers in the log to the names of the selected journals and event types.
 #[derive(Debug)]
 pub(super) struct Filter {
     pub(super) follow: Follow,
@@ -231,7 +231,7 @@ impl Filter {
         }
     }
 
-    /// The name of a journal, if it is followed.
+    /// Returns the name of a journal, if it is selected.
     pub(super) fn journal(
         &mut self,
         shared: &Shared,
@@ -240,7 +240,7 @@ impl Filter {
         Ok(self.names.get(shared, &self.follow, number)?.cloned())
     }
 
-    /// The name of a type of events, if it is followed.
+    /// Returns the name of an event type, if it is selected.
     pub(super) fn event(&mut self, shared: &Shared, number: u32) -> Option<Arc<str>> {
         let find = || {
             let name = shared.types().name(number)?.clone();
@@ -260,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn journals_of_the_stores_own_parts_are_followed_only_by_their_names() {
+    fn internal_journals_are_followed_only_if_selected_explicitly() {
         let check = |follow: Follow, name, expected| {
             assert_eq!(follow.has_journal(name), expected, "{follow:?} {name}");
         };

@@ -1,4 +1,4 @@
-//! The frames of the log in the order in which they were written, up to the last that is durable.
+//! Reads the frames of the log in write order, up to the last durable one.
 
 use super::FollowError;
 use crate::log::format::ChecksumSeed;
@@ -8,16 +8,16 @@ use crate::log::format::header;
 use crate::log::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
-/// So much is read at first, and four times as much each time after that.
+/// The size of the first read. Each further read is four times as large, up to `PIECE_MAX`.
 const PIECE_MIN: usize = 16 << 10;
 const PIECE_MAX: usize = 1 << 20;
 
-/// A place in the log, at the beginning of a frame.
+/// A read position in the log, at the start of a frame.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Tail {
     pub(crate) segment: u32,
     offset: u64,
-    /// Of the first entry of the frame.
+    /// The position of the frame's first entry.
     position: u64,
 }
 
@@ -29,12 +29,12 @@ pub(crate) struct Frame<'a> {
 }
 
 impl<'a> Frame<'a> {
-    /// The entries with their positions.
+    /// Returns the entries with their positions.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, &Entry<'a>)> {
         (self.head.position..).zip(&self.entries)
     }
 
-    /// The position behind it.
+    /// Returns the position after the last entry.
     pub(crate) fn end(&self) -> u64 {
         self.head.position + u64::from(self.head.count)
     }
@@ -49,7 +49,7 @@ pub(crate) enum Visit {
     Repeat,
 }
 
-/// The segment that has this position, or will have it.
+/// Returns the segment that has or will have `position`, and the first position of that segment.
 pub(crate) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
     let index = shared.index();
     let newest_first = index.begun().iter().rev();
@@ -75,7 +75,8 @@ impl Tail {
         self.position
     }
 
-    /// Hands the frames before `end` to `visit`, until it stops. `end` is the position behind a durable frame.
+    /// Calls `visit` with each frame before `end`, until it stops. `end` must be the position after
+    /// a durable frame.
     pub(crate) async fn read(
         &mut self,
         shared: &Shared,
@@ -103,7 +104,7 @@ impl Tail {
             while self.position < stop {
                 let length = FrameHead::length_claimed(rest);
                 if rest.len() < length.unwrap_or(HEADER) && !is_end {
-                    break; // begins the next piece
+                    break; // The next read starts with this frame.
                 }
                 let bytes = length.and_then(|length| rest.get(..length));
                 let frame = bytes.and_then(|bytes| self.parse(shared, bytes));
@@ -125,7 +126,7 @@ impl Tail {
                 }
             }
             let longest = match self.offset == before {
-                true => usize::MAX, // one frame that is longer than all of it
+                true => usize::MAX, // One frame is longer than the whole buffer.
                 false => PIECE_MAX,
             };
             wanted = (wanted * 4).min(longest);
@@ -133,10 +134,11 @@ impl Tail {
         Ok(())
     }
 
-    /// Goes to the next segment if this one ends here. Returns the position at which it will end.
+    /// Moves to the next segment if the current one ends here. Returns the position at which the
+    /// resulting segment ends.
     fn go_on(&mut self, shared: &Shared) -> Result<u64, FollowError> {
         if !shared.index().begun().contains_key(&self.segment) {
-            // It has gone. If all of it was read, the next one has this position.
+            // The segment was retired. If all of it was read, the next segment has this position.
             *self = Self::before(shared, self.position)?;
         }
         let index = shared.index();
@@ -153,7 +155,7 @@ impl Tail {
         Ok(u64::MAX)
     }
 
-    /// The frame that makes up all of `bytes`, if it is the one that should be here.
+    /// Parses `bytes` as exactly one frame. Returns `None` unless it is the expected frame.
     fn parse<'a>(&self, shared: &Shared, bytes: &'a [u8]) -> Option<Frame<'a>> {
         let place = ChecksumSeed::new(shared.store, self.segment.into());
         let head = FrameHead::check(place, self.offset, bytes)?;
@@ -166,7 +168,7 @@ impl Tail {
         Some(Frame { head, entries })
     }
 
-    /// What is at or before this place is not what was written.
+    /// Returns the error for damage at or before the current offset.
     pub(crate) fn damaged(&self, position: u64, what: &str) -> ReadError {
         let damage = Damage::new(self.segment.into(), self.offset, what);
         ReadError::Damaged(damage.at_position(Some(position)))

@@ -1,4 +1,4 @@
-//! [`Followed`]: an event as a value of the program.
+//! [`Followed`]: an event that was decoded into a Rust value.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

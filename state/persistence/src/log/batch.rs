@@ -1,9 +1,11 @@
-//! Many frames that a copy writes with one sync.
+//! Lets a standby replica write many frames with one sync.
 //!
-//! A power cut can leave a later one of them without an earlier one, which would look like damage. So the copy first notes durably where the batch
-//! begins, in the file that says that it is a copy. Whoever finds such a note cuts the segment behind the frames that are whole from there on.
+//! A power cut can keep a later frame of such a batch and lose an earlier one, which would look
+//! like damage. The replica therefore first writes a durable note with the start of the batch to
+//! its marker file. If an open finds such a note, it truncates the segment after the consecutive
+//! intact frames from that offset on.
 //!
-//! The note: segment u64, offset u64, checksum u32.
+//! The note has the segment (u64), the offset (u64) and a checksum (u32).
 
 use super::format::frame::Holds;
 use super::format::header::{self, Header};
@@ -20,7 +22,7 @@ fn file() -> FileName {
     FileName::new(STANDBY).expect("a good name")
 }
 
-/// Appends frames to a segment, durably.
+/// Durably appends frames to a segment.
 pub(crate) fn write(
     storage: &mut dyn Storage,
     segment: u64,
@@ -36,7 +38,7 @@ pub(crate) fn write(
     storage.truncate(&file(), 0)
 }
 
-/// Cuts off what is left of a batch that was not finished, if there is one.
+/// Truncates the remains of an unfinished batch, if there is one.
 pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<(), StorageError> {
     let files = storage.io().list().await?;
     let length = |name: &FileName| Some(files.iter().find(|file| file.name == *name)?.length);
@@ -46,7 +48,7 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<(), StorageError
     let mut note = [0; NOTE];
     storage.reader().read_at(&file(), 0, &mut note).await?;
     let (segment, mut offset) = (file_of(u64_at(&note, 0)), u64_at(&note, 8));
-    // Behind a note that is torn nothing was written.
+    // If the note is torn, the batch was never started.
     if crc32c::crc32c(&note[..16]) == u32_at(&note, 16) && length(&segment).is_some() {
         let mut source = Buffered::new(storage.reader(), segment.clone(), PIECE);
         if let Ok(header) = Header::decode(source.at(0, header::LENGTH as usize).await?) {

@@ -1,7 +1,8 @@
-//! Which segments belong to the log. Decides, and changes nothing.
+//! Determines which segments belong to the log. Sans-I/O.
 //!
-//! Each segment names the one before it. Whoever opens a log begins a segment of its own, and may be cut off at any step of that; so there
-//! can be segments that were begun and never used, and ones that were to be removed. Nothing that was answered is in them.
+//! Each segment names its predecessor. Opening a log starts a new segment, and can be interrupted
+//! at any step. There can therefore be segments that were created but never used, and segments that
+//! should have been removed. Neither kind has acknowledged data.
 
 use std::collections::BTreeMap;
 
@@ -11,24 +12,24 @@ use super::format::header::{Header, Unreadable};
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) header: Result<Header, Unreadable>,
-    /// Whether a valid frame follows the header: only then the segment was used.
+    /// Whether a valid frame follows the header. Only such a segment counts as used.
     pub(super) is_used: bool,
     /// Whether nothing but zeros follows the header.
     pub(super) is_blank: bool,
 }
 
-/// The segments of a log, and the others.
+/// The segments that belong to a log, and the stray ones.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Chain {
-    /// In order.
+    /// The segments of the log, in order.
     pub(super) members: Vec<u64>,
-    /// To be removed.
+    /// The other segments, which are to be removed.
     pub(super) strays: Vec<u64>,
     /// The segment before the first member, if there was one. It must have been retired.
     pub(super) missing: Option<u64>,
 }
 
-/// This segment has bytes, but no readable header.
+/// The number of a segment that has data, but no readable header.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct HeaderDamaged(pub(super) u64);
 
@@ -38,7 +39,7 @@ pub(super) fn follow(found: &BTreeMap<u64, Candidate>) -> Result<Chain, HeaderDa
     let newest = found.iter().rev().find_map(|(&number, candidate)| {
         match (&candidate.header, candidate.is_used, candidate.is_blank) {
             (Ok(_), true, _) => Some(Ok(number)),
-            // A header is durable before anything is written behind it.
+            // A header is durable before anything is written after it.
             (Err(_), _, false) => Some(Err(HeaderDamaged(number))),
             _ => None,
         }
@@ -96,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_that_was_begun_and_never_used_is_no_part_of_the_log() {
+    fn unused_segment_is_not_part_of_the_log() {
         check(&[], &[], &[], None);
         check(&[segment(1, 0, false)], &[], &[1], None);
         let left = [
@@ -116,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_with_bytes_and_without_a_header_is_damaged() {
+    fn segment_with_data_but_no_header_is_damaged() {
         let mut damaged = segment(2, 1, false).1;
         damaged.header = Err(Unreadable::Damaged);
         let mut found: BTreeMap<_, _> = [segment(1, 0, true), (2, damaged.clone())].into();

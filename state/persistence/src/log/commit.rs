@@ -1,4 +1,4 @@
-//! Group commit: many transactions, one frame, one sync.
+//! Group commit, which writes many transactions as one frame with one sync.
 
 use std::borrow::Borrow;
 use std::sync::{Arc, OnceLock};
@@ -13,15 +13,15 @@ use super::index::{Mark, Step};
 use super::{AppendError, Binding, Ended, Log};
 use crate::storage::{StorageError, StorageErrorKind};
 
-/// More bytes than this in one transaction are refused.
+/// The maximum size of a transaction, in bytes.
 pub(crate) const TRANSACTION_MAX: usize = 16 << 20;
 
-/// Writes that become durable together or not at all.
+/// Writes that become durable atomically.
 #[derive(Debug)]
 pub(crate) enum Transaction {
     One(Write),
     Several(Vec<Write>),
-    /// Written only if all before it in its series were.
+    /// Written only if all earlier transactions of its series were written.
     #[cfg_attr(
         not(any(test, feature = "actors")),
         expect(dead_code, reason = "only actors write series")
@@ -33,12 +33,13 @@ pub(crate) enum Transaction {
     Index(Box<Step>),
 }
 
-/// Transactions of which each builds on the one before, and does not wait for it. Once one is refused, all later ones are, with the same error.
+/// A sequence of pipelined transactions, each of which depends on the previous one. Once one is
+/// refused, all later ones are refused with the same error.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Series(Arc<OnceLock<AppendError>>);
 
 impl Series {
-    /// One that has ended with this refusal.
+    /// Creates a series that has already failed with `error`.
     #[cfg(feature = "actors")]
     pub(crate) fn ended(error: AppendError) -> Self {
         Self(Arc::new(error.into()))
@@ -61,9 +62,10 @@ pub(crate) enum Target {
 pub(crate) struct Write {
     pub(crate) target: Target,
     pub(crate) kind: Kind,
-    /// The last sequence that the writer knows of; `None` if it does not matter.
+    /// The expected last sequence number of the journal, or `None` for an unconditional write.
     pub(crate) expected: Option<u64>,
-    /// For snapshots and deletions: up to where. For copies: where. For others it follows from the journal.
+    /// For a snapshot or a deletion, the last sequence number that it covers. For a compaction
+    /// copy, the original sequence number. Other writes derive theirs from the journal.
     pub(crate) sequence: u64,
     pub(crate) count: u32,
     pub(crate) records: Vec<u8>,
@@ -87,7 +89,7 @@ impl Write {
         }
     }
 
-    /// About the log itself, not about a journal.
+    /// Creates a write that applies to the log itself instead of a journal.
     pub(crate) fn of_log(kind: Kind, sequence: u64) -> Self {
         Self {
             target: Target::Log,
@@ -103,14 +105,14 @@ impl Write {
 /// A transaction that is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Committed {
-    /// Of its first entry in the log.
+    /// The log position of its first entry.
     pub(crate) position: u64,
-    /// The last sequence of the journal that it wrote to last.
+    /// The last sequence number of the journal that it wrote to last.
     pub(crate) sequence: u64,
 }
 
 impl Committed {
-    /// Of a transaction without writes.
+    /// The result of a transaction without writes.
     pub(crate) const NOTHING: Self = Self {
         position: 0,
         sequence: 0,
@@ -148,7 +150,7 @@ impl Transaction {
         }
     }
 
-    /// It is not written, and ends its series.
+    /// Fails the transaction with `error`, and with it the rest of its series.
     pub(crate) fn refuse(&self, error: &AppendError) -> Outcome {
         if let Self::InSeries(_, series) = self {
             series.0.get_or_init(|| error.clone());
@@ -156,7 +158,7 @@ impl Transaction {
         Err(error.clone())
     }
 
-    /// About as many bytes as it takes on the disk.
+    /// Returns its approximate size on disk, in bytes.
     pub(crate) fn size(&self) -> usize {
         self.writes().iter().map(Write::size).sum()
     }
@@ -225,7 +227,7 @@ impl Log {
         }
         let size: usize = transactions.iter().map(|one| one.borrow().size()).sum();
         if size == 0 {
-            // They only wait for those before them, and need no room.
+            // Empty transactions only wait for earlier ones, and need no disk space.
             return vec![Ok(Committed::NOTHING); transactions.len()];
         }
         let next_segment = self.next_segment_for(transactions, size);
@@ -304,24 +306,25 @@ impl Log {
         }
     }
 
-    /// Proves the last events, if nothing else has done so: writes an empty frame.
+    /// Writes an empty frame to prove that the last events are durable, unless another frame does.
     pub(crate) async fn seal(&mut self) {
         if self.is_unproven() {
             self.frame.begin(self.segment.place, self.segment.end);
             if let Err(error) = self.write_frame((self.now_ms)()).await {
                 crate::log_limited!(warn, %error, "failed to seal the last events of the log");
-                // Not again and again: the next events will do.
+                // Do not retry. The next frame with events will prove these.
                 self.is_unproven = false;
             }
         }
     }
 
-    /// Whether the last frame waits for another one that proves it.
+    /// Returns whether the last frame still needs a later frame to prove that it is durable.
     pub(crate) fn is_unproven(&self) -> bool {
         self.is_unproven && self.ended.is_none()
     }
 
-    /// Writes the table of the segment, so that nothing is scanned when the store is opened again. No more is written afterwards.
+    /// Closes the log for writing. It writes the table of the current segment, so that the next
+    /// open needs no scan.
     pub(crate) async fn close(&mut self) -> Result<(), StorageError> {
         Box::pin(self.discard_distrusted_index()).await;
         match &self.ended {
@@ -334,7 +337,8 @@ impl Log {
         self.storage.io().sync().await
     }
 
-    /// Puts the transactions that can be written into the frame. The outcomes of the others are final.
+    /// Adds the transactions that pass their checks to the frame. The outcomes of the others are
+    /// final.
     fn compose<'t, T: Borrow<Transaction>>(
         &mut self,
         transactions: &'t [T],
@@ -346,7 +350,7 @@ impl Log {
         self.frame.begin(self.segment.place, self.segment.end);
         let segment = self.segment.number as u32;
         let mut composer = Composer::new(segment, self.position, &mut self.frame, marks);
-        // Whoever numbers a type does so before it hands over the first event of it.
+        // A type is given its number before its first event is submitted, so it is listed here.
         for (number, name) in shared.types().unwritten() {
             composer.push(&Entry {
                 kind: Kind::Type,
@@ -371,7 +375,7 @@ impl Log {
     ///
     /// # Errors
     ///
-    /// The log has ended, unless the error says that the disk is full.
+    /// After an error, the log has stopped, unless the error is a full disk.
     pub(super) async fn write_frame(&mut self, time_ms: u64) -> Result<(), StorageError> {
         let count = self.frame.count();
         let head = FrameHead {
@@ -387,7 +391,7 @@ impl Log {
         let (bytes, checksum) = self.frame.finish(head);
         let (file, end) = (&self.segment.file, self.segment.end);
         if let Err(error) = self.storage.io().append(file, end, bytes).await {
-            // What was written of it must not stay in front of the next frame.
+            // A partly written frame must not stay in front of the next frame.
             let is_cut = error.kind == StorageErrorKind::Full
                 && self.storage.io().truncate(file, end).await.is_ok();
             if !is_cut {
@@ -396,7 +400,7 @@ impl Log {
             return Err(error);
         }
         if let Err(error) = self.storage.io().sync().await {
-            // Never again: it might succeed without having written anything.
+            // Never retry a failed sync. The retry might succeed without writing anything.
             self.ended = Some(Ended::new(error.clone()));
             return Err(error);
         }
@@ -412,7 +416,7 @@ impl Log {
         Ok(())
     }
 
-    /// The entries of the last frame are durable: readers may have them.
+    /// Makes the entries of the last frame visible to readers, now that they are durable.
     async fn publish(&mut self, marks: &[Mark], kept: Vec<Kept<'_>>) {
         let retired = {
             let mut index = self.shared.index();
@@ -433,7 +437,7 @@ impl Log {
         {
             tracing::warn!(%error, "failed to delete an obsolete log file; it will be retried");
         }
-        // They come before all others.
+        // Type entries come first in a frame.
         for mark in marks.iter().take_while(|mark| mark.kind == Kind::Type) {
             self.shared
                 .types_mut()
@@ -441,7 +445,7 @@ impl Log {
         }
     }
 
-    /// The entries of the last frame are not there.
+    /// Reverts the index changes of the last frame, whose write has failed.
     fn forget(&mut self, marks: &[Mark]) {
         let mut index = self.shared.index();
         for mark in marks.iter().filter(|mark| mark.kind.is_of_a_journal()) {
@@ -453,16 +457,17 @@ impl Log {
                 journal.home = 0;
                 let name = journal.name.clone();
                 if index.find(&name) != Some(mark.subject) {
-                    // The frame has created it.
+                    // The failed frame has created this journal.
                     index.remove(mark.subject);
                 }
             }
         }
     }
 
-    /// Nothing is written any more, because something else than a sync has failed.
+    /// Stops the log after a failure of an operation other than a sync.
     pub(super) async fn end(&mut self, error: StorageError) -> &Ended {
-        // Whoever has fenced us may have created or removed the file. A sync tells, and nothing is made of its success.
+        // The cause may be a new owner that has created or removed the file. A sync reveals whether
+        // this writer is fenced. Its success is not relied on.
         let fenced = self.storage.io().sync().await.err();
         let fenced = fenced.filter(|other| other.kind == StorageErrorKind::Fenced);
         self.ended.insert(Ended::new(fenced.unwrap_or(error)))

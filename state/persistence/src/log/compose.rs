@@ -18,7 +18,7 @@ pub(crate) type Kept<'t> = (&'t Mutex<Recent>, &'t Write, u64);
 
 pub(super) struct Composer<'l> {
     segment: u32,
-    /// Of the first entry of the frame.
+    /// The position of the frame's first entry.
     position: u64,
     frame: &'l mut FrameBuilder,
     marks: &'l mut Vec<Mark>,
@@ -52,7 +52,7 @@ impl<'l> Composer<'l> {
         kept: &mut Vec<Kept<'t>>,
     ) -> Outcome {
         transaction.check()?;
-        // All of them before anything is changed.
+        // Check all writes before changing anything.
         for write in transaction.writes() {
             match &write.target {
                 Target::Named(binding) => {
@@ -133,7 +133,7 @@ impl<'l> Composer<'l> {
         tail
     }
 
-    /// Writes something again, unless it was deleted or replaced in the meantime.
+    /// Adds a compaction copy, unless its data was deleted or replaced in the meantime.
     fn copy(&mut self, index: &mut Index, number: u64, write: &Write, segment: u32) {
         let journal = index.journal_mut(number);
         let Some(journal) = journal.filter(|journal| !journal.is_erasing) else {
@@ -156,7 +156,7 @@ impl<'l> Composer<'l> {
             _ => false,
         };
         if is_needed {
-            // What was left out cannot follow it.
+            // `is_more` is false, because the next copy of the transaction may be omitted.
             self.push(&write.entry(number, write.sequence, false));
         }
     }
@@ -203,7 +203,7 @@ pub(crate) fn check_expected(
         }
     }
     let is_as_expected = match is_relative {
-        // It cannot contain or delete what was never written.
+        // A snapshot or a deletion cannot cover events that were never written.
         true => write.sequence <= tail,
         false => write.expected.is_none_or(|expected| expected == tail),
     };

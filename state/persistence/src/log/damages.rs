@@ -1,4 +1,4 @@
-//! Damage that was found while the log is open, by whoever read it: one place for each file.
+//! Records the damage that any reader finds while the log is open, at most one place per file.
 
 use std::sync::atomic::Ordering;
 
@@ -7,7 +7,8 @@ use super::{Damage, ReadError, Shared, file_of, segment_of};
 use treewarden_base::sync::MutexExt;
 
 impl Shared {
-    /// Keeps it for [`damages`](Self::damages), and tells people unless the file is known to be damaged.
+    /// Records damage for [`damages`](Self::damages), and logs it unless the file is already known
+    /// to be damaged.
     pub(crate) fn found(&self, damage: &Damage) {
         self.distrust_index();
         if self.keep(damage) {
@@ -31,18 +32,18 @@ impl Shared {
         error
     }
 
-    /// Whether it is news.
+    /// Records damage, and returns whether it is the first in its file.
     pub(super) fn keep(&self, damage: &Damage) -> bool {
         let mut known = self.damaged.locked();
         known.insert(damage.file.clone(), damage.clone()).is_none()
     }
 
-    /// All of this segment was read, and is whole.
+    /// Clears the damage of a segment that was read completely and found intact.
     pub(super) fn found_whole(&self, segment: u64) {
         self.damaged.locked().remove(&file_of(segment));
     }
 
-    /// In the files that the log still has, oldest first.
+    /// Returns the damage in the files that the log still has, oldest first.
     pub(crate) fn damages(&self) -> Vec<Damage> {
         let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
         let index = self.index();

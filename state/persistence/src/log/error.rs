@@ -311,7 +311,7 @@ impl From<StorageError> for ReadError {
     }
 }
 
-/// Two files that belong to different stores.
+/// Returns the damage for a file that belongs to another store than the other files.
 pub(crate) fn other_store(file: &FileName, expected: StoreId, found: StoreId) -> Damage {
     let what = format!("it belongs to the store {found}, and the others to {expected}");
     Damage::in_file(file.clone(), 0, &what)

@@ -1,17 +1,19 @@
-//! A copy that needs segments which its source has retired.
+//! Handles a standby replica that lacks segments which its source has already retired.
 //!
-//! What it fetches behind such a *gap* is no log until it has the entry that retires the missing segments: only then it has everything that was
-//! written again. Until then the segments before the gap are its log. An empty file `gap-<segment>` says where the gap is; `gap-0` says that nothing
-//! is before it.
+//! The segments that the replica fetches after such a *gap* are not a complete log until they
+//! include the entry that retires the missing segments. Only then do they have all data that
+//! compaction has copied. Until then, the segments before the gap are the replica's log. An empty
+//! file `gap-<segment>` marks the gap, and `gap-0` means that no segment precedes it.
 //!
-//! The marker is durable before the first segment behind the gap is begun, and goes when the removal of one side is durable. So whoever finds it after
-//! a crash can [`settle`] it in the same way.
+//! The marker is durable before the first segment after the gap is created. It is removed once the
+//! removal of one side is durable. An open that finds the marker after a crash can therefore
+//! [`settle`] the gap in the same way.
 
 use super::survey::{OnDamage, Survey};
 use super::{OpenError, file_of, segment_of};
 use crate::storage::{FileInfo, FileName, Storage, StorageError};
 
-/// The marker of a gap before this segment.
+/// Returns the name of the marker for a gap before the segment `behind`.
 pub(crate) fn marker(behind: u64) -> FileName {
     FileName::new(&format!("gap-{behind}")).expect("only letters and digits")
 }
@@ -22,7 +24,7 @@ pub(super) fn of_marker(file: &FileName) -> Option<u64> {
     (marker(behind) == *file).then_some(behind)
 }
 
-/// Says durably that there is a gap before this segment.
+/// Durably records that there is a gap before the segment `behind`.
 pub(crate) fn mark(storage: &mut dyn Storage, behind: u64) -> Result<(), StorageError> {
     storage.create(&marker(behind))?;
     storage.truncate(&marker(behind), 0)?;
@@ -43,11 +45,12 @@ pub(crate) async fn close(
     storage.io().sync().await
 }
 
-/// Leaves one log, if there is a gap: the one behind it if that is whole, else the one before it. Returns the files that are left.
+/// Resolves a gap, if there is one, and returns the remaining files. It keeps the segments after
+/// the gap if they form a complete log, and those before the gap otherwise.
 ///
 /// # Errors
 ///
-/// [`OpenError::Incomplete`]: there is neither. Nothing was changed.
+/// Fails with [`OpenError::Incomplete`] if neither side is a complete log. Nothing was changed.
 pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenError> {
     let files = storage.io().list().await?;
     let Some(behind) = files.iter().find_map(|file| of_marker(&file.name)) else {
@@ -57,14 +60,14 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, O
     let (before, later): (Vec<_>, Vec<_>) = segments
         .filter(|file| segment_of(&file.name).is_some())
         .partition(|file| segment_of(&file.name) < Some(behind));
-    // It may be in the cache alone.
+    // The segments may be only in the page cache.
     storage.io().sync().await?;
     let needless = match Survey::new(storage.reader(), OnDamage::Refuse)
         .run(&later)
         .await
     {
         Ok(segments) if !segments.headers.is_empty() => before,
-        // Nobody was told that the copy has any of it.
+        // The replica has not acknowledged any data after the gap.
         Ok(_) | Err(OpenError::Damaged(_)) if !before.is_empty() => later,
         Ok(_) | Err(OpenError::Damaged(_)) => {
             let file = marker(behind);

@@ -1,7 +1,9 @@
-//! [`Hold`]: keeps the files of a log while somebody reads them as files: a backup, a copy on another machine.
+//! [`Hold`]: retains log files for a reader of the files themselves, such as a backup or a standby
+//! replica.
 //!
-//! Whoever replays a journal needs none. A reader that stops must not fill the disk, so each hold has a limit. Beyond it the hold is cut: files go, and the
-//! reader is told.
+//! Replaying a journal needs no hold. A stalled reader must not fill the disk, so each hold has a
+//! size limit. Beyond that limit the hold is *cut*: its files can be removed, and the hold reports
+//! that to the reader.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -43,7 +45,8 @@ impl Hold {
 }
 
 impl Shared {
-    /// Keeps the files from the segment `first` on, also those that come, up to so many bytes.
+    /// Retains the files from the segment `first` on, including future ones, up to `bytes_max`
+    /// bytes.
     pub(crate) fn hold(&self, first: u32, bytes_max: u64) -> Hold {
         let held = Arc::new(Held {
             first: AtomicU32::new(first),
@@ -73,7 +76,7 @@ impl Shared {
         first.is_some_and(|first| first <= segment)
     }
 
-    /// The first segment that somebody holds, if somebody does. Cuts the holds that are beyond their limit.
+    /// Returns the oldest segment that is held, if any. Cuts the holds that exceed their limit.
     pub(crate) fn first_held(&self, finished: &[(u32, u64)]) -> Option<u32> {
         let mut holds = self.holds.locked();
         holds.retain(|held| held.strong_count() > 0);
@@ -83,7 +86,7 @@ impl Shared {
 }
 
 impl Held {
-    /// The first segment that it keeps, unless it is cut.
+    /// Returns the first segment that this hold retains, unless the hold is cut.
     fn still_holds(&self, finished: &[(u32, u64)]) -> Option<u32> {
         let first = self.first.load(Ordering::Acquire);
         let kept = finished.iter().filter(|(segment, _)| *segment >= first);

@@ -2,37 +2,40 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `format/` | what is in the files |
+//! | `format/` | the file formats |
 //! | `scan` | which bytes of a segment are valid, torn or damaged (pure) |
 //! | `chain` | which segments belong to the log (pure) |
 //! | `end` | whether the log has lost its end |
-//! | `survey` | what is in the files: reads, and changes nothing |
-//! | `opening` | what happens when a log is opened for writing |
-//! | `batch` | many frames that a copy writes with one sync |
-//! | `gap` | which files of a copy count while it lacks retired segments |
-//! | `token` | who may open it: nobody with a lower token than the last |
+//! | `survey` | reads the files of a log without changing them |
+//! | `opening` | opens a log for writing |
+//! | `batch` | lets a replica write many frames with one sync |
+//! | `gap` | which files of a replica are valid while it lacks retired segments |
+//! | `token` | refuses an open with a stale fencing token |
 //! | `commit` | writes a group of appends as one frame |
 //! | `compose` | checks appends, and turns them into entries |
-//! | `segment` | begins and finishes segments |
+//! | `segment` | starts and finishes segments |
 //! | `index/` | where the entries of each journal are |
 //! | `sparse` | the map that holds the journals of the index |
-//! | `binding` | the number that the name of a handle stands for |
-//! | `read` | the events of one journal |
+//! | `binding` | resolves the name of a handle to a journal number |
+//! | `read` | reads the events of one journal |
 //! | `recent` | the latest events of a handle, in memory |
 //! | `prefetch` | fetches scattered entries in batches |
-//! | `retention` | which segment goes next (pure) |
-//! | `tidy` | writes again what is still needed of it |
-//! | `view` | a log as others see it who do not write it |
-//! | `verify` | compares a whole segment with its checksums |
-//! | `scrub` | does so slowly, all the time |
-//! | `damages` | what was found damaged since the log was opened |
-//! | `hold` | keeps files for those who read them as files |
+//! | `retention` | which segment to retire next (pure) |
+//! | `tidy` | compaction: copies the live data of a segment, and retires it |
+//! | `view` | a read-only view of a log |
+//! | `verify` | verifies the checksums of a whole segment |
+//! | `scrub` | verifies all finished segments in the background |
+//! | `damages` | the damage that was found since the log was opened |
+//! | `hold` | retains files for backups, replicas and followers |
 //!
 //! Rules:
 //!
-//! - One task writes. The next frame is written after the sync of the one before, so a frame proves all before it.
-//! - Nothing is in the index before it is durable, so nobody reads what a power cut could take back.
-//! - Opening never changes an old segment before the new one, which says where the old one ends, is durable.
+//! - One task writes. It writes a frame only after the previous one is synced, so a frame proves
+//!   that all earlier frames are durable.
+//! - An entry reaches the index only once it is durable, so readers never see data that a power cut
+//!   could undo.
+//! - Opening changes an old segment only after the new segment is durable. The new segment records
+//!   where the old one ends.
 
 pub(crate) mod batch;
 mod binding;
@@ -92,7 +95,7 @@ use self::types::Types;
 use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
 
-/// What the writer shares with readers.
+/// The state that the writer shares with readers.
 pub(crate) struct Shared {
     pub(crate) store: StoreId,
     pub(crate) reader: Arc<dyn Reader>,
@@ -102,7 +105,7 @@ pub(crate) struct Shared {
     /// It is set if the store has rows. The index then has no journals.
     pub(crate) rows: Option<Arc<crate::rows::Table>>,
     types: RwLock<Types>,
-    /// Those who read the files of the log.
+    /// The holds of the readers of the log's files.
     holds: Mutex<Vec<Weak<hold::Held>>>,
     /// When a follower was last found to have no hold, although it may return.
     unheld_at: Mutex<Option<Instant>>,
@@ -113,7 +116,7 @@ pub(crate) struct Shared {
     pub(crate) unpinned: tokio::sync::Notify,
     /// The error of the last compaction, if it has failed.
     pub(crate) compaction_error: Mutex<Option<String>>,
-    /// Oldest first; the last one is the current.
+    /// The histories, oldest first. The last one is current.
     pub(crate) histories: Vec<History>,
     /// See [`Storage::is_replicated`].
     pub(crate) is_replicated: bool,
@@ -122,7 +125,7 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    /// Of a log that is empty, or about to be read.
+    /// Creates the state of a log that is empty, or is about to be read.
     pub(crate) fn new(store: StoreId, reader: Arc<dyn Reader>) -> Self {
         Self {
             store,
@@ -143,18 +146,18 @@ impl Shared {
         }
     }
 
-    /// The files of the log.
+    /// Returns the files of the log.
     pub(crate) fn files(&self) -> Vec<FileInfo> {
         let index = self.index();
         let info = |&segment: &u32| FileInfo {
             name: file_of(segment.into()),
-            // Nobody asks for it: frames say how far they reach.
+            // Callers do not need the length, because each frame records its own.
             length: 0,
         };
         index.begun().keys().map(info).collect()
     }
 
-    /// Never held while something is read or written.
+    /// Locks the index. The guard must never be held during I/O.
     pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
         self.index.locked()
     }
@@ -173,27 +176,28 @@ impl Shared {
     }
 }
 
-/// The writing end of a log.
+/// The writer of a log.
 pub(crate) struct Log {
     storage: Box<dyn Storage>,
     shared: Arc<Shared>,
     epoch: Epoch,
     segment: Segment,
-    /// Of the next entry.
+    /// The position of the next entry.
     position: u64,
     frame: FrameBuilder,
-    /// What the entries of the frame do to the index. Kept to reuse its memory.
+    /// The index changes of the current frame. It is a field so that its allocation is reused.
     marks: Vec<index::Mark>,
     /// Whether the last frame has entries that no other frame proves.
     is_unproven: bool,
-    /// Whether a segment was finished, or as much data was deleted, since the last compaction.
+    /// Whether a segment was finished, or a segment's worth of data was deleted, since the last
+    /// compaction.
     has_finished: bool,
     /// Retired segments whose files could not be removed.
     unremoved: Vec<u64>,
     ended: Option<Ended>,
     recorder: end::Recorder,
     indexer: Option<Box<IndexWriter>>,
-    /// Unix time in milliseconds, for the frames.
+    /// The clock for the timestamps of frames, in Unix milliseconds.
     now_ms: fn() -> u64,
 }
 
@@ -202,7 +206,7 @@ impl Log {
         &self.shared
     }
 
-    /// Of the next entry.
+    /// Returns the position of the next entry.
     pub(crate) fn position(&self) -> u64 {
         self.position
     }
@@ -228,7 +232,7 @@ impl Log {
         }
     }
 
-    /// Somebody else writes it now, on another machine.
+    /// Stops the log, because a writer on another machine has taken over.
     pub(crate) fn fence(&mut self, error: &StorageError) {
         if self.ended.is_none() {
             self.ended = Some(match error.kind {
@@ -240,7 +244,7 @@ impl Log {
     }
 }
 
-/// Why a log writes no more.
+/// The reason why a log has stopped writing.
 #[derive(Clone, Debug)]
 pub(crate) enum Ended {
     Closed,
@@ -257,7 +261,7 @@ impl Ended {
         }
     }
 
-    /// What those are told who come too late.
+    /// Returns the error for appends that arrive after the log has stopped.
     pub(crate) fn refusal(&self) -> AppendError {
         match self {
             Self::Closed => AppendError::Closed,
@@ -267,12 +271,12 @@ impl Ended {
     }
 }
 
-/// The file of a segment.
+/// Returns the file name of a segment.
 pub(crate) fn file_of(segment: u64) -> FileName {
     FileName::new(&format!("log-{segment:010}")).expect("only letters and digits")
 }
 
-/// The segment that a file is, if it is one.
+/// Returns the number of a segment, if `file` is one.
 pub(crate) fn segment_of(file: &FileName) -> Option<u64> {
     let segment = file.as_str().strip_prefix("log-")?.parse().ok()?;
     (file_of(segment) == *file).then_some(segment)

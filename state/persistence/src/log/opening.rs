@@ -1,11 +1,15 @@
 //! Opens a log for writing.
 //!
-//! 1. Claim the storage: whoever wrote before is fenced from here on. Who has a token is refused before, if a higher one was here.
-//! 2. Find the segments, and take over their tables. Scan what has none: after a crash the last one.
-//! 3. Begin a segment of our own. If the last frame was proven by nothing, it may be in the cache of the operating system alone, and a
-//!    failed sync may have left it there for good; so its entries are written again. Its old place is void then, because the new segment
-//!    says where the old one ends.
-//! 4. Only now tidy up: cut the torn tail off, write the missing tables, remove what is not needed.
+//! 1. Claim the storage, which fences the previous writer. A caller with a fencing token is refused
+//!    first if the store has seen a higher token.
+//! 2. Find the segments, and load their tables. Scan the segments without a table, which after a
+//!    crash includes the last one.
+//! 3. Start a new segment. If no later frame proves that the last frame is durable, it may be only
+//!    in the page cache, and after a failed sync it may never reach the disk. Its entries are
+//!    therefore written again. The old frame is then void, because the new segment records where
+//!    the old one ends.
+//! 4. Only then clean up: truncate the torn tail, write the missing tables, and remove obsolete
+//!    files.
 //!
 //! A crash at any point leaves a log that opens in the same way.
 
@@ -29,19 +33,20 @@ use crate::rows::refuse_as_log;
 use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
-/// How a log is opened.
+/// The options for opening a log.
 #[derive(Clone, Debug)]
 pub(crate) struct Opening {
     pub(crate) on_damage: OnDamage,
-    /// Whether finished segments are compared with their checksums first.
+    /// Whether to verify the checksums of finished segments first.
     pub(crate) reads_all: bool,
-    /// Whether another history begins: what is written from now on must not be taken for what somebody else writes at the same positions.
+    /// Whether to start a new history, so that later entries cannot be mistaken for those that
+    /// another writer puts at the same positions.
     pub(crate) begins_history: bool,
-    /// Whether it was restored just now, and the marker is ours.
+    /// Whether the caller is the restore that has created the `restoring` marker.
     pub(crate) is_restoring: bool,
     /// Whether to label the store as [internal](crate::StoreOptions::internal).
     pub(crate) is_internal: bool,
-    /// By which right it is opened, if that can be told.
+    /// The caller's fencing token, if it has one.
     pub(crate) token: Option<Token>,
     /// It is set if the index is kept on disk.
     pub(crate) index_cache: Option<IndexCache>,
@@ -51,9 +56,9 @@ pub(crate) struct Opening {
 /// and every claim adds one. Fencing compares the tokens themselves, so it is not affected.
 const EPOCH_FLOOR_MAX: u64 = (1 << 63) - (1 << 32);
 
-/// The name of a file that is there as long as a restore is not finished.
+/// The name of the marker file that exists until a restore has finished.
 pub(crate) const RESTORING: &str = "restoring";
-/// The name of a file that says that these are the files of a copy of a store, which has not taken its place yet.
+/// The name of the marker file of a standby replica that has not taken over yet.
 pub(crate) const STANDBY: &str = "standby";
 /// The name of an empty file that labels a store as [internal](crate::StoreOptions::internal).
 pub(crate) const INTERNAL: &str = "internal";
@@ -80,7 +85,7 @@ pub(crate) fn is_own(file: &FileName) -> bool {
         || [RESTORING, STANDBY, INTERNAL, crate::rows::MARKER].contains(&file.as_str())
 }
 
-/// Refuses what looks like a store and must not be written to.
+/// Refuses files that resemble a log but must not be written to.
 pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
     refuse_as_log(files)?;
     for FileInfo { name, .. } in files {
@@ -108,7 +113,7 @@ pub(crate) fn new_store_id() -> Result<StoreId, OpenError> {
 }
 
 impl Log {
-    /// Opens the log in `storage`, or begins one if there is none. Blocks the current thread.
+    /// Opens the log in `storage`, or creates one if there is none. Blocks the current thread.
     pub(crate) fn open(
         storage: Box<dyn Storage>,
         opening: Opening,
@@ -126,10 +131,10 @@ impl Log {
         mut storage: Box<dyn Storage>,
         opening: Opening,
     ) -> Result<(Self, Opened), OpenError> {
-        // Before anything is changed.
+        // Run the checks before changing anything.
         if !opening.is_restoring {
             match storage.io().list().await {
-                // It is made now.
+                // The storage does not exist yet, and the claim creates it.
                 Err(error) if error.kind == StorageErrorKind::NotFound => {}
                 files => {
                     let files = files?;
@@ -171,7 +176,9 @@ impl Log {
 
         let newest = headers.iter().map(|header| header.epoch).max();
         if newest.is_some_and(|newest| newest >= epoch.0) {
-            // Somebody removed the record of epochs. A claim may forget what is not durable, such as the token.
+            // The storage's record of epochs was removed, so claim again above the log's epoch.
+            // Sync first, because a claim may discard changes that are not durable, such as the
+            // token.
             storage.io().sync().await?;
             epoch = storage
                 .io()
@@ -209,7 +216,8 @@ impl Log {
         }
         let begins_history = opening.begins_history || is_copy || standby.is_some();
         if header.histories.is_empty() || survey.has_given_up || begins_history {
-            // Positions are used again for other events; those that are written again keep theirs.
+            // Positions may be reused for other events. The entries that are written again keep
+            // their positions in the old history.
             let kept = unproven.map_or(0, |unproven| unproven.head.count.into());
             header.histories.push(History {
                 id: random()?,
@@ -295,7 +303,8 @@ impl Log {
         Ok((log, opened))
     }
 
-    /// Writes the entries that nothing proves again, or an empty frame: from now on the segment counts.
+    /// Writes the entries of the unproven frame again, or else an empty frame. From then on, the
+    /// new segment is part of the log.
     async fn write_first_frame(&mut self, unproven: Option<&Found>) -> Result<(), StorageError> {
         self.frame.begin(self.segment.place, self.segment.end);
         let mut entries = Vec::new();
@@ -304,7 +313,7 @@ impl Log {
             entries.push((entry, self.frame.push(&entry)));
         }
         let time_ms = match unproven {
-            // When its events happened.
+            // Keep the original timestamp of the events.
             Some(unproven) => unproven.head.time_ms,
             None => (self.now_ms)(),
         };
@@ -320,7 +329,8 @@ impl Log {
         Ok(())
     }
 
-    /// Everything here is a help for the next time, or for the free space.
+    /// Writes missing tables and removes obsolete segments. This only speeds up the next open and
+    /// frees space.
     async fn tidy_up(
         &mut self,
         untabled: Vec<Untabled>,
@@ -330,8 +340,9 @@ impl Log {
             if remove.contains(&segment.number) {
                 continue;
             }
-            // For the next time. Until then the index keeps what it has: should the last owner still live, what it writes before it finds
-            // out that it is fenced lands where the table is.
+            // Only the next open uses this table, and the index keeps its offsets until then. The
+            // previous owner may still be running, and could overwrite the table before it notices
+            // that it is fenced.
             let finished = Finished {
                 number: segment.number,
                 place: segment.place,

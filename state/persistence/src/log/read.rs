@@ -1,4 +1,4 @@
-//! Reads the events of one journal in order, wherever they lie, and its snapshots.
+//! Reads the events of one journal in order, across segments, and reads its snapshots.
 
 use super::format::ChecksumSeed;
 use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
@@ -8,32 +8,32 @@ use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_lengt
 use super::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
-/// Entries that lie closer together than this are read together.
+/// Entries whose offsets are at most this many bytes apart are read together.
 const GAP_MAX: u32 = 4 << 10;
-/// How much is read at a time, unless one entry is longer.
+/// The number of bytes that are read at a time, unless one entry is longer.
 const PIECE: u32 = 256 << 10;
-/// The least that is read for an entry whose length is an estimate.
+/// The minimum size of a read for an entry whose length is an estimate.
 const ENTRY_MIN: usize = 512;
 
-/// A place in a journal from which it goes on.
+/// A read position in a journal.
 #[derive(Debug)]
 pub(crate) struct Cursor {
     journal: u64,
-    /// The next sequence.
+    /// The sequence number of the next event.
     next: u64,
-    /// Where the index last said that it is.
+    /// The segment that had the next event at the last index lookup.
     segment: u32,
     run: Option<OpenRun>,
     buffer: Vec<u8>,
     prefetched: Prefetched,
 }
 
-/// The rest of a run.
+/// The unread part of a run.
 #[derive(Debug)]
 struct OpenRun {
     first: u64,
     segment: u32,
-    /// How many entries lie before `offsets`.
+    /// The number of entries of the run that precede `offsets`.
     passed: usize,
     offsets: Vec<u32>,
     /// The next entry in `offsets`.
@@ -44,7 +44,7 @@ struct OpenRun {
     entry_length: usize,
 }
 
-/// What the index says about a run.
+/// The result of looking up a run in the index.
 struct FoundRun {
     first: u64,
     end: u64,
@@ -57,7 +57,7 @@ struct FoundRun {
     entries: Entries,
 }
 
-/// Some events, one after the other.
+/// A batch of consecutive events.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     bytes: Vec<u8>,
@@ -90,7 +90,7 @@ impl Batch {
         self.events.len()
     }
 
-    /// How many bytes the payloads have.
+    /// Returns the total size of the payloads, in bytes.
     pub(crate) fn size(&self) -> usize {
         self.bytes.len()
     }
@@ -120,7 +120,7 @@ impl Batch {
 }
 
 impl Cursor {
-    /// Begins at the event `next`, or at the first if that is 0.
+    /// Creates a cursor at the event `next`, or at the first event if `next` is 0.
     pub(crate) fn new(journal: u64, next: u64) -> Self {
         Self {
             journal,
@@ -142,7 +142,7 @@ impl Cursor {
         self.journal
     }
 
-    /// The next sequence.
+    /// Returns the sequence number of the next event.
     pub(crate) fn next(&self) -> u64 {
         self.next
     }
@@ -174,7 +174,7 @@ impl Cursor {
         Ok(())
     }
 
-    /// Reads a piece. `false`: there is none yet.
+    /// Reads some entries. Returns `false` if the next event does not exist yet.
     async fn step(
         &mut self,
         shared: &Shared,
@@ -210,7 +210,7 @@ impl Cursor {
             .is_some_and(|run| run.at < run.offsets.len())
     }
 
-    /// Looks up the run with the next event in the index. `None`: there is none yet.
+    /// Looks up the run with the next event. Returns `None` if that event does not exist yet.
     async fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
         let has_next = |run: &Run| (run.first..run.end).contains(&self.next);
         let found = shared.with_journal(self.journal, &has_next, |it| self.run_in(it));
@@ -236,7 +236,7 @@ impl Cursor {
             };
         };
         let (first, segment) = (run.first, run.segment);
-        // Of a run that grows, only the new part is copied.
+        // If the run has grown since the last lookup, only its new offsets are copied.
         let passed = match &self.run {
             Some(old) if old.first == first && old.segment == segment => {
                 old.passed + old.offsets.len()
@@ -260,7 +260,7 @@ impl Cursor {
         }))
     }
 
-    /// Finds the run with the next event. `false`: there is none yet.
+    /// Finds the run with the next event. Returns `false` if that event does not exist yet.
     ///
     /// The caller is about to read up to `bytes_max` bytes or `events_max` events.
     async fn find_run(
@@ -359,7 +359,7 @@ impl Cursor {
         Ok(low)
     }
 
-    /// Reads as many entries as lie close together.
+    /// Reads the next entries that are close together in the file.
     async fn read_piece(
         &mut self,
         shared: &Shared,
@@ -388,7 +388,7 @@ impl Cursor {
             let long;
             let bytes = match rest.get(..length) {
                 Some(bytes) => bytes,
-                None if offset > start => return Ok(()), // begins the next piece
+                None if offset > start => return Ok(()), // The next read starts with this entry.
                 None => {
                     long = complete_entry(shared, segment, offset, rest.to_vec()).await?;
                     &long[..]
@@ -443,14 +443,15 @@ impl OpenRun {
     }
 }
 
-/// Whether to ask the index again: a segment can be retired between the look at the index and the read, and what is left of it lies elsewhere then.
-/// It is lost only if the index names the segment that was `missing` once more.
+/// Returns whether to look the data up in the index again. A segment can be retired between the
+/// lookup and the read, and its live data is then in another segment. The data is lost only if the
+/// index names the `missing` segment a second time.
 pub(crate) fn may_have_moved(error: &ReadError, segment: u32, missing: &mut Option<u32>) -> bool {
     matches!(error, ReadError::Storage(error) if error.kind == StorageErrorKind::NotFound)
         && missing.replace(segment) != Some(segment)
 }
 
-/// A snapshot or state, and what it is.
+/// Reads a snapshot or a state, and returns its type, version and payload.
 pub(crate) async fn read_snapshot(
     shared: &Shared,
     located: Located,

@@ -1,21 +1,23 @@
-//! Which segment goes next. Decides, and changes nothing.
+//! Decides which segment to retire next. Sans-I/O.
 //!
-//! Segments go as a whole, the oldest first. What is still needed of one is written again at the end of the log before. That costs writing, so it is
-//! done only when the log is more than twice as long as what is needed of it: then at most as much is written again as is written anew.
+//! Segments are retired whole, oldest first. Their live data is first copied to the end of the log.
+//! That costs writes, so it happens only when the log is more than twice as long as its live data.
+//! Compaction therefore writes at most as many bytes as the new appends do.
 
 /// A finished segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Census {
     pub(crate) segment: u32,
     pub(crate) bytes: u64,
-    /// What some journal still needs of it.
+    /// The size of its live data, in bytes.
     pub(crate) needed: u64,
 }
 
-/// Fewer finished segments than this are never worth the writing.
+/// Copying live data pays only if there are more finished segments than this.
 const SEGMENTS_MIN: usize = 2;
 
-/// The segment to go, if one should. `finished` begins with the oldest; those from `held` on are needed by somebody who reads the log itself.
+/// Returns the segment to retire, if any. `finished` is sorted oldest first. A reader of the log's
+/// files needs the segments from `held` on.
 pub(crate) fn next_to_go(finished: &[Census], held: Option<u32>) -> Option<u32> {
     let oldest = finished.first()?;
     if held.is_some_and(|held| held <= oldest.segment) {
@@ -31,7 +33,7 @@ pub(crate) fn next_to_go(finished: &[Census], held: Option<u32>) -> Option<u32> 
 mod tests {
     use super::*;
 
-    /// Segments of 100 bytes, of which so many are needed.
+    /// Checks the decision for segments of 100 bytes, with these numbers of live bytes.
     fn check(needed: &[u64], held: Option<u32>, expected: Option<u32>) {
         let segments = needed.iter().zip(1..);
         let finished: Vec<Census> = segments
@@ -45,7 +47,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_that_nobody_needs_goes_at_once() {
+    fn segment_without_live_data_is_retired_at_once() {
         check(&[], None, None);
         check(&[0], None, Some(1));
         check(&[0, 90], None, Some(1));
@@ -53,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_needed_is_written_again_when_half_of_the_log_is_not() {
+    fn live_data_is_copied_once_half_of_the_log_is_garbage() {
         check(&[90, 0, 0], None, Some(1));
         check(&[90, 50, 20], None, None);
         check(&[90, 0, 0, 0], Some(1), None);

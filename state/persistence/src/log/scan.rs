@@ -1,36 +1,38 @@
-//! What of a segment is valid, what is torn, and what is damaged. Decides, and changes nothing.
+//! Determines which bytes of a segment are valid, torn or damaged. It changes nothing.
 //!
-//! At most one frame is being written at any time, and the next one only after the sync of the one before. So after a crash:
+//! At most one frame is being written at any time, because each frame is synced before the next one
+//! is written. After a crash, this gives three rules:
 //!
-//! - a bad frame with nothing valid behind it was never finished, or never answered as far as anybody can tell: a **torn tail**, which is
-//!   dropped;
-//! - a bad frame with a valid one behind it had been durable: **damage**, which is never passed over;
-//! - the last valid frame may have reached only the cache of the operating system. It is handed back apart from the others, so that it
-//!   can be written again before anybody relies on it.
+//! - An invalid frame with no valid frame after it was never finished or, as far as the file shows,
+//!   never acknowledged. It is a **torn tail**, and is dropped.
+//! - An invalid frame with a valid frame after it had been durable. It is **damage**, and is never
+//!   skipped.
+//! - The last valid frame may have reached only the page cache. It is returned separately, so that
+//!   it can be written again before anything relies on it.
 
 use super::format::ChecksumSeed;
 use super::format::frame::{ALIGNMENT, FrameHead, HEADER, Holds};
 use super::source::Source;
 use crate::storage::StorageError;
 
-/// Where frames should go on.
+/// The expected location and predecessor of the next frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Expected {
     /// Offset of the next frame.
     pub(crate) offset: u64,
     /// Position of its first entry.
     pub(crate) position: u64,
-    /// Checksum of the frame before.
+    /// Checksum of the previous frame.
     pub(crate) previous: u32,
 }
 
 impl Expected {
-    /// Whether a frame with this head belongs here.
+    /// Returns whether `head` is that of the expected frame.
     pub(crate) fn is_before(&self, head: &FrameHead) -> bool {
         head.position == self.position && head.previous == self.previous
     }
 
-    /// Behind a frame that belongs here.
+    /// Returns the expectation for the frame that follows the expected frame `head`.
     pub(crate) fn behind(&self, head: &FrameHead) -> Self {
         Self {
             offset: head.end(self.offset),
@@ -49,7 +51,7 @@ pub(crate) struct Found {
 }
 
 impl Found {
-    /// Returns how the segment ends whose table this is.
+    /// Returns the end of the segment, given that this frame is its table.
     pub(crate) fn end_of_table(&self) -> End {
         End::given_up(Expected {
             offset: self.offset,
@@ -58,7 +60,7 @@ impl Found {
         })
     }
 
-    /// The entries, or the table.
+    /// Returns the entries, or the table.
     pub(crate) fn body(&self) -> &[u8] {
         &self.bytes[HEADER..]
     }
@@ -67,18 +69,18 @@ impl Found {
 /// How a segment ends.
 #[derive(Clone, Debug)]
 pub(crate) struct End {
-    /// Behind the last valid frame.
+    /// The end of the last valid frame.
     pub(crate) expected: Expected,
     /// The last frame with entries, if no other frame proves that it was durable.
     pub(crate) unproven: Option<Found>,
     /// Whether there is a valid frame at all.
     pub(crate) has_frames: bool,
-    /// How many bytes of an unfinished frame follow, up to the last that isn't 0.
+    /// The size of an unfinished frame that follows, up to its last nonzero byte.
     pub(crate) torn: u64,
 }
 
 impl End {
-    /// The segment ends here, whatever follows.
+    /// Returns an end at `expected` that ignores any later bytes.
     pub(crate) fn given_up(expected: Expected) -> Self {
         Self {
             expected,
@@ -92,7 +94,7 @@ impl End {
 #[derive(Clone, Debug)]
 pub(crate) enum ScanError {
     Storage(StorageError),
-    /// What should begin here is not what was written, although it had been durable.
+    /// The frame at `expected` had been durable, but is now invalid.
     Damaged {
         expected: Expected,
         /// Where the next valid frame begins, if one was found.
@@ -106,9 +108,10 @@ impl From<StorageError> for ScanError {
     }
 }
 
-/// Goes through the frames of a segment, and hands each proven one to `visit`, seals included.
+/// Scans the frames of a segment, and calls `visit` with each proven one, including seals.
 ///
-/// `bound` is the first position of the next segment, if there is one. It proves all frames before it, and what follows is void.
+/// `bound` is the first position of the next segment, if there is one. That segment proves all
+/// frames before `bound`, and makes any later frames void.
 pub(crate) async fn scan(
     place: ChecksumSeed,
     source: &mut impl Source,
@@ -127,7 +130,7 @@ pub(crate) async fn scan(
         let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
             let behind = next_frame(place, source, expected.offset).await?;
             if bound.is_some() || behind.frame.is_some() {
-                // What follows, or the next segment, proves the frame before.
+                // A later frame or the next segment proves the previous frame.
                 last.iter().for_each(&mut visit);
                 let next = behind.frame;
                 return Err(ScanError::Damaged { expected, next });
@@ -141,12 +144,12 @@ pub(crate) async fn scan(
             visit(&proven);
         }
         if found.head.holds == Holds::Table {
-            // Nothing follows in this segment, and another table may take the place of this one.
+            // The table ends the segment. It is not counted, because another table may replace it.
             break 0;
         }
         expected = expected.behind(&found.head);
         match found.head.count {
-            // It proves the one before, and has nothing that would need a proof.
+            // A seal proves the previous frame, and has no entries that need proof.
             0 => visit(&found),
             _ => last = Some(found),
         }
@@ -164,7 +167,7 @@ pub(crate) async fn scan(
     })
 }
 
-/// The valid frame that begins at `offset`, if one does.
+/// Returns the valid frame that starts at `offset`, if there is one.
 pub(crate) async fn frame_at(
     place: ChecksumSeed,
     source: &mut impl Source,
@@ -231,14 +234,14 @@ struct Behind {
     last_byte: Option<u64>,
 }
 
-/// Looks for a valid frame at `offset` or behind it.
+/// Searches for a valid frame at or after `offset`.
 async fn next_frame(
     place: ChecksumSeed,
     source: &mut impl Source,
     mut offset: u64,
 ) -> Result<Behind, StorageError> {
     const PIECE: usize = 64 << 10;
-    // Most of it is what was reserved, and such blocks are passed over as a whole.
+    // Most of the remainder is preallocated space, so blocks of zeros are skipped whole.
     const ZEROS: [u8; 512] = [0; 512];
     let mut last_byte = None;
     loop {
@@ -287,7 +290,8 @@ mod tests {
         ChecksumSeed::new(StoreId(5), 1)
     }
 
-    /// A segment with frames of so many entries each, then zeros; and where the frames end.
+    /// Returns a segment with one frame for each entry count, followed by zeros, and the end offset
+    /// of each frame.
     fn segment(counts: &[u32]) -> (Vec<u8>, Vec<usize>) {
         let mut bytes = vec![0; header::LENGTH as usize];
         let mut ends = Vec::new();
@@ -354,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_next_segment_has_as_well_is_void() {
+    fn frames_that_overlap_the_next_segment_are_void() {
         let (bytes, _) = segment(&[2, 3, 4]);
         let (end, visited) = check(&bytes, Some(15));
         assert_eq!(visited, [2, 3]);
@@ -362,9 +366,9 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_last_frame_is_torn_and_a_bad_one_before_it_is_damage() {
+    fn invalid_frame_is_torn_only_if_it_is_the_last() {
         let (bytes, ends) = segment(&[2, 3, 1]);
-        // The padding behind a frame belongs to nothing.
+        // No checksum covers the padding after a frame.
         let is_padding = |&at: &usize| {
             ends.iter()
                 .any(|&end| (end - 8..end).contains(&at) && bytes[at] == 0)
@@ -381,7 +385,7 @@ mod tests {
                 assert_eq!(expected.position, [10, 12][broken]);
                 assert_eq!(next, Some(ends[broken] as u64));
             } else {
-                // Nothing is left that would prove the second: it may have been the last.
+                // No frame is left to prove the second one, so it may have been the last.
                 let end = end.unwrap();
                 assert_eq!((visited, end.expected.position), (vec![2], 15));
                 assert!(end.torn > 0);

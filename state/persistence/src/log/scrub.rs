@@ -1,5 +1,5 @@
-//! Reads finished segments slowly, again and again. Nobody else reads them before a replay needs them, and then it is late to learn that a disk has lost
-//! something.
+//! The scrubber, which verifies finished segments periodically at a limited rate. Without it, a
+//! segment would not be read until a replay needs it, and damage would be discovered too late.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -14,19 +14,20 @@ use super::{Damage, Shared};
 use crate::pool::{self, AbortOnDrop, Lane, Task};
 use crate::storage::StorageErrorKind;
 
-/// A pass begins at most so often.
+/// The pause between two passes.
 const EVERY: Duration = Duration::from_hours(24);
-/// The first one waits for the time of so many bytes: a store that was just opened has recoveries to serve.
+/// The first pass is delayed by the time that scrubbing this many bytes takes, because a store that
+/// was just opened is busy with recoveries.
 const HEAD_START: u64 = 1 << 20;
 /// The bytes per second that all stores of the process share, unless a store has a higher rate.
 const SHARED_RATE: u64 = 16 << 20;
-/// What the start of a pass counts as. It spreads the passes of stores that were opened together.
+/// Starting a pass counts as this many bytes, which staggers stores that were opened together.
 const START_COST: u64 = 128 << 10;
 
-/// When the bytes that all stores have scrubbed so far are paid for at the shared rate.
+/// The instant until which the shared rate is used up by the bytes that all stores have scrubbed.
 static SHARED_UNTIL: PerProcess<Mutex<Option<Instant>>> = PerProcess::new(Mutex::default);
 
-/// What was found so far.
+/// The counters of a store's scrubber.
 #[derive(Debug, Default)]
 pub(crate) struct Scrubbed {
     /// Bytes that were read.
@@ -95,7 +96,7 @@ pub(crate) fn start(
 
 /// Reads all finished segments once.
 async fn pass(shared: &Shared, pacer: &mut Pacer) {
-    // In each pass again, as long as nobody mends it.
+    // Damage is logged in every pass until it is repaired.
     let report = |damage: &Damage| {
         shared.report(damage);
         shared.keep(damage);
@@ -105,7 +106,7 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
         let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
         match survey.members(&files).await {
             Ok(members) => break (survey, members),
-            // A file went while it was looked at.
+            // A file was removed during the survey, so retry.
             Err(_)
                 if shared.files().first().map(|first| &first.name)
                     != files.first().map(|first| &first.name) => {}
@@ -119,7 +120,7 @@ async fn pass(shared: &Shared, pacer: &mut Pacer) {
         shared.distrust_index();
         report(damage);
     }
-    // The last one is being written, and proven by what is written next.
+    // The last segment is skipped. It is still being written, and later writes prove its frames.
     for pair in members.headers.windows(2) {
         let verified = verify(
             &shared.reader,

@@ -1,4 +1,4 @@
-//! Begins and finishes segments.
+//! Starts and finishes segments.
 
 use super::format::ChecksumSeed;
 use super::format::frame::{FrameBuilder, FrameHead, Holds};
@@ -15,30 +15,30 @@ pub(super) struct Segment {
     pub(super) number: u64,
     pub(super) file: FileName,
     pub(super) place: ChecksumSeed,
-    /// Where the next frame goes.
+    /// The offset of the next frame.
     pub(super) end: u64,
     /// Checksum of the last frame.
     pub(super) previous: u32,
-    /// From this length on another segment is begun.
+    /// The length at which the next segment is started.
     pub(super) length: u64,
     /// Whether it has entries.
     pub(super) has_entries: bool,
 }
 
-/// A table takes about this many bytes for each entry.
+/// A table is estimated to take one byte for this many bytes of frames.
 const TABLE_SHARE: u64 = 32;
 
 impl Segment {
-    /// Whether a frame of so many bytes still belongs here. A segment takes at least one, however large.
+    /// Returns whether a frame of this size fits. A segment accepts at least one frame of any size.
     pub(super) fn has_room(&self, bytes: u64) -> bool {
         let table = self.end / TABLE_SHARE;
         !self.has_entries || self.end + bytes + table <= self.length
     }
 }
 
-/// Creates a segment with its header. That has to be durable before anything that is written to it.
+/// Creates a segment with its header. The header must be durable before any frame of the segment.
 ///
-/// After an error the file may exist with a part of its header: as if it did not.
+/// After an error, the file may exist with a partial header. Such a file counts as absent.
 pub(super) async fn begin(
     storage: &mut dyn Storage,
     header: &Header,
@@ -47,7 +47,7 @@ pub(super) async fn begin(
     let length = storage.io().create(&file).await?;
     let written = storage.io().append(&file, 0, &header.encode()).await;
     if let Err(error) = written {
-        // Otherwise it would stand in the way of the next attempt.
+        // Otherwise the file would make the next attempt fail.
         storage.io().remove(&file).await?;
         return Err(error);
     }
@@ -62,7 +62,7 @@ pub(super) async fn begin(
     })
 }
 
-/// A segment that gets its table.
+/// A segment whose table is about to be written.
 pub(crate) struct Finished<'s> {
     pub(crate) number: u64,
     pub(crate) place: ChecksumSeed,
@@ -71,9 +71,10 @@ pub(crate) struct Finished<'s> {
     pub(crate) touched: &'s Touched,
 }
 
-/// Writes the table of a segment behind its last frame, and cuts what was reserved. Returns where the runs of the segment are in it.
+/// Writes the table of a segment after its last frame, and releases the preallocated space. Returns
+/// the locations of the segment's runs in the table.
 ///
-/// Without a table the segment is scanned when the store is opened, so a full disk is no error here.
+/// A full disk is not an error here, because the next open scans a segment that has no table.
 pub(crate) async fn write_table(
     storage: &mut dyn Storage,
     shared: &Shared,
@@ -105,7 +106,7 @@ pub(crate) async fn write_table(
     let at = end.offset + bytes.len() as u64;
     bytes.extend_from_slice(&table::trailer(place, end.offset, at));
     let file = file_of(finished.number);
-    // Nobody must find the old bytes of a torn tail behind the table.
+    // Truncate first, so that no bytes of a torn tail remain after the table.
     let written = match storage.io().truncate(&file, end.offset).await {
         Ok(()) => storage.io().append(&file, end.offset, &bytes).await,
         failed => failed,
@@ -120,7 +121,7 @@ pub(crate) async fn write_table(
     }
 }
 
-/// The offsets of these runs are in a table now, and need no memory.
+/// Drops the in-memory offsets of these runs, because a table has them now.
 pub(crate) fn use_table(shared: &Shared, runs: Vec<TabledRun>) {
     let mut index = shared.index();
     for TabledRun { journal, run, at } in runs {
@@ -129,11 +130,12 @@ pub(crate) fn use_table(shared: &Shared, runs: Vec<TabledRun>) {
 }
 
 impl Log {
-    /// Goes on in another segment, which has this format version.
+    /// Continues in a new segment with this format version.
     ///
     /// # Errors
     ///
-    /// [`Full`](crate::storage::StorageErrorKind::Full): the log goes on in this one when there is room.
+    /// After [`Full`](crate::storage::StorageErrorKind::Full), the log continues in the current
+    /// segment once there is space.
     pub(super) async fn roll(&mut self, format: u32) -> Result<(), StorageError> {
         let header = Header {
             format,
@@ -146,7 +148,8 @@ impl Log {
             histories: self.shared.histories.clone(),
         };
         let next = begin(&mut *self.storage, &header).await?;
-        // No mere barrier: copies and backups see it from here on, and no later owner may use its number again.
+        // A barrier is not enough. Replicas and backups see the segment from now on, so no later
+        // owner may reuse its number.
         self.storage.io().sync().await?;
         self.finish_segment().await?;
         let finished = std::mem::replace(&mut self.segment, next);
@@ -160,7 +163,7 @@ impl Log {
         Box::pin(self.checkpoint()).await
     }
 
-    /// Removes segments that nobody needs.
+    /// Removes obsolete segments.
     pub(super) async fn remove(&mut self, segments: Vec<u64>) -> Result<(), StorageError> {
         for segment in segments {
             self.storage.io().remove(&file_of(segment)).await?;
@@ -180,13 +183,13 @@ impl Log {
         Ok(())
     }
 
-    /// Removes a file that is no segment.
+    /// Durably removes a file that is not a segment.
     pub(crate) async fn remove_file(&mut self, file: &FileName) -> Result<(), StorageError> {
         self.storage.io().remove(file).await?;
         self.storage.io().sync().await
     }
 
-    /// Whether a segment was finished since the last call, so that there may be something to tidy up.
+    /// Returns whether a segment was finished since the last call, so that compaction may be due.
     pub(crate) fn take_finished(&mut self) -> bool {
         std::mem::take(&mut self.has_finished)
     }

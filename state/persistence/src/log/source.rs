@@ -1,12 +1,12 @@
-//! Bytes of one segment, as a scan asks for them.
+//! Provides the bytes of one segment to a scan.
 
 use std::sync::Arc;
 
 use crate::storage::{FileName, Reader, StorageError};
 
-/// Where a scan gets its bytes from.
+/// The input of a scan.
 pub(crate) trait Source: Send {
-    /// The bytes from `offset` on: `length` of them, or fewer if the file ends before.
+    /// Returns `length` bytes from `offset` on, or fewer if the file ends earlier.
     fn at(
         &mut self,
         offset: u64,
@@ -21,17 +21,17 @@ impl Source for &[u8] {
     }
 }
 
-/// A file, read in large pieces.
+/// A buffered reader of one file.
 pub(crate) struct Buffered {
     reader: Arc<dyn Reader>,
     file: FileName,
     piece: usize,
     memory: Vec<u8>,
-    /// Where the first byte of `memory` is in the file.
+    /// The file offset of the first byte of `memory`.
     start: u64,
-    /// How many bytes of `memory` are the file's.
+    /// The number of valid bytes in `memory`.
     filled: usize,
-    /// Whether the file ends there.
+    /// Whether the file ends after those bytes.
     is_end: bool,
 }
 

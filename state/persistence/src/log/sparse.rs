@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_behaves_like_an_ordered_map_and_shrinks() {
+    fn sparse_map_behaves_like_an_ordered_map_and_shrinks() {
         for_seeds(20, |seed| {
             let mut random = Random::new(seed);
             let (mut sparse, mut model) = (Sparse::default(), BTreeMap::new());

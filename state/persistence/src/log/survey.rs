@@ -1,4 +1,4 @@
-//! Finds out what is in the files of a log: its segments, and where the entries of each journal are. Changes nothing in the log.
+//! Reads the files of a log to find its segments and build its index. It does not change the log.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -25,7 +25,7 @@ const FRONT: usize = 8 << 10;
 /// Bytes that are read from the end of a segment to find its table.
 const BACK: usize = 32 << 10;
 
-/// What happened when a log was opened.
+/// Statistics about the opening of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Opened {
     /// Segments that had no table and were read as a whole.
@@ -45,15 +45,15 @@ pub(crate) struct Untabled {
 /// What to do about damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OnDamage {
-    /// It is an error.
+    /// Fail with an error.
     Refuse,
-    /// If it is at this position, the log ends there.
+    /// Accept damage at exactly this position, and end the log there.
     GiveUpFrom(u64),
-    /// The log ends there, wherever it is, and the damage is noted.
+    /// End the log at any damage, and record the damage.
     EndThere,
 }
 
-/// What was found out so far.
+/// The settings of a survey, and its results so far.
 pub(crate) struct Survey {
     pub(crate) reader: Arc<dyn Reader>,
     pub(crate) index: Index,
@@ -64,7 +64,7 @@ pub(crate) struct Survey {
     /// Whether the entries of segments with a table are read as well.
     pub(crate) reads_all: bool,
     pub(crate) has_given_up: bool,
-    /// What was passed over, with [`OnDamage::EndThere`].
+    /// The damage that was recorded with [`OnDamage::EndThere`].
     pub(crate) damages: Vec<Damage>,
     /// See [`Storage::is_replicated`].
     pub(crate) is_replicated: bool,
@@ -78,27 +78,27 @@ pub(crate) struct Survey {
     lengths: BTreeMap<u64, u64>,
 }
 
-/// The segments that belong to a log, and the others.
+/// The segments that belong to a log, and the stray ones.
 pub(crate) struct Members {
-    /// Those that belong to it, in order.
+    /// The segments of the log, in order.
     pub(crate) headers: Vec<Header>,
     strays: Vec<u64>,
-    /// The one before the first, if there was one.
+    /// The predecessor of the first segment, if it had one.
     pub(super) missing: Option<u64>,
     highest: u64,
 }
 
 /// The segments of a log, and where it ends.
 pub(crate) struct Segments {
-    /// Those that belong to the log, in order.
+    /// The segments of the log, in order.
     pub(crate) headers: Vec<Header>,
-    /// Those behind the place where the log was given up.
+    /// The segments after the damage at which the log was ended.
     pub(crate) given_up: Vec<u64>,
-    /// Those that were begun and never used, or are no longer needed.
+    /// The segments that were never used, or are no longer needed.
     pub(crate) strays: Vec<u64>,
-    /// The highest number of all.
+    /// The highest of all segment numbers.
     pub(crate) highest: u64,
-    /// How the last one ends. `None` if there is none.
+    /// The end of the last segment, or `None` if there is no segment.
     pub(crate) end: Option<End>,
 }
 
@@ -223,7 +223,7 @@ impl Survey {
         self.note(loss.at_position(is_usable.then_some(position)))
     }
 
-    /// The segments that belong to the log, without a look at their entries.
+    /// Returns the segments that belong to the log, without reading their entries.
     pub(crate) async fn members(&mut self, files: &[FileInfo]) -> Result<Members, OpenError> {
         let mut found = self.find(files).await?;
         let highest = found.keys().next_back().copied().unwrap_or_default();
@@ -232,7 +232,7 @@ impl Survey {
                 Ok(chain) => break chain,
                 Err(chain::HeaderDamaged(number)) => {
                     self.note(Damage::new(number, 0, "its header is unreadable"))?;
-                    // What is before it may be whole.
+                    // The earlier segments may be intact.
                     found.split_off(&number);
                 }
             }
@@ -246,7 +246,7 @@ impl Survey {
         })
     }
 
-    /// Passes over damage, if that was ordered.
+    /// Records damage and continues if the mode is `EndThere`. Fails otherwise.
     fn note(&mut self, damage: Damage) -> Result<(), OpenError> {
         if self.on_damage != OnDamage::EndThere {
             return Err(self.refusal(damage));
@@ -332,7 +332,7 @@ impl Survey {
         Ok(found)
     }
 
-    /// Whether there are valid frames behind a first one that is not.
+    /// Returns whether valid frames follow an invalid first frame.
     async fn is_damaged_at_the_front(&self, header: &Header) -> Result<bool, OpenError> {
         match self.scan(header, start_of(header), None, |_| {}).await {
             Ok(end) => Ok(end.has_frames),
@@ -341,7 +341,8 @@ impl Survey {
         }
     }
 
-    /// Fills the index from all segments. Returns how the last one ends, and how many there are before the log was given up.
+    /// Fills the index from all segments. Returns the end of the last usable segment, and the
+    /// number of segments up to the point at which the log was given up.
     async fn take_over(
         &mut self,
         headers: &[Header],
@@ -379,7 +380,8 @@ impl Survey {
         Ok((end, headers.len()))
     }
 
-    /// Reads the entries of a segment, if all are to be read or the log is to be given up there. A table would hide their damage.
+    /// Returns whether the entries of a segment are damaged, which its table would hide. They are
+    /// read only if `reads_all` is set, or if the log is to be given up in this segment.
     async fn is_found_damaged(
         &self,
         header: &Header,
@@ -398,7 +400,8 @@ impl Survey {
         }
     }
 
-    /// Segments that the last frame has retired may be gone already. The rest of that frame counts when it has been written again.
+    /// Applies the retirements in the unproven last frame, because those segments may already be
+    /// removed. The other entries of that frame are applied when it has been written again.
     fn take_over_retired(&mut self, unproven: Option<&Found>) {
         let mut body = unproven.map(Found::body).unwrap_or_default();
         while let Some((entry, _)) = Entry::take(&mut body) {
@@ -521,7 +524,8 @@ impl Survey {
                 "dropped an append that was cut off by a crash, and had not been acknowledged"
             );
         }
-        // Behind what is proven: the rest is written again elsewhere.
+        // The segment ends after its last proven frame. The unproven frame is written again in the
+        // new segment.
         let proven = match &end.unproven {
             None => end.expected,
             Some(unproven) => Expected {
@@ -552,7 +556,7 @@ pub(crate) fn start_of(header: &Header) -> Expected {
     }
 }
 
-/// Whether nothing but zeros follows the header.
+/// Returns whether only zeros follow the header.
 async fn is_blank(source: &mut impl Source) -> Result<bool, StorageError> {
     let mut offset = header::LENGTH;
     loop {

@@ -1,4 +1,4 @@
-//! The writer and the tidier, with the order of their transactions chosen by the test.
+//! Tests of the writer and compaction, in which the test chooses the order of their transactions.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::storage::{
     StorageFuture,
 };
 
-/// A log, and what its journals should have.
+/// A log, and the expected contents of its journals.
 struct Written {
     disk: SimulatedDisk,
     log: Log,
@@ -138,14 +138,15 @@ impl Written {
         }
     }
 
-    /// Fills some segments with what nobody needs.
+    /// Fills a few segments with garbage.
     fn waste(&mut self) {
         self.append(3, 5, 10_000);
         let deletion = self.deletion(3, self.journals[3].last);
         self.commit(&deletion).unwrap();
     }
 
-    /// Tidies up. What `others` returns is written before each transaction of the tidier, in the same frame.
+    /// Compacts the log. The transactions that `others` returns are written before each transaction
+    /// of the compaction, in the same frame.
     fn tidy(&mut self, mut others: impl FnMut(&mut Self) -> Vec<Transaction> + Send) {
         let shared = self.log.shared.clone();
         let tidied = block_on(tidy_in_pieces(
@@ -163,7 +164,7 @@ impl Written {
         tidied.unwrap();
     }
 
-    /// Everything is there, also after a power cut.
+    /// Asserts that the log has the expected contents, also after a power cut.
     fn check(mut self) {
         for _ in 0..2 {
             let shared = &self.log.shared;
@@ -197,19 +198,20 @@ impl Written {
 }
 
 #[test]
-fn a_deletion_beside_the_tidier_takes_no_other_events_with_it() {
+fn deletion_during_compaction_loses_no_other_events() {
     let mut written = Written::new(1);
     written.append(0, 1, 600);
     written.append(1, 10, 10);
     written.waste();
-    // With the copy of the first journal, when the events of the second are listed and not read yet.
+    // The deletion is written with the copy of the first journal. By then, the events of the second
+    // journal are listed but not read yet.
     written.tidy(|written| vec![written.deletion(1, 3)]);
     assert!(written.log.shared.index().oldest > 1);
     written.check();
 }
 
 #[test]
-fn the_copy_of_a_snapshot_does_not_replace_one_that_was_saved_beside_it() {
+fn compaction_does_not_overwrite_a_concurrent_snapshot() {
     let mut written = Written::new(1);
     written.append(0, 1, 10);
     let old = written.snapshot(0, 1);
@@ -221,7 +223,7 @@ fn the_copy_of_a_snapshot_does_not_replace_one_that_was_saved_beside_it() {
 }
 
 #[test]
-fn copy_of_a_state_that_was_replaced_beside_it_is_not_kept() {
+fn compaction_drops_its_copy_of_a_concurrently_replaced_state() {
     let state = |byte| Transaction::One(write(0, Kind::State, 0, &[byte]));
     let mut written = Written::new(1);
     written.commit(&state(1)).unwrap();
@@ -268,7 +270,7 @@ fn hold_that_is_taken_during_compaction_keeps_the_segment() {
 }
 
 #[test]
-fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
+fn random_writes_during_compaction_lose_nothing() {
     for_seeds(300, |seed| {
         let mut random = Random::new(seed);
         let mut any = |written: &mut Written| {
@@ -300,7 +302,7 @@ fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
 }
 
 #[test]
-fn a_refusal_ends_its_series_within_the_frame_and_no_other() {
+fn refusal_fails_only_its_own_series_within_a_frame() {
     let mut written = Written::new(1);
     let (one, other) = (Series::default(), Series::default());
     let event = |series: &Series, expected| {

@@ -1,7 +1,8 @@
-//! Frees the space of old segments: writes again what is still needed of them, and retires them.
+//! Compaction, which frees old segments by copying their live data and then retiring them.
 //!
-//! It runs beside the writer and hands its writes over like everybody else. The writer checks each of them against the index: what was deleted or replaced
-//! in the meantime is left out. And it refuses to retire a segment that the index still needs.
+//! Compaction runs concurrently with the writer, and submits its writes like any other caller. The
+//! writer checks each copy against the index, and omits data that was deleted or replaced in the
+//! meantime. The writer also refuses to retire a segment that the index still needs.
 
 use std::sync::Arc;
 
@@ -13,14 +14,14 @@ use super::retention::{Census, next_to_go};
 use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write};
 use crate::storage::StorageError;
 
-/// So many bytes are written again at a time.
+/// The number of bytes that are copied in one transaction.
 pub(crate) const PIECE: usize = 256 << 10;
 
 /// Values share a transaction only up to this size. A larger value is copied alone, because it may
 /// be just below the size limit of a transaction.
 const COMBINED_MAX: usize = super::TRANSACTION_MAX / 4;
 
-/// About how many bytes an entry takes beside its records: its head, and its row in the table.
+/// The approximate size of an entry apart from its records: its head, and its row in the table.
 const ENTRY_OVERHEAD: u64 = 24;
 
 /// The reason why compaction has stopped.
@@ -30,7 +31,7 @@ pub(crate) enum Stopped {
     Append(AppendError),
     #[error(transparent)]
     Read(ReadError),
-    /// This journal needs something of the segment that was not written again.
+    /// This journal has live data in the segment that was not copied.
     #[error("the journal {0:?} still needs an old log file")]
     Needed(Arc<str>),
     /// A reader has taken a hold on the segment while its live data was copied.
@@ -67,10 +68,10 @@ impl<F: FnMut(Transaction) -> Outcome + Send> Submit for F {
     }
 }
 
-/// What a journal needs of a segment.
+/// A piece of a journal's live data in a segment.
 #[derive(Debug)]
 enum Need {
-    /// Events from the first to before the second sequence.
+    /// The number of a journal, and the start and the exclusive end of a range of its events.
     Events(u64, u64, u64),
     Snapshot(u64, Located),
     Name(u64),
@@ -95,7 +96,7 @@ pub(crate) async fn tidy(shared: &Shared, submit: &mut impl Submit) -> Result<()
     tidy_in_pieces(shared, PIECE, submit).await
 }
 
-/// The same, with so many bytes in a transaction.
+/// Like `tidy`, with `piece` bytes in each transaction.
 pub(super) async fn tidy_in_pieces(
     shared: &Shared,
     piece: usize,
@@ -103,7 +104,7 @@ pub(super) async fn tidy_in_pieces(
 ) -> Result<(), Stopped> {
     // If the disk is too full for a merge, compaction is still needed.
     let merged = Box::pin(merge(shared, false, submit)).await;
-    // What is written again may fill segments in turn; those are for the next time.
+    // The copies may fill further segments. Those are left for the next run.
     let finished = shared.index().finished().count();
     for _ in 0..finished {
         let census = census(shared);
@@ -193,7 +194,7 @@ pub(crate) async fn retire(
     Ok(())
 }
 
-/// The finished segments, and how much of them is needed.
+/// Returns the finished segments, with the size of their live data.
 fn census(shared: &Shared) -> Vec<Census> {
     let finished = Vec::from_iter(shared.index().finished());
     let usage = shared.usage();
@@ -337,7 +338,7 @@ async fn copy_needs(
     Ok(())
 }
 
-/// Writes that are handed over together.
+/// Collects copies, and submits them together as one transaction.
 struct Copies<'s, S> {
     segment: u32,
     piece: usize,
@@ -361,7 +362,7 @@ impl<S: Submit> Copies<'_, S> {
             batch.clear();
             let left = usize::try_from(end - cursor.next()).unwrap_or(usize::MAX);
             match cursor.read(shared, &mut batch, self.piece, left).await {
-                // The first ones were deleted in the meantime. The rest is needed all the same.
+                // The first events were deleted in the meantime, but the rest are still live.
                 Err(ReadError::Gone { first }) => {
                     cursor = Cursor::new(journal, first);
                     continue;

@@ -1,8 +1,10 @@
-//! The [token](treewarden_base::lease::Token) of whoever opened the log last: the name of an empty file, `token-<number>`.
+//! Records the fencing [token](treewarden_base::lease::Token) with which the log was last opened,
+//! as the name of an empty file `token-<number>`.
 //!
-//! The epoch can't do this. It rises with each claim, so whoever claims late, with a right that is long over, would be the latest. So the token is
-//! compared before the claim, and once more after it, because somebody may have come in between; he is fenced then, and opens the log again, with the same
-//! token.
+//! The epoch cannot serve this purpose. It rises with each claim, so a late claimant with a long
+//! expired lease would get the highest epoch. The token is therefore checked before the claim. It
+//! is checked again afterwards, because a process with a higher token may have opened the log in
+//! between. The claim has then fenced that process, which reopens the log with the same token.
 
 use treewarden_base::lease::Token;
 
@@ -11,7 +13,7 @@ use crate::storage::{FileInfo, FileName, Storage, StorageError};
 
 const TOKEN: &str = "token-";
 
-/// Refuses whoever comes after somebody with a higher token.
+/// Refuses `token` if the log has been opened with a higher one.
 pub(crate) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
     match seen(files).max() {
         Some(seen) if seen > token => Err(OpenError::Fenced { token, seen }),
@@ -19,7 +21,7 @@ pub(crate) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
     }
 }
 
-/// Leaves a token for whoever comes next. It is durable before anything that is written after it.
+/// Records `token` for later opens. It becomes durable before any later write.
 pub(crate) async fn leave(
     storage: &mut dyn Storage,
     files: &[FileInfo],
@@ -31,7 +33,7 @@ pub(crate) async fn leave(
     if !seen(files).any(|seen| seen == token) {
         storage.io().create(&file_of(token)).await?;
         storage.io().truncate(&file_of(token), 0).await?;
-        // Before the others go: there is always one.
+        // Make the new token durable before removing the others, so that one always exists.
         storage.io().barrier().await?;
     }
     let lower: Vec<Token> = seen(files).filter(|seen| *seen < token).collect();

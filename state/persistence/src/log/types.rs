@@ -3,7 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// Names and numbers. A name is written to the log once, before or with its first use.
+/// Maps event types between names and numbers. A name is written to the log once, before or with
+/// its first use.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Types {
     names: Vec<Type>,
@@ -14,7 +15,7 @@ pub(crate) struct Types {
 #[derive(Clone, Debug, Default)]
 struct Type {
     name: Arc<str>,
-    /// The segment that has it, 0 if it was not written yet.
+    /// The segment that has the name, or 0 if it was not written yet.
     home: u32,
 }
 
@@ -23,7 +24,7 @@ impl Types {
         self.numbers.get(name).copied()
     }
 
-    /// The number of a type, a new one if it has none.
+    /// Returns the number of a type, and assigns one if the type is new.
     pub(crate) fn number(&mut self, name: &str) -> u32 {
         if let Some(number) = self.find(name) {
             return number;
@@ -47,12 +48,12 @@ impl Types {
         self.names.get(number as usize).map(|found| &found.name)
     }
 
-    /// All names, by number.
+    /// Returns all names, indexed by their numbers.
     pub(crate) fn names(&self) -> Vec<Arc<str>> {
         self.names.iter().map(|found| found.name.clone()).collect()
     }
 
-    /// Those that were not written yet.
+    /// Returns the types whose names have yet to be written.
     pub(crate) fn unwritten(&self) -> Vec<(u32, Arc<str>)> {
         let name = |&number: &u32| (number, self.names[number as usize].name.clone());
         self.unwritten.iter().map(name).collect()
@@ -64,7 +65,7 @@ impl Types {
         Vec::from_iter(written.map(|(number, it)| (number, it.name.clone(), it.home)))
     }
 
-    /// Those that this segment has.
+    /// Returns the types whose names are in this segment.
     pub(crate) fn in_segment(&self, segment: u32) -> Vec<(u32, Arc<str>)> {
         let types = self.names.iter().zip(0..);
         let here = types.filter(|(found, _)| found.home == segment);
@@ -72,7 +73,7 @@ impl Types {
             .collect()
     }
 
-    /// The segment will go: its names are written again.
+    /// Marks the names in a segment to be written again, because the segment will be retired.
     pub(crate) fn write_again(&mut self, segment: u32) {
         for (number, _) in self.in_segment(segment) {
             if !self.unwritten.contains(&number) {
@@ -81,7 +82,7 @@ impl Types {
         }
     }
 
-    /// The segment has the name of this type now.
+    /// Records that the name of this type was written to `segment`.
     pub(crate) fn wrote(&mut self, number: u32, segment: u32) {
         self.names[number as usize].home = segment;
         self.unwritten.retain(|&other| other != number);

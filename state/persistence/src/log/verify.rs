@@ -1,4 +1,4 @@
-//! Reads a whole segment, and compares each byte with its checksum.
+//! Reads a whole segment, and verifies its checksums.
 
 use std::sync::Arc;
 
@@ -15,11 +15,11 @@ use crate::storage::{FileName, Reader, StorageError};
 /// Bytes that are read at a time.
 const PIECE: usize = 256 << 10;
 
-/// What a whole segment has.
+/// The result of verifying an intact segment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Verified {
     pub(crate) bytes: u64,
-    /// When the last entry was written, in milliseconds since 1970; 0 if there is none.
+    /// When the last entry was written, in Unix milliseconds, or 0 if there is none.
     pub(crate) written_ms: u64,
 }
 
@@ -84,7 +84,8 @@ pub(crate) async fn verify(
     })
 }
 
-/// The first frame from `offset` on that is no seal: the table, or what the next segment has as well.
+/// Returns the first frame from `offset` on that is not a seal. That is either the table, or a
+/// frame whose positions are also in the next segment.
 async fn behind_seals(
     header: &Header,
     source: &mut impl Source,
@@ -101,7 +102,7 @@ async fn behind_seals(
     }
 }
 
-/// Whether the file ends as one with a table does.
+/// Returns whether the file ends with the trailer of a table.
 async fn has_trailer(source: &mut impl Source, header: &Header) -> Result<bool, StorageError> {
     let mut end = header::LENGTH;
     loop {
@@ -122,10 +123,10 @@ fn damage(file: &FileName, offset: u64, position: Option<u64>, what: &str) -> Ve
     VerifyError::Damaged(Damage::in_file(file.clone(), offset, what).at_position(position))
 }
 
-/// Tells how much is read.
+/// A source that reports the bytes that it reads to a pacer, and pauses to limit the rate.
 struct Paced<'p> {
     source: Buffered,
-    /// Behind the last byte that was asked for.
+    /// The offset after the last byte that was requested.
     end: u64,
     pacer: Option<&'p mut Pacer>,
 }
@@ -135,7 +136,7 @@ impl Source for Paced<'_> {
         let end = offset + length as u64;
         if let Some(pacer) = &mut self.pacer {
             if !self.source.has(offset, length) {
-                // Hundreds of stores may be pausing at once.
+                // Free the buffer, because hundreds of stores may be pausing at once.
                 self.source.release();
                 pacer.pause().await;
             }

@@ -1,4 +1,4 @@
-//! A log as somebody sees it who does not write it: beside the process that does, or when nobody does. Changes nothing.
+//! A read-only view of a log, which works whether or not a process is writing the log.
 
 use std::sync::{Arc, Mutex, RwLock};
 
@@ -13,24 +13,24 @@ use crate::log::format::frame::HEADER;
 use crate::pool::block_on;
 use crate::storage::{Storage, StorageErrorKind};
 
-/// How often a log is looked at that changes all the time.
+/// The maximum number of attempts to read a log that keeps changing.
 const LOOKS_MAX: usize = 20;
 
-/// What there is at one moment.
+/// The contents of a log at one point in time.
 pub(crate) struct View {
     pub(crate) shared: Arc<Shared>,
     /// The segments that belong to the log, in order.
     pub(crate) headers: Vec<Header>,
-    /// Behind the last entry.
+    /// The position after the last entry.
     pub(crate) position: u64,
     /// Bytes of an append that was never finished, or is being written.
     pub(crate) torn: u64,
-    /// What is damaged. The log is read up to there.
+    /// The damage that was found. The view ends at the damage.
     pub(crate) damages: Vec<Damage>,
 }
 
 impl View {
-    /// Looks at a log. `None` if there is none.
+    /// Reads a log. Returns `None` if there is none.
     pub(crate) fn new(storage: &mut dyn Storage) -> Result<Option<Self>, OpenError> {
         let mut before = None;
         let mut looks = 0;
@@ -44,7 +44,7 @@ impl View {
             };
             crate::rows::refuse_as_log(&files)?;
             let segments = match block_on(survey.run(&files)) {
-                // It was removed while we looked.
+                // A file was removed during the survey, so retry.
                 Err(OpenError::Storage(error))
                     if error.kind == StorageErrorKind::NotFound && looks < LOOKS_MAX =>
                 {
@@ -52,7 +52,8 @@ impl View {
                 }
                 run => run?,
             };
-            // A frame that is being written can look damaged. What is the same twice is.
+            // A frame that is being written can appear damaged. Damage is real if it is found twice
+            // in a row.
             let text = format!("{:?}", survey.damages);
             if survey.damages.is_empty() || before.as_ref() == Some(&text) || looks == LOOKS_MAX {
                 let is_internal = files.iter().any(|file| file.name.as_str() == INTERNAL);
@@ -73,7 +74,7 @@ impl View {
             ..
         } = survey;
         let Some(last) = segments.headers.last() else {
-            // Damage can be all that is left.
+            // The log may have nothing left but damaged segments.
             let shared = Arc::new(Shared::new(StoreId(0), reader));
             return (!damages.is_empty()).then_some(Self {
                 shared,
@@ -110,12 +111,12 @@ impl View {
         })
     }
 
-    /// Where the segment after this one begins.
+    /// Returns the first position of the segment after the one at index `at`.
     pub(crate) fn bound(&self, at: usize) -> Option<u64> {
         self.headers.get(at + 1).map(|next| next.position)
     }
 
-    /// When the last entry was written, in milliseconds since 1970, if there is one.
+    /// Returns when the last entry was written, in Unix milliseconds, if there is an entry.
     pub(crate) fn written_ms(&self) -> Option<u64> {
         for (at, header) in self.headers.iter().enumerate().rev() {
             let read = block_on(verify(&self.shared.reader, header, self.bound(at), None));

@@ -1,4 +1,4 @@
-//! [`ServiceBackupError`].
+//! [`ServiceBackupError`]: the errors of taking, reading and restoring the backups of a service.
 
 use std::fmt::Display;
 use std::io;

@@ -1,4 +1,5 @@
-//! An entry: what one append wrote to one journal. It can be read alone, and has a checksum of its own.
+//! An entry holds what one append wrote to one journal. It has its own checksum, so it can be read
+//! without its frame.
 //!
 //! ```text
 //! checksum u32 | length of the rest u32 | kind and flags u8 | subject | sequence | count | records ...
@@ -9,32 +10,33 @@
 
 use super::{ChecksumSeed, u32_at, varint};
 
-/// Bytes before the body.
+/// The size of the checksum and the length, which precede the body.
 pub(crate) const PREFIX: usize = 8;
-/// More than any head takes, checksum and length included, while the subject and the sequence have
-/// at most 15 bytes together.
+/// An upper bound on the size of an entry's head, including the checksum and the length. It holds
+/// while the subject and the sequence take at most 15 bytes together.
 pub(crate) const HEAD_MAX: usize = PREFIX + 1 + 5 + 10 + 5;
 
 const IS_COPY: u8 = 0x80;
 const IS_MORE: u8 = 0x40;
 
-/// What an entry says.
+/// The type of an entry, which determines the meaning of its fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Kind {
-    /// Events of a journal; the sequence is that of the first.
+    /// Events of a journal. The sequence is that of the first event.
     Events = 1,
     /// The whole state of a journal that has no events; the sequence is its revision.
     State = 2,
-    /// A snapshot of the state that a journal's events have led to, up to the sequence.
+    /// A snapshot of a journal's state after the events up to the sequence.
     Snapshot = 3,
-    /// A journal has this number: its name, last sequence, and up to where its events are deleted.
+    /// Defines the number of a journal. It has the journal's name, its last sequence number, and
+    /// the sequence number up to which its events are deleted.
     Journal = 4,
-    /// A type of events has this number, and this name.
+    /// Defines the number and the name of an event type.
     Type = 5,
     /// The events of a journal up to the sequence are deleted.
     Deleted = 6,
-    /// The segments before this number are no longer needed.
+    /// The segments whose numbers are below the sequence are no longer needed.
     Retired = 7,
     /// A journal is deleted as a whole, and its number is not used again. The sequence is its last
     /// one, and the records are its name. This needs format 2.
@@ -42,7 +44,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// Whether the subject is a journal.
+    /// Returns whether the subject is a journal.
     pub(crate) fn is_of_a_journal(self) -> bool {
         !matches!(self, Self::Type | Self::Retired)
     }
@@ -66,9 +68,11 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Entry<'a> {
     pub(crate) kind: Kind,
-    /// Written again because the segment that had it was to go: nothing new for those who follow the log.
+    /// Whether compaction has copied the entry from a segment that it retires. Followers skip
+    /// copies.
     pub(crate) is_copy: bool,
-    /// The next entry belongs to the same transaction: who cuts a frame cuts it elsewhere.
+    /// Whether the next entry belongs to the same transaction. A frame must not be cut between
+    /// them.
     pub(crate) is_more: bool,
     /// The number of the journal or of the type.
     pub(crate) subject: u64,
@@ -78,7 +82,7 @@ pub(crate) struct Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    /// Appends it to `into`, whose first byte will lie at `start` of the segment.
+    /// Appends the entry to `into`, whose first byte will be at the offset `start` of the segment.
     pub(crate) fn put(&self, place: ChecksumSeed, start: u64, into: &mut Vec<u8>) {
         let at = into.len();
         into.extend_from_slice(&[0; PREFIX]);
@@ -94,12 +98,12 @@ impl<'a> Entry<'a> {
         into[at..at + 4].copy_from_slice(&checksum.to_le_bytes());
     }
 
-    /// How many bytes the entry has that begins with `prefix`, the prefix included.
+    /// Returns the total size of the entry that starts with `prefix`, including the prefix.
     pub(crate) fn length(prefix: &[u8]) -> usize {
         PREFIX + u32_at(prefix, 4) as usize
     }
 
-    /// The entry that makes up all of `bytes`, if they are what was written at `offset`.
+    /// Parses `bytes` as exactly one entry. Returns `None` unless they were written at `offset`.
     pub(crate) fn check(place: ChecksumSeed, offset: u64, bytes: &'a [u8]) -> Option<Self> {
         let is_whole = bytes.len() > PREFIX
             && Self::length(bytes) == bytes.len()
@@ -121,7 +125,8 @@ impl<'a> Entry<'a> {
         })
     }
 
-    /// Takes the next entry from the front of a frame that was checked as a whole, and says how long it is.
+    /// Takes the next entry from the body of an already verified frame, and returns it with its
+    /// size.
     pub(crate) fn take(bytes: &mut &'a [u8]) -> Option<(Self, usize)> {
         if bytes.len() <= PREFIX {
             return None;
@@ -133,7 +138,7 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// One event or state as it lies in an entry.
+/// One event or state as it is stored in an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Record<'a> {
     pub(crate) kind: u32,
@@ -173,7 +178,7 @@ mod tests {
     };
 
     #[test]
-    fn an_entry_is_read_only_where_it_was_written() {
+    fn entry_is_valid_only_at_its_original_location() {
         let place = ChecksumSeed::new(StoreId(1), 7);
         let mut bytes = vec![9; 3];
         ENTRY.put(place, 4096, &mut bytes);

@@ -13,8 +13,9 @@
 //! | 40 | when it was written, in milliseconds since 1970 | u64 |
 //! | 48 | entries | |
 //!
-//! The next frame is written only after the sync of the one before. So **a frame proves that all before it were durable**. A frame
-//! without entries is a *seal*: it is written when nothing else is, so that the last events are proven as well.
+//! The next frame is written only after the previous one has been synced. So **a frame proves that
+//! all earlier frames were durable**. A frame without entries is a *seal*. An idle store writes
+//! one, so that its last events are proven too.
 
 use super::entry::Entry;
 use super::{ChecksumSeed, u32_at, u64_at};
@@ -22,7 +23,8 @@ use super::{ChecksumSeed, u32_at, u64_at};
 pub(crate) const HEADER: usize = 48;
 /// Frames begin at a multiple of this.
 pub(crate) const ALIGNMENT: u64 = 8;
-/// No frame is longer: a table with an offset for each of the smallest entries of the largest segment.
+/// The maximum length of a frame. It fits the table of the largest segment, filled with the
+/// smallest entries.
 pub(crate) const LENGTH_MAX: usize = 256 << 20;
 const MAGIC: u32 = u32::from_le_bytes(*b"tWf1");
 
@@ -32,11 +34,11 @@ pub(crate) enum Holds {
     Table = 1,
 }
 
-/// What a frame says of itself.
+/// The decoded header of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FrameHead {
     pub(crate) checksum: u32,
-    /// In bytes, without padding.
+    /// The length in bytes, without padding.
     pub(crate) length: usize,
     pub(crate) count: u32,
     pub(crate) position: u64,
@@ -47,17 +49,18 @@ pub(crate) struct FrameHead {
 }
 
 impl FrameHead {
-    /// Where the next frame begins, if this one begins at `offset`.
+    /// Returns the offset of the next frame, if this one starts at `offset`.
     pub(crate) fn end(&self, offset: u64) -> u64 {
         (offset + self.length as u64).next_multiple_of(ALIGNMENT)
     }
 
-    /// Whether `bytes` begin as a frame does.
+    /// Returns whether `bytes` start with the magic number of a frame.
     pub(crate) fn looks_like(bytes: &[u8]) -> bool {
         bytes.starts_with(&MAGIC.to_le_bytes())
     }
 
-    /// The length that the frame at the front of `bytes` claims to have, if this looks like a frame at all.
+    /// Returns the unverified length of the frame at the start of `bytes`, or `None` if they do not
+    /// start with a plausible header.
     pub(crate) fn length_claimed(bytes: &[u8]) -> Option<usize> {
         if bytes.len() < HEADER || u32_at(bytes, 0) != MAGIC {
             return None;
@@ -92,7 +95,8 @@ impl FrameHead {
             && !(shortest..=bytes.len()).any(is_complete_with)
     }
 
-    /// The head of the frame that makes up all of `bytes`, if they are what was written at `offset`.
+    /// Verifies that `bytes` are exactly one frame that was written at `offset`, and returns its
+    /// head.
     pub(crate) fn check(place: ChecksumSeed, offset: u64, bytes: &[u8]) -> Option<Self> {
         let length = Self::length_claimed(bytes)?;
         let checksum = u32_at(bytes, 4);
@@ -116,7 +120,7 @@ impl FrameHead {
     }
 }
 
-/// Builds one frame after the other in the same memory.
+/// Builds consecutive frames in one reused buffer.
 #[derive(Debug)]
 pub(crate) struct FrameBuilder {
     place: ChecksumSeed,
@@ -135,7 +139,7 @@ impl FrameBuilder {
         }
     }
 
-    /// Begins a frame that will lie at `offset` of the segment `place`.
+    /// Starts a frame that will be written at `offset` of the segment `place`.
     pub(crate) fn begin(&mut self, place: ChecksumSeed, offset: u64) {
         debug_assert!(offset.is_multiple_of(ALIGNMENT));
         self.place = place;
@@ -153,7 +157,7 @@ impl FrameBuilder {
         offset
     }
 
-    /// For what is no entry.
+    /// Returns the buffer, for content other than entries.
     pub(crate) fn body(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
@@ -162,12 +166,13 @@ impl FrameBuilder {
         self.count
     }
 
-    /// In bytes.
+    /// Returns the current length of the frame, in bytes.
     pub(crate) fn len(&self) -> usize {
         self.bytes.len()
     }
 
-    /// The frame with its padding, and its checksum. Fields that the builder knows better are ignored.
+    /// Returns the padded frame and its checksum. The checksum, length and count in `head` are
+    /// ignored, because the builder computes them.
     pub(crate) fn finish(&mut self, head: FrameHead) -> (&[u8], u32) {
         let length = self.bytes.len();
         let bytes = &mut self.bytes;

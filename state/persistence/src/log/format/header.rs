@@ -1,16 +1,16 @@
 //! The header of a segment: two copies of the same 2 KiB, so that one bad sector does not lose a segment.
 //!
-//! It is synced before the first frame is written. So a segment without a readable header and with bytes behind it is damaged; one with
-//! zeros behind it was never used.
+//! The header is synced before the first frame is written. A segment with an unreadable header is
+//! therefore damaged if data follows the header, and was never used if only zeros follow.
 
 use super::{ChecksumSeed, StoreId, VERSION, u32_at, u64_at, u128_at};
 
-/// Where frames begin.
+/// The size of the header, which is also the offset of the first frame.
 pub(crate) const LENGTH: u64 = 4096;
 const COPY: usize = LENGTH as usize / 2;
 const MAGIC: u64 = u64::from_le_bytes(*b"treelog\n");
 const HISTORIES: usize = 96;
-/// As many histories as fit. Of more, the newest are kept.
+/// The number of histories that fit into a header. If there are more, the newest are kept.
 pub(crate) const HISTORIES_MAX: usize = (COPY - HISTORIES - 4) / 16;
 
 /// A stretch of the log within which each position is used only once.
@@ -26,21 +26,22 @@ pub struct History {
     pub first: u64,
 }
 
-/// What a segment says of itself.
+/// The decoded header of a segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
     /// The format version, which a reader must understand.
     pub(crate) format: u32,
     pub(crate) store: StoreId,
     pub(crate) segment: u64,
-    /// The segment before this one, 0 if there was none. Numbers may be left out.
+    /// The number of the previous segment, or 0 if there was none. Numbers can have gaps.
     pub(crate) previous: u64,
-    /// Of the first entry. What the segment before has from this position on is void.
+    /// The position of the first entry. Entries of the previous segment from this position on are
+    /// void.
     pub(crate) position: u64,
     pub(crate) epoch: u64,
     /// Segments with a lower number were no longer needed.
     pub(crate) oldest: u64,
-    /// Oldest first; the last one is the current.
+    /// The histories, oldest first. The last one is current.
     pub(crate) histories: Vec<History>,
 }
 
@@ -86,7 +87,7 @@ impl Header {
         copy
     }
 
-    /// The header of the segment that begins with `bytes`.
+    /// Decodes the header from the first bytes of a segment.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Unreadable> {
         let copies = bytes.chunks_exact(COPY).take(2);
         let is_whole = |copy: &&[u8]| {
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_format_says_which_version_it_needs() {
+    fn newer_format_is_reported_with_its_version() {
         let mut bytes = header().encode();
         bytes[12] = 9;
         let checksum = crc32c::crc32c(&bytes[..COPY - 4]);
@@ -163,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn of_many_histories_the_newest_are_kept() {
+    fn header_keeps_only_the_newest_histories() {
         let histories = (0..200).map(|id| History { id, first: id }).collect();
         let many = Header {
             histories,

@@ -7,10 +7,12 @@
 //! | entry | what one append wrote to one journal | `entry` |
 //! | table | the last frame of a finished segment: where the entries of each journal are | `table` |
 //!
-//! Each checksum is a CRC-32C that also covers where the bytes should be: store, segment and offset, which are not written beside
-//! them. So an event that contains a copy of a frame, and a disk that returns the wrong sector, are both found out.
+//! Each checksum is a CRC-32C that also covers the location of the bytes: the store, the segment
+//! and the offset. The location is not stored with them. This detects a copy of a frame inside an
+//! event, and a disk that returns the wrong sector.
 //!
-//! Version 1 is read by all later versions. A change that older versions would misread raises the minimum reader version.
+//! All later versions can read version 1. A change that older versions would misread raises the
+//! minimum reader version.
 //!
 //! Version 2 adds the deletion of journals. A store writes version 1 until its first deletion. It then
 //! starts a segment of version 2, and all later segments have that version too.
@@ -40,7 +42,7 @@ impl fmt::Display for StoreId {
     }
 }
 
-/// A segment of a store, for checksums.
+/// The checksum seed that identifies one segment of one store.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ChecksumSeed {
     seed: u32,
@@ -54,10 +56,11 @@ impl ChecksumSeed {
         }
     }
 
-    /// The checksum of `bytes` as they should lie at `offset`.
+    /// Returns the checksum that `bytes` have at `offset` of this segment.
     #[inline]
     pub(crate) fn checksum(self, offset: u64, bytes: &[u8]) -> u32 {
-        // Eight bytes at a time would cost as much as a small event; the place is mixed in by hand.
+        // A separate CRC call for the eight bytes of the offset would cost as much as a small
+        // event, so the offset is mixed into the seed instead.
         let seed = self.seed ^ (offset as u32).wrapping_mul(0x9E37_79B1) ^ (offset >> 32) as u32;
         crc32c::crc32c_append(seed, bytes)
     }

@@ -1,10 +1,12 @@
-//! The table: the last frame of a finished segment. It says what the segment adds to the index, so that opening a store reads no
-//! events. It is a help: a segment without it is scanned.
+//! The table is the last frame of a finished segment. It lists what the segment adds to the index,
+//! so that opening a store reads no events. It is only an optimization: a segment without a table
+//! is scanned.
 //!
 //! An optional last section has the next free journal number, and the journals of earlier segments
 //! that this segment deletes.
 //!
-//! The last 16 bytes of the file are the trailer, by which the table is found: offset of its frame u64, magic u32, checksum u32.
+//! The last 16 bytes of the file are the trailer, which locates the table. It has the offset of the
+//! table's frame (u64), a magic number (u32) and a checksum (u32).
 
 use std::ops::Range;
 
@@ -25,7 +27,7 @@ pub(crate) fn trailer(place: ChecksumSeed, table: u64, at: u64) -> [u8; TRAILER]
     bytes
 }
 
-/// The offset of the table, if `bytes` are the trailer that was written at `at`.
+/// Returns the offset of the table, if `bytes` are the trailer that was written at `at`.
 pub(crate) fn find(place: ChecksumSeed, bytes: &[u8], at: u64) -> Option<u64> {
     let is_trailer = bytes.len() == TRAILER
         && u32_at(bytes, 8) == MAGIC
@@ -33,11 +35,11 @@ pub(crate) fn find(place: ChecksumSeed, bytes: &[u8], at: u64) -> Option<u64> {
     is_trailer.then(|| u64_at(bytes, 0))
 }
 
-/// Where the entries of a run are listed.
+/// The location of a run's entry offsets in a table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TabledRun {
     pub(crate) journal: u64,
-    /// Which of the journal's runs.
+    /// The index of the run among the journal's runs.
     pub(crate) run: usize,
     /// Offset in the segment.
     pub(crate) at: u32,
@@ -117,7 +119,8 @@ pub(crate) fn encode(
     tabled
 }
 
-/// Takes over what a table says, whose first byte lies at `start` of its segment. `None` if it is no table of this format.
+/// Applies a table to the index. `start` is the offset of its first byte in the segment. Returns
+/// `None` if the table is malformed.
 pub(crate) fn decode(
     index: &mut Index,
     types: &mut Types,
@@ -236,7 +239,8 @@ pub(crate) fn mentions(start: u64, table: &[u8], visit: &mut dyn FnMut(Mention))
     Some(())
 }
 
-/// The number of offsets, the bytes that they take, and each as the difference to the one before.
+/// Writes the number of offsets, their encoded size, and each offset as a delta from the previous
+/// one.
 fn put_offsets(into: &mut Vec<u8>, offsets: &[u32]) {
     put(into, offsets.len() as u64);
     let mut before = 0;
@@ -248,7 +252,8 @@ fn put_offsets(into: &mut Vec<u8>, offsets: &[u32]) {
     put_bytes(into, &coded);
 }
 
-/// The offsets that begin at the front of `bytes`, or how many bytes are needed to have them all.
+/// Decodes the offsets at the start of `bytes`. If they are incomplete, returns the number of bytes
+/// that are needed.
 pub(crate) fn take_offsets(mut bytes: &[u8]) -> Option<Result<Vec<u32>, usize>> {
     let whole = bytes.len();
     let count = take(&mut bytes)? as usize;

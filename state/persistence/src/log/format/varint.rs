@@ -1,4 +1,4 @@
-//! Numbers that are mostly small: seven bits in each byte, the lowest first.
+//! Variable-length integers (LEB128): seven bits in each byte, least significant first.
 
 /// Writes `value`, in 1 to 10 bytes.
 #[inline]
@@ -10,7 +10,7 @@ pub(crate) fn put(into: &mut Vec<u8>, mut value: u64) {
     into.push(value as u8);
 }
 
-/// Takes a number from the front of `bytes`; `None` if it does not end, or is too large.
+/// Takes a number from the front of `bytes`. Returns `None` if it is truncated or too large.
 #[inline]
 pub(crate) fn take(bytes: &mut &[u8]) -> Option<u64> {
     let (&first, rest) = bytes.split_first()?;
@@ -38,13 +38,13 @@ fn take_long(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// Takes a number that must fit.
+/// Takes a number that must fit into a `u32`.
 #[inline]
 pub(crate) fn take_u32(bytes: &mut &[u8]) -> Option<u32> {
     take(bytes)?.try_into().ok()
 }
 
-/// Takes a length, and so many bytes.
+/// Takes a length-prefixed byte string.
 #[inline]
 pub(crate) fn take_bytes<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::try_from(take(bytes)?).ok()?;
@@ -53,7 +53,7 @@ pub(crate) fn take_bytes<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     Some(taken)
 }
 
-/// Writes a length, and the bytes.
+/// Writes a length-prefixed byte string.
 pub(crate) fn put_bytes(into: &mut Vec<u8>, bytes: &[u8]) {
     put(into, bytes.len() as u64);
     into.extend_from_slice(bytes);
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_number_comes_back() {
+    fn every_number_round_trips() {
         let edges = (0..64).flat_map(|bits| [(1u64 << bits) - 1, 1 << bits]);
         for value in edges.chain([u64::MAX]) {
             let mut bytes = Vec::new();
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_is_too_large_is_none() {
+    fn oversized_number_is_rejected() {
         assert_eq!(take(&mut &[0xFF; 10][..]), None);
         assert_eq!(take(&mut &[0xFF; 20][..]), None);
     }

@@ -1,7 +1,8 @@
-//! Where the entries of each journal are: much smaller than the log.
+//! The index, which locates the entries of each journal. It is much smaller than the log.
 //!
-//! For each journal there are a few numbers, and for each segment with events of it one *run*. The offsets of the single entries are
-//! in memory only for the segment that is being written; afterwards its table has them.
+//! The index has a few numbers for each journal, and one *run* for each segment that has events of
+//! that journal. The offsets of individual entries are in memory only for the segment that is being
+//! written. Afterwards they are in the segment's table.
 //!
 //! A deleted journal leaves nothing behind. Segments are retired oldest first, so the entry that
 //! deletes a journal outlives all its other entries.
@@ -97,9 +98,9 @@ pub(crate) struct Index {
     pub(crate) erased_bytes: u64,
     /// Segments before this one are no longer needed.
     pub(crate) oldest: u64,
-    /// The finished segments, and how many bytes their frames have.
+    /// The finished segments, with the size of their frames in bytes.
     finished: BTreeMap<u32, u64>,
-    /// Behind the last entry that the index has.
+    /// The position after the last entry in the index.
     pub(crate) position: u64,
     /// The first position of each segment, also of the one that is being written.
     begun: BTreeMap<u32, u64>,
@@ -124,11 +125,11 @@ pub(crate) struct Touched {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Journal {
     pub(crate) name: Arc<str>,
-    /// The highest sequence that is durable.
+    /// The highest durable sequence number.
     pub(crate) last: u64,
-    /// The highest sequence in the frame that is being written.
+    /// The highest sequence number, including the frame that is being written.
     pub(crate) tail: u64,
-    /// Events up to here are deleted.
+    /// The sequence number up to which events are deleted.
     pub(crate) deleted: u64,
     /// The segment with the newest entry that names it, 0 if there is none.
     pub(crate) home: u32,
@@ -141,7 +142,7 @@ pub(crate) struct Journal {
     filed: Filed,
     /// The newest snapshot or state, and the snapshot before it.
     pub(crate) snapshots: [Option<Located>; 2],
-    /// In the order of their events.
+    /// The runs, in the order of their events.
     pub(crate) runs: Vec<Run>,
 }
 
@@ -151,21 +152,22 @@ pub(crate) struct Located {
     pub(crate) sequence: u64,
     pub(crate) segment: u32,
     pub(crate) offset: u32,
-    /// In bytes.
+    /// The size of its record, in bytes.
     pub(crate) length: u32,
     pub(crate) is_state: bool,
 }
 
-/// Events of a journal without a gap, in one segment.
+/// Consecutive events of one journal in one segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Run {
     pub(crate) first: u64,
-    /// Behind the last.
+    /// The sequence number after the last event.
     pub(crate) end: u64,
     pub(crate) segment: u32,
-    /// How many its entries have.
+    /// The total size of the records in its entries.
     pub(crate) bytes: u32,
-    /// Whether its entries begin before `first`: others have taken the place of those.
+    /// Whether its entries start before `first`, because another run has replaced the earlier
+    /// events.
     pub(crate) is_cut: bool,
     pub(crate) entries: Entries,
 }
@@ -174,13 +176,13 @@ pub(crate) struct Run {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Entries {
     Here(Vec<u32>),
-    /// At this offset of the segment.
+    /// The offsets are in the table, at this offset of the segment.
     InTable(u32),
     /// The run stands for a [group](groups) of this level.
     Group(u8),
 }
 
-/// What an entry does to the index.
+/// The change that one entry makes to the index.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mark {
     pub(crate) kind: Kind,
@@ -209,7 +211,7 @@ impl Mark {
 }
 
 impl Index {
-    /// The number of a journal, if it has one.
+    /// Returns the number of a journal, if it has one.
     pub(crate) fn find(&self, name: &str) -> Option<u64> {
         self.numbers.get(name).copied()
     }
@@ -226,7 +228,7 @@ impl Index {
         number
     }
 
-    /// A table says that this journal has this number.
+    /// Records the number and the name of a journal, as read from a table.
     pub(crate) fn define(&mut self, number: u64, name: Arc<str>, home: u32) {
         let journal = self.mention(number, home);
         (journal.name, journal.home) = (name.clone(), home);
@@ -313,7 +315,8 @@ impl Index {
         }
     }
 
-    /// The finished segments that are still there, with the lengths of their frames in bytes, the oldest first.
+    /// Returns the remaining finished segments with the size of their frames in bytes, oldest
+    /// first.
     pub(crate) fn finished(&self) -> impl Iterator<Item = (u32, u64)> + '_ {
         self.finished
             .iter()
@@ -325,7 +328,8 @@ impl Index {
         self.finished.values().sum::<u64>() + self.current_bytes
     }
 
-    /// A segment begins at this position. What the one before has from there on is void.
+    /// Records that a segment starts at `position`. Entries of the previous segment from there on
+    /// are void.
     pub(crate) fn begin(&mut self, segment: u32, position: u64) {
         self.begun.insert(segment, position);
         (self.frames, self.current_bytes) = (Vec::new(), 0);
@@ -346,17 +350,17 @@ impl Index {
         frame.copied().filter(|_| is_current)
     }
 
-    /// The segments that are still there and the first position of each, the oldest first.
+    /// Returns the remaining segments with the first position of each, oldest first.
     pub(crate) fn begun(&self) -> &BTreeMap<u32, u64> {
         &self.begun
     }
 
-    /// A segment is finished, and its frames have so many bytes.
+    /// Records that a segment is finished, with the size of its frames.
     pub(crate) fn finish(&mut self, segment: u32, bytes: u64) {
         self.finished.insert(segment, bytes);
     }
 
-    /// A segment has nothing that anybody needs, and goes.
+    /// Removes a segment that has no live data.
     pub(crate) fn drop_finished(&mut self, segment: u32) {
         self.finished.remove(&segment);
         self.begun.remove(&segment);
@@ -382,7 +386,8 @@ impl Index {
         self.journals.iter_from(first)
     }
 
-    /// Takes over an entry that was read from a segment. Only a name needs its records.
+    /// Applies an entry that was read from a segment. `records` is needed only for an entry that
+    /// names a journal.
     pub(crate) fn read(&mut self, entry: Mark, mut records: &[u8]) -> Option<()> {
         if entry.kind == Kind::Journal {
             let deleted = varint::take(&mut records)?;
@@ -402,10 +407,10 @@ impl Index {
         Some(())
     }
 
-    /// Takes over an entry that is durable.
+    /// Applies a durable entry.
     pub(crate) fn apply(&mut self, mark: Mark) {
         match mark.kind {
-            // Not about a journal.
+            // These two kinds do not refer to a journal.
             Kind::Type => return,
             Kind::Retired => {
                 self.oldest = self.oldest.max(mark.sequence);
@@ -467,7 +472,7 @@ impl Index {
         self.journals.capacity() + self.numbers.len() + journals.capacity() + erased.capacity()
     }
 
-    /// The journals with entries in the segment that ends now.
+    /// Takes the journals that have entries in the segment that is being finished.
     pub(crate) fn take_touched(&mut self) -> Touched {
         let mut touched = std::mem::take(&mut self.touched);
         self.touched_erased = 0;
@@ -504,10 +509,11 @@ impl Journal {
         }
     }
 
-    /// Adds a run where it belongs. Others give way where they have the same events: it is a copy of them, and they will go.
+    /// Inserts a run in order. Where it overlaps other runs, it replaces their events, because it
+    /// is a compaction copy of them and their segments will be retired.
     pub(crate) fn add_run(&mut self, run: Run) {
         self.last = self.last.max(run.end - 1);
-        // Nearly always it comes last.
+        // The new run nearly always comes last.
         if self.runs.last().is_some_and(|last| last.end > run.first) {
             let others = std::mem::take(&mut self.runs);
             for other in others {
@@ -536,7 +542,7 @@ impl Journal {
         self.delete(self.deleted);
     }
 
-    /// Adds a snapshot where it belongs; the last two stay.
+    /// Inserts a snapshot in order, and keeps the newest two.
     pub(crate) fn add_snapshot(&mut self, new: Located) {
         if new.is_state {
             self.last = self.last.max(new.sequence);
@@ -550,13 +556,14 @@ impl Journal {
                 [Some(newest), Some(older.unwrap_or(new))]
             }
             (Some(newest), older) if new.sequence == newest.sequence => [Some(new), older],
-            // Only the last state is true.
+            // Only the latest state is valid.
             _ if new.is_state => [Some(new), None],
             (newest, _) => [Some(new), newest],
         };
     }
 
-    /// Whether it would lose events, a snapshot or its name with the segments before this one.
+    /// Returns whether retiring the segments before `segment` would lose events, a snapshot or the
+    /// name of this journal.
     pub(crate) fn needs_before(&self, segment: u64) -> bool {
         let goes = |other: u32| u64::from(other) < segment;
         let is_needed = |run: &Run| goes(run.segment) && run.end > self.deleted + 1;
@@ -572,7 +579,7 @@ impl Journal {
         self.home != 0 || self.last > 0
     }
 
-    /// How many bytes of a run are still needed, roughly.
+    /// Returns an estimate of a run's live bytes.
     pub(crate) fn needed_of(&self, run: &Run) -> u64 {
         let left = run.end - run.first.max(self.deleted + 1).min(run.end);
         u64::from(run.bytes) * left / (run.end - run.first).max(1)

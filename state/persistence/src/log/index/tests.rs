@@ -675,7 +675,7 @@ fn check(runs: &[Run], deleted: u64, expected: &[(u64, u64, u32)]) {
 }
 
 #[test]
-fn a_copy_takes_the_place_of_what_it_copies() {
+fn copied_run_replaces_the_original() {
     check(&[run(1, 5, 1), run(5, 9, 2)], 0, &[(1, 5, 1), (5, 9, 2)]);
     check(
         &[run(1, 5, 1), run(5, 9, 2), run(1, 5, 3)],
@@ -686,7 +686,7 @@ fn a_copy_takes_the_place_of_what_it_copies() {
 }
 
 #[test]
-fn a_copy_of_the_middle_leaves_both_sides_unless_they_are_deleted() {
+fn copy_of_the_middle_of_a_run_keeps_its_undeleted_ends() {
     let runs = [run(1, 9, 1), run(3, 6, 2)];
     check(&runs, 0, &[(1, 3, 1), (3, 6, 2), (6, 9, 1)]);
     check(&runs, 2, &[(3, 6, 2), (6, 9, 1)]);
