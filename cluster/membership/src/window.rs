@@ -1,4 +1,5 @@
-//! Which sequence numbers of one sender have been seen (RFC 4303, section 3.4.3, with a wider window).
+//! A sliding anti-replay window over the sequence numbers of one sender (RFC 4303, section 3.4.3,
+//! with a wider window).
 
 const WORDS: usize = 16;
 const WIDTH: u64 = WORDS as u64 * 64;
@@ -11,7 +12,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// A window in which only `first` and everything before it has been seen.
+    /// Creates a window in which `first` and all earlier numbers count as seen.
     pub(crate) fn starting_with(first: u64) -> Self {
         Self {
             newest: first,
@@ -19,7 +20,7 @@ impl Window {
         }
     }
 
-    /// Marks a number; false if it had been seen, or is too old to tell.
+    /// Marks a number as seen. Returns `false` if it was already seen, or is below the window.
     pub(crate) fn accept(&mut self, sequence: u64) -> bool {
         if sequence > self.newest {
             let ahead = sequence - self.newest;

@@ -1,4 +1,4 @@
-//! What the log says when a node finds no other.
+//! Tests the log message of a node that finds no other member.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ async fn start(node: &str, key: u8, seeds: Vec<Seed>) -> AgentHandle {
 }
 
 #[tokio::test]
-async fn whoever_finds_nobody_for_long_reads_why_in_the_log_once() {
+async fn isolated_node_logs_the_reason_once() {
     let warnings = LogCapture::start(Level::WARN);
     let mute = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let _lonely = start("lonely", 1, vec![Seed::Addr(mute.local_addr().unwrap())]).await;

@@ -1,4 +1,4 @@
-//! How an agent is set up.
+//! The configuration of an agent, and its presets.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

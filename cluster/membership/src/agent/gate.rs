@@ -1,7 +1,8 @@
-//! [`Gate`]: a network that can be cut between two nodes, or made slow, for drills.
+//! [`Gate`], which injects network partitions and delays for failure drills.
 //!
-//! A node that has a gate loses every datagram to and from an address that is cut. Links behind it (`treewarden_remote`) stand still. To part
-//! two nodes as a network does, cut them from each other on both sides. With an [`Impairment`], one direction alone is cut, or slow.
+//! A node with a gate drops every datagram to and from an address that is cut. Its links
+//! (`treewarden_remote`) to that address stall. To simulate a partition between two nodes, cut each
+//! from the other. An [`Impairment`] cuts or slows a single direction.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,7 +22,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::DatagramTransport;
 
-/// So many delayed datagrams are under way; a network drops more as well.
+/// The maximum number of delayed datagrams in flight. Further ones are dropped, as on a network.
 const DELAYED_MAX: usize = 4096;
 
 /// A fault injector that cuts or slows a node's traffic with selected addresses.
@@ -51,7 +52,7 @@ pub struct Impairment {
 }
 
 impl Impairment {
-    /// Whether anything is held up.
+    /// Returns whether traffic is delayed or its bandwidth is limited.
     #[doc(hidden)]
     #[must_use]
     pub fn is_slow(&self) -> bool {
@@ -61,10 +62,10 @@ impl Impairment {
 
 #[derive(Debug, Default)]
 struct Shared {
-    /// Whether the state has anything at all.
+    /// Whether any cut or impairment is set.
     is_in_use: AtomicBool,
     state: Mutex<State>,
-    /// Datagrams that wait for their time.
+    /// The number of delayed datagrams in flight.
     delayed: AtomicUsize,
 }
 
@@ -72,7 +73,7 @@ struct Shared {
 struct State {
     cut: BTreeSet<SocketAddr>,
     impaired: BTreeMap<(SocketAddr, Direction), Impairment>,
-    /// Who waits for a change.
+    /// The tasks to wake when the state changes.
     waiting: Vec<Waker>,
 }
 
@@ -159,7 +160,8 @@ impl Gate {
         waiting.into_iter().for_each(Waker::wake);
     }
 
-    /// Ready when traffic with `addr` passes in this direction, with what is done to it. If it is held up, the caller is woken when that changes.
+    /// Returns the impairment of traffic with `addr` in this direction, or `Pending` while it is
+    /// cut. If the traffic is cut or slowed, the caller is woken at the next change.
     #[doc(hidden)]
     pub fn poll_open(
         &self,
@@ -199,7 +201,7 @@ impl<T> GatedDatagrams<T> {
 }
 
 impl<T: DatagramTransport> GatedDatagrams<T> {
-    /// Sends it later, or loses it if too many wait already.
+    /// Sends the datagram after `delay`, or drops it if too many are already delayed.
     fn send_later(&self, datagram: &[u8], to: SocketAddr, delay: Duration) {
         let (inner, shared) = (self.inner.clone(), self.gate.0.clone());
         let Ok(runtime) = Handle::try_current() else {
@@ -213,7 +215,7 @@ impl<T: DatagramTransport> GatedDatagrams<T> {
         runtime.spawn(async move {
             tokio::time::sleep(delay).await;
             shared.delayed.fetch_sub(1, Ordering::Relaxed);
-            // A network does not say what it loses.
+            // Losses are not reported, as on a real network.
             let _ = inner.try_send_to(&datagram, to);
         });
     }
@@ -241,7 +243,7 @@ impl<T: DatagramTransport> DatagramTransport for GatedDatagrams<T> {
         if !found.is_cut {
             self.send_later(datagram, to, found.delay);
         }
-        // A network does not say what it loses.
+        // Losses are not reported, as on a real network.
         Ok(datagram.len())
     }
 
@@ -263,7 +265,7 @@ mod tests {
         7946,
     ));
 
-    /// Keeps what it is sent.
+    /// A transport that records the datagrams that are sent.
     #[derive(Debug, Default)]
     struct Sent(Mutex<Vec<Vec<u8>>>);
 
@@ -290,7 +292,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_direction_alone_is_cut_and_a_delay_is_over_when_it_is_taken_back() {
+    async fn impairment_affects_one_direction_until_it_is_removed() {
         let gate = Gate::new();
         let datagrams = GatedDatagrams::new(Sent::default(), gate.clone());
         let sent = || datagrams.inner.0.locked().len();

@@ -1,4 +1,4 @@
-//! What the application holds.
+//! The application's handle to an agent, and its subscriptions.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -44,7 +44,7 @@ pub struct AgentHandle {
     events: broadcast::WeakSender<Event>,
     notices: broadcast::WeakSender<Notice>,
     view: SharedView,
-    /// Held by whoever changes the metadata, from reading what there is until it is replaced.
+    /// Serializes the read-modify-write cycles of metadata changes.
     metadata_turn: Arc<tokio::sync::Mutex<()>>,
     addr: SocketAddr,
     sockets: Arc<SocketsGuard>,
@@ -94,7 +94,7 @@ impl AgentHandle {
         lock(&self.view).my_metadata.clone()
     }
 
-    /// Changes when [`metadata`](Self::metadata) does.
+    /// Returns a receiver that is notified when [`metadata`](Self::metadata) changes.
     #[doc(hidden)]
     pub fn metadata_changes(&self) -> watch::Receiver<()> {
         lock(&self.view).my_metadata_changed.subscribe()
@@ -112,7 +112,8 @@ impl AgentHandle {
         lock(&self.view).member(name).cloned()
     }
 
-    /// Looks at the other members without copying them, the oldest first, as far as `look` takes them. The task waits meanwhile.
+    /// Calls `look` with an iterator over the other members, oldest first, without copying them.
+    /// The agent's task cannot update the view until `look` returns.
     #[doc(hidden)]
     pub fn look_by_age<R>(
         &self,
@@ -126,7 +127,7 @@ impl AgentHandle {
     pub fn subscribe(&self) -> Events {
         let receiver = match self.events.upgrade() {
             Some(events) => events.subscribe(),
-            None => broadcast::channel(1).1, // ended already: so is this one
+            None => broadcast::channel(1).1, // The agent has stopped: return a closed receiver.
         };
         Events {
             receiver,
@@ -191,7 +192,7 @@ impl AgentHandle {
     pub fn notices(&self) -> Notices {
         let receiver = match self.notices.upgrade() {
             Some(notices) => notices.subscribe(),
-            None => broadcast::channel(1).1, // ended already: so is this one
+            None => broadcast::channel(1).1, // The agent has stopped: return a closed receiver.
         };
         Notices {
             receiver,
@@ -288,14 +289,15 @@ impl AgentHandle {
         self.call(|reply| Command::RemoveKey(key, reply)).await?
     }
 
-    /// Whether enough others have answered within `within`; see [`Machine::is_in_touch`]. An agent that has ended is not in touch.
+    /// Returns whether enough members have responded within `within`. See [`Machine::is_in_touch`].
+    /// Returns `false` if the agent has stopped.
     #[doc(hidden)]
     pub async fn is_in_touch(&self, within: Duration) -> bool {
         let asked = self.call(|reply| Command::InTouch(within, reply)).await;
         asked.unwrap_or(false)
     }
 
-    /// Whether that boot has not answered within `within`; see [`Machine::is_silent`].
+    /// Returns whether the boot has not responded within `within`. See [`Machine::is_silent`].
     #[doc(hidden)]
     pub async fn is_silent(&self, id: NodeId, within: Duration) -> bool {
         let asked = self
@@ -304,21 +306,21 @@ impl AgentHandle {
         asked.unwrap_or(false)
     }
 
-    /// The host of that boot refuses connections at its address; see [`Machine::handle_refused`].
+    /// Reports that the boot's host refuses connections. See [`Machine::handle_refused`].
     pub(crate) async fn note_refused(&self, id: NodeId) {
-        let _ = self.commands.send(Command::Refused(id)).await; // an agent that has ended needs no news
+        let _ = self.commands.send(Command::Refused(id)).await; // The agent may have stopped.
     }
 
-    /// The greatest epoch of a singleton that this node has heard of.
+    /// Returns the greatest singleton epoch that this node knows.
     #[doc(hidden)]
     pub fn epoch_seen(&self) -> u64 {
         lock(&self.view).epoch_seen
     }
 
-    /// A term with this epoch begins here; see [`Machine::note_epoch`].
+    /// Publishes the epoch of a term that starts on this node. See [`Machine::note_epoch`].
     #[doc(hidden)]
     pub async fn note_epoch(&self, epoch: u64) {
-        let _ = self.commands.send(Command::Epoch(epoch)).await; // an agent that has ended tells nobody
+        let _ = self.commands.send(Command::Epoch(epoch)).await; // The agent may have stopped.
     }
 
     /// Returns the agent's counters.
@@ -365,7 +367,7 @@ impl Events {
         self.missed
     }
 
-    /// Takes the events that wait, for one that is about to look at the whole view: it is as new as they are.
+    /// Discards the queued events. Call it before reading the whole view, which reflects them.
     #[doc(hidden)]
     pub fn skip_waiting(&mut self) {
         while !matches!(

@@ -1,4 +1,5 @@
-//! Asks the third party that some partition policies need, and brings its answer to the machine.
+//! Requests the lease that some partition policies need, and passes the result to the state
+//! machine.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,21 +10,22 @@ use super::run::Command;
 use crate::partition::{Lease, LeaseAnswer};
 use crate::swim::NodeId;
 
-/// Where to ask, and whom to tell.
+/// The lease provider, and the channel for its results.
 pub(super) struct LeaseDesk {
     pub(super) lease: Option<Arc<dyn Lease>>,
-    /// What takes longer counts as refused.
+    /// The timeout of a request. A timeout counts as a refusal.
     pub(super) timeout: Duration,
-    /// Weak, so that a question in flight does not keep the agent alive.
+    /// Weak, so that a request in flight does not keep the agent alive.
     pub(super) commands: mpsc::WeakSender<Command>,
 }
 
 impl LeaseDesk {
-    /// Asks in a task of its own, so that the agent goes on with its packets meanwhile.
+    /// Requests the lease in a separate task, so that the agent keeps handling packets.
     pub(super) fn ask(&self, number: u64, owner: NodeId) {
         let (lease, timeout, commands) = (self.lease.clone(), self.timeout, self.commands.clone());
         tokio::spawn(async move {
-            // In a task of its own, because it may panic. Without an answer nothing would ever be decided.
+            // The provider may panic, so it runs in a nested task. Without a result, the policy
+            // would never decide.
             let asked = tokio::spawn(async move {
                 match lease {
                     Some(lease) => tokio::time::timeout(timeout, lease.acquire(&owner))
@@ -34,7 +36,7 @@ impl LeaseDesk {
             });
             let answer = asked.await.unwrap_or(LeaseAnswer::Refused);
             if let Some(commands) = commands.upgrade() {
-                let _ = commands.send(Command::Lease(number, answer)).await; // the agent may have ended
+                let _ = commands.send(Command::Lease(number, answer)).await; // The agent may be gone.
             }
         });
     }

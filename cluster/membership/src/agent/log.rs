@@ -1,8 +1,8 @@
-//! What of the events of membership is written to the log: what somebody on call reads first.
+//! Logging of the membership events that matter to an operator.
 
 use crate::swim::{DownReason, Event};
 
-/// One line for each event; its level says whether anybody needs to look.
+/// Logs an event, at a level that indicates whether an operator needs to act.
 pub(super) fn log(event: &Event) {
     match event {
         Event::MemberUnreachable { id, accuser } => tracing::warn!(
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
     use crate::swim::{BootUid, NodeId, NodeName};
 
-    /// Keeps the level of each event, and its fields but for the message.
+    /// Records the level and the fields of each log event, except for the message.
     #[derive(Clone, Default)]
     struct Lines(Arc<Mutex<Vec<(Level, String)>>>);
 
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn the_level_says_whether_to_look_and_the_fields_at_whom() {
+    fn events_are_logged_with_their_level_and_member() {
         let name = |name| NodeName::new(name).expect("a name");
         let id = NodeId {
             name: name("b"),

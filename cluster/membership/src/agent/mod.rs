@@ -60,10 +60,10 @@ pub use seeds::{ResolveFuture, Resolver, Seed, SeedError, SystemResolver, seeds_
 pub use shared_port::SharedPort;
 pub use transport::DatagramTransport;
 
-/// Commands that wait for the task before callers have to.
+/// The capacity of the command queue. Callers wait while it is full.
 const COMMANDS_WAITING_MAX: usize = 64;
 
-/// How often a port that the system chose for datagrams may turn out to be taken for streams.
+/// The maximum number of attempts to find a port that is free for both UDP and TCP.
 const PORT_ATTEMPTS_MAX: usize = 16;
 
 /// Starts membership agents.
@@ -127,7 +127,7 @@ impl Agent {
         Prepared::new(config, local).map(drop)
     }
 
-    /// The same, with conversations over streams from wherever they come.
+    /// Starts an agent on an open transport, with any source of incoming gossip streams.
     #[doc(hidden)]
     pub fn start_with<T: DatagramTransport>(
         transport: T,
@@ -233,7 +233,7 @@ impl Agent {
     }
 }
 
-/// One port for datagrams and streams.
+/// Binds a UDP socket and a TCP listener to the same port.
 async fn bind(addr: SocketAddr) -> Result<(UdpSocket, TcpListener), AgentError> {
     let addr = canonical(addr);
     let attempts_max = if addr.port() == 0 {
@@ -258,9 +258,11 @@ async fn bind(addr: SocketAddr) -> Result<(UdpSocket, TcpListener), AgentError> 
     }
 }
 
-/// A boot greater than `before` and, by the wall clock, than those of earlier processes: microseconds, so that of two that start one right
-/// after the other the first counts as the older, with room for them until the year 2112, and twelve random bits. If the clock of an earlier
-/// process was ahead, this one learns that from the others, and goes on above it.
+/// Returns a boot that is greater than `before` and, by the wall clock, than all earlier boots.
+///
+/// The upper bits are microseconds, which suffice until the year 2112, and order even processes
+/// that start in quick succession. The lower twelve bits are random. If the clock of an earlier
+/// process was ahead, this process learns that from other members, and switches to a greater boot.
 fn fresh_boot(before: BootUid) -> Result<BootUid, AgentError> {
     let by_clock = (wall_clock().as_micros() as u64) << 12 | random_u64()? >> 52;
     Ok(BootUid(by_clock.max(before.0.saturating_add(1))))
@@ -271,8 +273,10 @@ fn random_u64() -> Result<u64, AgentError> {
     random.map_err(|_| AgentError::Randomness)
 }
 
-/// Nonces. The operating system's source was there at the start and does not fail later on any system that is supported; should it all
-/// the same, going on would risk the key, so the task ends.
+/// Fills a nonce with random bytes.
+///
+/// The operating system's generator worked at startup, and does not fail later on any supported
+/// system. If it does fail, continuing would put the key at risk, so the task panics.
 fn fill_random(bytes: &mut [u8]) {
     getrandom::fill(bytes).expect("the operating system gives randomness, as it did at the start");
 }

@@ -1,4 +1,4 @@
-//! All that has to be right before an agent starts, and what it starts with. No socket is touched.
+//! Validates the configuration of an agent and builds its initial state, without opening a socket.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use crate::datagram::{OVERHEAD_BYTES_MAX, SecureSessions};
 use crate::partition::Lease;
 use crate::swim::{BootUid, Identity, Machine, NodeId, NodeName, canonical};
 
-/// Who has found nobody for so many contact intervals says so in the log.
+/// The number of contact intervals after which a node logs that it has found no other member.
 const ALONE_INTERVALS: u32 = 6;
 
-/// See the [module](self).
+/// The validated initial state of an agent. See the [module](self).
 pub(super) struct Prepared {
     pub(super) machine: Machine,
     pub(super) sessions: Option<SecureSessions>,
@@ -27,7 +27,7 @@ pub(super) struct Prepared {
     pub(super) rest: Rest,
 }
 
-/// Settings that the shell needs.
+/// The parts of the configuration that the driver needs.
 pub(super) struct Rest {
     pub(super) cluster: String,
     pub(super) seeds: Vec<Seed>,
@@ -40,7 +40,7 @@ pub(super) struct Rest {
 }
 
 impl Prepared {
-    /// For an agent that listens at `local`.
+    /// Prepares an agent that listens at `local`.
     pub(super) fn new(config: AgentConfig, local: SocketAddr) -> Result<Self, AgentError> {
         let name = NodeName::new(&config.node).map_err(AgentError::Name)?;
         if config.policy.needs_lease() && config.lease.is_none() {
@@ -109,7 +109,7 @@ impl Prepared {
     }
 }
 
-/// Where others reach this node.
+/// Returns the address at which other nodes reach this node.
 fn advertised(config: &AgentConfig, local: SocketAddr) -> Result<SocketAddr, AgentError> {
     let addr = match config.advertise {
         Some(addr) if addr.port() == 0 => SocketAddr::new(addr.ip(), local.port()),

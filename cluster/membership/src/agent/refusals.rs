@@ -1,7 +1,8 @@
-//! Looks whether a suspected process is gone: its host says so, if it is there itself.
+//! Fast failure detection through refused TCP connections.
 //!
-//! A process holds its port as long as it lives. So a host that refuses a connection there tells that the process has ended, and nobody has to
-//! wait until it does not answer for long enough. A host that is cut off, dead or asleep says nothing, and the suspicion takes its course.
+//! A process holds its port for as long as it runs. A host that refuses a connection to that port
+//! therefore shows that the process has exited, without a wait for the suspicion timeout. A host
+//! that is cut off, dead or suspended does not respond, and the suspicion runs as usual.
 
 use std::io;
 use std::time::Duration;
@@ -12,11 +13,12 @@ use treewarden_base::env::net::TcpStream;
 use super::AgentHandle;
 use crate::swim::NodeId;
 
-/// A host that is there answers sooner.
+/// The connect timeout. A reachable host responds sooner.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl AgentHandle {
-    /// Tells the agent if the host of that boot refuses connections to it. Takes a second at most.
+    /// Connects to the boot's stream address, and reports a refused connection to the agent. The
+    /// attempt takes at most a second.
     #[doc(hidden)]
     pub async fn look_whether_gone(&self, id: NodeId) {
         let member = self.member(id.name.as_str());

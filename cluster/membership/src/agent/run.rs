@@ -1,4 +1,5 @@
-//! The task that owns the machine: it waits for packets, commands and the clock, in the order that the machine asks for.
+//! The driver task, which owns the state machine. It passes packets, commands and timeouts to the
+//! state machine in the required order.
 
 mod commands;
 
@@ -25,16 +26,17 @@ use crate::swim::{DownReason, Event, Machine, NodeName, Notice, State, canonical
 use commands::Answer;
 pub(super) use commands::Command;
 
-/// Datagrams worked off before commands and timers get their turn.
+/// The maximum number of datagrams that are handled before commands and timers get a turn.
 const BATCH: usize = 64;
-/// Datagrams worked off before overdue timers run: as many as a socket's buffer holds after a pause.
+/// The maximum number of datagrams that are handled before overdue timers run. It covers a socket
+/// buffer that has filled up during a pause.
 const BATCH_BEFORE_TIMERS: usize = 4096;
-/// No datagram is longer.
+/// The maximum size of a datagram.
 const DATAGRAM_BYTES_MAX: usize = 65_536;
 /// How long to sleep when nothing is due.
 const IDLE: Duration = Duration::from_secs(3600);
 
-/// What the shell does by itself about partitions.
+/// The driver's components for sockets, streams, leases, rejoining and isolation warnings.
 pub(super) struct Conduct {
     pub(super) sockets: SocketsGuard,
     pub(super) rejoin: Rejoin,
@@ -84,7 +86,7 @@ impl<T: DatagramTransport> Shell<T> {
         }
     }
 
-    /// Until the member has left, or all handles are gone.
+    /// Runs until the member has left, the agent is shut down, or all handles are dropped.
     pub(super) async fn run(mut self, mut commands: mpsc::Receiver<Command>) {
         loop {
             self.flush();
@@ -113,7 +115,7 @@ impl<T: DatagramTransport> Shell<T> {
             }
             self.run_timers();
         }
-        // The sockets are closed before anybody is told, so that its address can be used again.
+        // Close the sockets before replying to callers, so that they can reuse the address.
         let leaving = std::mem::take(&mut self.leaving);
         drop(self.transport);
         drop(self.conduct.sockets);
@@ -124,7 +126,7 @@ impl<T: DatagramTransport> Shell<T> {
         }
     }
 
-    /// Packets first: what waits in the socket may refute what a timer is about to conclude.
+    /// Runs due timers, after handling the received packets, which may refute a suspicion.
     fn run_timers(&mut self) {
         if self
             .machine
@@ -136,7 +138,7 @@ impl<T: DatagramTransport> Shell<T> {
         }
     }
 
-    /// Says why this node finds no other, if that has lasted for long.
+    /// Logs why this node has found no other member, once that has lasted too long.
     fn look_around(&mut self) {
         let now = self.clock.now();
         if self.conduct.solitude.due().is_some_and(|due| due <= now)
@@ -173,7 +175,7 @@ impl<T: DatagramTransport> Shell<T> {
     fn take_in(&mut self, from: SocketAddr, length: usize) {
         let now = self.clock.now();
         let datagram = &self.buffer[..length.min(self.buffer.len())];
-        // The machine counts what it refuses, so its errors need no further notice here.
+        // The state machine counts rejected packets, so its errors are ignored here.
         let Some(sessions) = &mut self.sessions else {
             let _ = self.machine.handle_packet(now, from, datagram);
             self.tell_notices();
@@ -196,7 +198,7 @@ impl<T: DatagramTransport> Shell<T> {
 
     fn send(&mut self, to: SocketAddr, datagram: &[u8]) {
         if let Err(error) = self.transport.try_send_to(datagram, to) {
-            self.stats.send_errors += 1; // lost, as any datagram can be
+            self.stats.send_errors += 1; // Treated like any lost datagram.
             self.conduct.solitude.send_error = Some(format!("{error} (to {to})"));
         }
     }
@@ -218,7 +220,7 @@ impl<T: DatagramTransport> Shell<T> {
 
     fn tell_notices(&mut self) {
         while let Some(notice) = self.machine.poll_notice() {
-            let _ = self.notices.send(notice); // nobody may be listening
+            let _ = self.notices.send(notice); // There may be no subscribers.
         }
     }
 
@@ -237,14 +239,14 @@ impl<T: DatagramTransport> Shell<T> {
         }
         while let Some(call) = self.machine.poll_call() {
             if !self.transport.is_open(call.to) {
-                continue; // lost, as a datagram would be
+                continue; // Dropped, as a datagram would be.
             }
             let keyring = self.keyring();
             self.conduct.streams.call(call, keyring);
         }
     }
 
-    /// Brings the view up to date, then tells the subscribers.
+    /// Updates the shared view, then publishes the event to subscribers.
     fn tell(&mut self, event: Event) {
         match &event {
             Event::MemberJoined(info) | Event::MemberUpdated(info) => {
@@ -279,7 +281,7 @@ impl<T: DatagramTransport> Shell<T> {
             | Event::AnsweredByStreamAlone { .. } => {}
         }
         super::log::log(&event);
-        let _ = self.events.send(event); // nobody may be listening
+        let _ = self.events.send(event); // There may be no subscribers.
     }
 
     fn refresh(&mut self, name: &NodeName) {
@@ -292,7 +294,7 @@ impl<T: DatagramTransport> Shell<T> {
     fn rejoin_if_wanted(&mut self) {
         let is_wanted = match self.machine.state() {
             State::Down(DownReason::Policy) => self.conduct.rejoin == Rejoin::Automatically,
-            // It has never been in, and whoever kept it out is gone.
+            // This process never joined, and the process that kept it out is gone.
             _ => self.machine.is_kept_out(),
         };
         if is_wanted && let Ok(boot) = fresh_boot(self.machine.boot_seen()) {

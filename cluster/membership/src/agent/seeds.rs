@@ -1,12 +1,10 @@
-//! Where the cluster may be found: addresses, names, and files with both. What names and files stand for changes, so they are looked up again
-//! and again.
+//! Seeds: the addresses, host names and files through which a node finds the cluster.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `lookup` | what names and files stand for at the moment |
-//! | `aside` | threads for questions that may never be answered |
+//! The addresses behind names and files change, so `lookup` resolves them periodically. `aside`
+//! provides threads for lookups that may hang.
 //!
-//! What is not here: joining. The machine tries seeds for ever, as long as it knows no member at their address.
+//! Joining is the job of the state machine, which retries a seed for as long as it knows no member
+//! at that address.
 
 mod aside;
 mod lookup;
@@ -103,9 +101,9 @@ fn parse_list(text: &str) -> Result<Vec<Seed>, SeedError> {
         .collect()
 }
 
-/// What is on a line before a comment.
+/// Splits a line into entries, ignoring any comment.
 fn parts_of_line(line: &str) -> impl Iterator<Item = &str> {
-    // The last one stands at the beginning of each of several files that were joined.
+    // Concatenated files can have a byte order mark at the start of each part.
     let is_between = |c: char| c.is_whitespace() || ",\u{feff}".contains(c);
     line.split_once('#')
         .map_or(line, |(before, _)| before)

@@ -1,4 +1,4 @@
-//! A port that links share with conversations of membership: what arrives is told apart by its first bytes.
+//! A TCP port that links share with gossip streams. Connections are routed by their first bytes.
 
 use std::io;
 
@@ -7,23 +7,26 @@ use treewarden_base::env::net::TcpStream;
 
 use crate::datagram::GREETING;
 
-/// Where conversations of membership go.
+/// Routes the gossip streams on a shared port to the agent.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct SharedPort(mpsc::Sender<TcpStream>);
 
 impl SharedPort {
-    /// Hands conversations of membership on to this queue.
+    /// Creates a router that sends gossip streams to this queue.
     pub fn new(conversations: mpsc::Sender<TcpStream>) -> Self {
         Self(conversations)
     }
 
-    /// Looks at the first bytes, which both kinds of caller send at once and unasked, and takes nothing out. Returns a stream that is not for
-    /// membership.
+    /// Returns the stream unless it is a gossip stream.
+    ///
+    /// This peeks at the first bytes without consuming them. The clients of both protocols send
+    /// those bytes immediately.
     ///
     /// # Errors
     ///
-    /// When it was for membership and has been handed on, or dropped because too many wait; and what the operating system says.
+    /// Returns an error for a gossip stream, which has been passed to the agent, or dropped if the
+    /// queue is full. Also returns I/O errors.
     pub async fn sort(&self, stream: TcpStream) -> io::Result<TcpStream> {
         let mut first = [0; GREETING.len()];
         let length = stream.peek(&mut first).await?;

@@ -1,17 +1,19 @@
-//! Whether this node has found nobody for long, and why: what somebody on call has to read once, and finds in no event.
+//! Diagnoses why a node has not found any other member for a long time. No event reports that, so
+//! the reason is logged once for the operator.
 
 use std::time::Duration;
 
 use crate::agent::AgentStats;
 
-/// Tells once for each boot that finds nobody.
+/// Reports the reason once for each boot that finds no other member.
 #[derive(Debug)]
 pub(super) struct Solitude {
-    /// Since when, and what had been counted by then; `None`: others were found, or it has been told.
+    /// The start of the search, and the counters at that time. `None` once a member was found or
+    /// the reason was reported.
     since: Option<(Duration, AgentStats)>,
     patience: Duration,
     has_seeds: bool,
-    /// Why the latest datagram was not sent.
+    /// The most recent error from sending a datagram.
     pub(super) send_error: Option<String>,
 }
 
@@ -29,7 +31,7 @@ impl Solitude {
         self.since = Some((now, stats));
     }
 
-    /// This process did not run for a while, and looked for nobody.
+    /// Extends the deadline by the length of a pause, during which the process did not search.
     pub(super) fn pause(&mut self, late: Duration) {
         if let Some((since, _)) = &mut self.since {
             *since += late;
@@ -40,12 +42,12 @@ impl Solitude {
         self.since = None;
     }
 
-    /// When to [`look`](Self::look).
+    /// Returns when to call [`look`](Self::look).
     pub(super) fn due(&self) -> Option<Duration> {
         self.since.map(|(since, _)| since + self.patience)
     }
 
-    /// Why nobody was found, if that has lasted for long and was not told yet.
+    /// Returns why no member was found, if the deadline has passed and that was not yet reported.
     pub(super) fn look(&mut self, now: Duration, stats: AgentStats) -> Option<String> {
         if self.due()? > now {
             return None;
@@ -54,7 +56,8 @@ impl Solitude {
         self.reason(&before, &stats)
     }
 
-    /// The most telling of what was counted. `None`: nothing is wrong, because nobody was looked for.
+    /// Derives the most specific reason from the counters. Returns `None` if nothing is wrong,
+    /// because the node has no seeds and only waits to be contacted.
     fn reason(&self, before: &AgentStats, now: &AgentStats) -> Option<String> {
         let refused = |count: fn(&AgentStats) -> u64| count(now) - count(before);
         let reason = if refused(|stats| stats.refusals.unauthentic) > 0 {
@@ -83,7 +86,7 @@ mod tests {
     const PATIENCE: Duration = Duration::from_secs(30);
 
     #[test]
-    fn who_is_alone_for_long_learns_once_and_why() {
+    fn isolated_node_reports_the_reason_once() {
         let mut solitude = Solitude::new(PATIENCE, true);
         let mut stats = AgentStats::default();
         assert_eq!(solitude.look(PATIENCE / 2, stats), None, "too soon");
@@ -105,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_to_be_found_learns_only_of_what_is_refused() {
+    fn node_without_seeds_reports_only_rejected_datagrams() {
         let mut founder = Solitude::new(PATIENCE, false);
         assert_eq!(founder.look(PATIENCE, AgentStats::default()), None);
         founder.begin(PATIENCE, AgentStats::default());

@@ -1,9 +1,12 @@
-//! Conversations of membership over TCP: the machine's way out when datagrams do not get through.
+//! Gossip streams over TCP, the state machine's fallback when datagrams are lost.
 //!
-//! The two ends take turns. In a turn an end says packets, and an empty one to end it; the conversation is over when an end has nothing to
-//! say. What bounds it: [`CALLS_MAX`] and [`ANSWERED_MAX`] at a time, [`TURNS_MAX`] turns of [`PACKETS_MAX`] packets, packets no longer than
-//! datagrams, and a time limit. All packets are sealed with the keys of the datagrams; see [`SecureStream`]. What fails here is only counted: a
-//! member that cannot be reached in this way either is accused.
+//! The two ends take turns. In each turn, one end sends packets, followed by an empty packet. The
+//! stream ends when one end has nothing to send. At most [`CALLS_MAX`] outgoing and
+//! [`ANSWERED_MAX`] incoming streams are open at a time. Each is limited to [`TURNS_MAX`] turns of
+//! [`PACKETS_MAX`] packets, has a timeout, and carries packets no larger than datagrams.
+//!
+//! All packets are sealed with the same keys as datagrams. See [`SecureStream`]. Failures are only
+//! counted. A member that a stream cannot reach either becomes suspect.
 
 use std::io;
 use std::net::SocketAddr;
@@ -24,28 +27,29 @@ use crate::datagram::{
 };
 use crate::swim::{StreamCall, canonical};
 
-/// More conversations than this are not begun at a time.
+/// The maximum number of concurrent outgoing streams.
 const CALLS_MAX: usize = 16;
-/// More conversations than this are not answered at a time.
+/// The maximum number of concurrent incoming streams.
 const ANSWERED_MAX: usize = 32;
-/// An end that has said nothing new after so many turns has nothing to say.
+/// The maximum number of turns on one stream.
 const TURNS_MAX: usize = 16;
-/// Packets of one turn.
+/// The maximum number of packets in one turn.
 const PACKETS_MAX: usize = 64;
-/// How long an answered conversation may last.
+/// The timeout of an incoming stream.
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
-/// After an error of the listener.
+/// The delay before accepting again after an error of the listener.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Where conversations come from.
+/// The source of incoming gossip streams.
 #[doc(hidden)]
 #[derive(Debug)]
 pub enum Incoming {
-    /// Nowhere: this node is not called.
+    /// This node accepts no gossip streams.
     None,
-    /// A port of its own.
+    /// A dedicated listener.
     Listener(TcpListener),
-    /// A port that is shared with something else, which hands on what begins with [`GREETING`](crate::datagram::GREETING).
+    /// A shared port, whose owner forwards the connections that begin with
+    /// [`GREETING`](crate::datagram::GREETING).
     Handed(mpsc::Receiver<TcpStream>),
 }
 
@@ -69,17 +73,17 @@ impl Source {
     }
 }
 
-/// What all conversations of an agent share.
+/// The state that all gossip streams of an agent share.
 #[derive(Clone, Debug)]
 struct Terms {
     cluster: Arc<str>,
     packet_bytes_max: usize,
-    /// Weak, so that a conversation does not keep the agent alive.
+    /// Weak, so that a stream does not keep the agent alive.
     commands: mpsc::WeakSender<Command>,
     refused: Arc<AtomicU64>,
 }
 
-/// The conversations of an agent. They end when it is dropped.
+/// The gossip streams of an agent. They are closed when this is dropped.
 #[derive(Debug)]
 pub(super) struct Streams {
     terms: Terms,
@@ -126,7 +130,7 @@ impl Streams {
         self.listener.clone()
     }
 
-    /// Begins a conversation, unless too many are under way.
+    /// Opens an outgoing stream, unless too many are open.
     pub(super) fn call(&mut self, call: StreamCall, keyring: Option<Keyring>) {
         while self.tasks.try_join_next().is_some() {}
         let Ok(permit) = self.calls.clone().try_acquire_owned() else {
@@ -142,12 +146,12 @@ impl Streams {
         });
     }
 
-    /// How many could not be answered so far.
+    /// Returns the number of incoming streams that were rejected or failed.
     pub(super) fn refused(&self) -> u64 {
         self.terms.refused.load(Ordering::Relaxed)
     }
 
-    /// Ends all conversations and closes the port.
+    /// Closes all streams and the port.
     pub(super) async fn end(mut self) {
         self.tasks.shutdown().await;
     }
@@ -160,7 +164,7 @@ async fn answer_all(mut incoming: Source, terms: Terms) {
         while tasks.try_join_next().is_some() {}
         let Ok(permit) = permits.clone().try_acquire_owned() else {
             terms.refused.fetch_add(1, Ordering::Relaxed);
-            continue; // closed unheard; the caller has other ways
+            continue; // Close it unread. The peer still has its datagram probes.
         };
         let terms = terms.clone();
         tasks.spawn(async move {
@@ -173,7 +177,7 @@ async fn answer_all(mut incoming: Source, terms: Terms) {
     }
 }
 
-/// The caller's end.
+/// Runs the initiator's end of a stream.
 async fn place(call: StreamCall, keyring: Option<Keyring>, terms: &Terms) -> io::Result<()> {
     let mut stream = TcpStream::connect(call.to).await?;
     stream.set_nodelay(true)?;
@@ -194,7 +198,7 @@ async fn place(call: StreamCall, keyring: Option<Keyring>, terms: &Terms) -> io:
     Ok(())
 }
 
-/// The other one.
+/// Runs the responder's end of a stream.
 async fn answer(mut stream: TcpStream, terms: &Terms) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let from = canonical(stream.peer_addr()?);
@@ -260,7 +264,7 @@ async fn hear(
     ))
 }
 
-/// Hands what was heard to the machine, and returns what it says to that.
+/// Passes received packets to the state machine, and returns its response packets.
 async fn consult(
     terms: &Terms,
     from: SocketAddr,

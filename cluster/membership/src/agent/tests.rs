@@ -1,4 +1,4 @@
-//! What happens when clocks are wrong, or the machine was suspended. The clocks of a test are those of its thread.
+//! Tests of wrong clocks and suspended hosts. Clock skew applies only to the test's own thread.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -13,8 +13,10 @@ use crate::swim::{DownReason, Event, State};
 const LIMIT: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
-/// one key the two clusters would become one.
+/// Returns a key that is unique to the test's thread.
+///
+/// Members keep contacting the port of a departed member, and a concurrent test may reuse that
+/// port. With a shared key, the two clusters would merge.
 fn key() -> Key {
     let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
     let mut bytes = [1; 32];
@@ -32,7 +34,7 @@ fn any_port() -> SocketAddr {
     (Ipv4Addr::LOCALHOST, 0).into()
 }
 
-/// Whether `node` takes exactly this process for a member that works.
+/// Returns whether `node` sees the current boot of `other` as alive.
 fn knows(node: &AgentHandle, other: &AgentHandle) -> bool {
     let row = node.member(other.id().name.as_str());
     row.is_some_and(|row| row.id == other.id() && row.state == State::Alive)
@@ -49,7 +51,7 @@ async fn until_all_know_each_other(nodes: &[&AgentHandle]) {
     until_async("all know each other", async || all_know()).await;
 }
 
-/// Waits until a node has heard so many more packets.
+/// Waits until the node has received `packets` more packets.
 async fn hear(node: &AgentHandle, packets: u64) {
     let heard = async || node.stats().await.unwrap().membership.packets_received;
     let enough = heard().await + packets;
@@ -57,7 +59,7 @@ async fn hear(node: &AgentHandle, packets: u64) {
 }
 
 #[tokio::test]
-async fn a_node_whose_clock_was_ahead_is_back_above_the_identity_that_the_others_remember() {
+async fn node_whose_clock_was_ahead_restarts_with_a_greater_boot() {
     let a = start("a", any_port(), &[]).await;
     let b = start("b", any_port(), &[&a]).await;
     for (leaves, moves) in [(false, false), (true, false), (false, true)] {
@@ -76,7 +78,7 @@ async fn a_node_whose_clock_was_ahead_is_back_above_the_identity_that_the_others
         until_all_know_each_other(&[&a, &b, &c]).await;
         assert!(c.id().boot > before.boot, "leaves {leaves}, moves {moves}");
         c.leave().await.unwrap();
-        // What follows begins above it.
+        // The next iteration must start with a greater boot than this one.
         let is_known = |node: &AgentHandle| node.member("c").is_some_and(|row| row.state.is_down());
         until_async("its leave is known", async || is_known(&a) && is_known(&b)).await;
     }

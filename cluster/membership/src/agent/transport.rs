@@ -1,4 +1,4 @@
-//! The seam to the network.
+//! The trait through which the agent sends and receives datagrams.
 
 use std::future::Future;
 use std::io;
@@ -59,7 +59,7 @@ impl DatagramTransport for UdpSocket {
     fn try_send_to(&self, datagram: &[u8], to: SocketAddr) -> io::Result<usize> {
         let sent = UdpSocket::try_send_to(self, datagram, to);
         let is_refused = |error: &io::Error| error.kind() != io::ErrorKind::WouldBlock;
-        // Linux takes an IPv4 address for a socket of IPv6, other systems do not.
+        // Linux accepts an IPv4 destination on an IPv6 socket, but other systems do not.
         let is_form_wrong = to.is_ipv4()
             && sent.as_ref().is_err_and(is_refused)
             && UdpSocket::local_addr(self)?.is_ipv6();

@@ -1,4 +1,4 @@
-//! What readers see without asking the task.
+//! A copy of the membership view, which handles read without waiting for the driver task.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -16,12 +16,12 @@ pub(super) struct View {
     pub(super) me: NodeId,
     pub(super) my_state: State,
     pub(super) my_metadata: Metadata,
-    /// Tells that it is another one. No event does.
+    /// Signals a change of `my_metadata`, for which there is no event.
     pub(super) my_metadata_changed: watch::Sender<()>,
-    /// The greatest epoch of a singleton that this node has heard of.
+    /// The greatest singleton epoch that this node knows.
     pub(super) epoch_seen: u64,
     members: BTreeMap<NodeName, MemberInfo>,
-    /// The same, for who looks at some of the oldest alone.
+    /// An index of `members` by boot, for readers that need only the oldest members.
     by_age: BTreeSet<(BootUid, NodeName)>,
 }
 
@@ -38,7 +38,7 @@ impl View {
         }
     }
 
-    /// Believes this of a name from now on; `None`: nothing any more.
+    /// Sets the row of a name, or removes it if `row` is `None`.
     pub(super) fn set(&mut self, name: &NodeName, row: Option<MemberInfo>) {
         let boot = row.as_ref().map(|row| row.id.boot);
         let before = match row {
@@ -66,12 +66,12 @@ impl View {
         self.members.get(name)
     }
 
-    /// By name.
+    /// Iterates over the members, sorted by name.
     pub(super) fn members(&self) -> impl Iterator<Item = &MemberInfo> {
         self.members.values()
     }
 
-    /// The same, the smallest boot first.
+    /// Iterates over the members, smallest boot first.
     pub(super) fn by_age(&self) -> impl Iterator<Item = &MemberInfo> {
         let names = self.by_age.iter().map(|(_, name)| name);
         names.filter_map(|name| self.members.get(name))

@@ -1,4 +1,4 @@
-//! The key of a cluster in a file.
+//! Loading of cluster keys from a file.
 
 use std::{
     io,

@@ -1,4 +1,4 @@
-//! The group's keys: one to seal with, and all to open with.
+//! The cluster's keys: one encrypts outgoing datagrams, and all decrypt incoming ones.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ impl Key {
             id: 0,
             bytes,
         };
-        // A byte by which receivers find the key; it tells nothing about the rest of it.
+        // Receivers select the key by this byte, which reveals nothing else about the key.
         key.id = key.keystream([0xff; 24])[0];
         key
     }
@@ -32,7 +32,7 @@ impl Key {
     /// White space and a byte order mark around the digits are ignored, as they are in a key file.
     ///
     /// # Errors
-    /// [`KeyError`] for anything else.
+    /// Returns a [`KeyError`] if the text is not a valid key.
     pub fn from_hex(text: &str) -> Result<Self, KeyError> {
         let digits = treewarden_base::text::trim(text).as_bytes();
         if digits.len() != 64 {
@@ -67,13 +67,14 @@ impl Key {
             .collect()
     }
 
-    /// For deriving other keys. Secret.
+    /// Returns the raw key, for deriving other keys. Keep the result secret.
     #[doc(hidden)]
     pub fn to_bytes(&self) -> [u8; 32] {
         self.bytes
     }
 
-    /// The cipher as a pseudo-random function: 16 bytes that only holders of the key can compute from `input`.
+    /// Uses the cipher as a pseudo-random function. Only holders of the key can compute these 16
+    /// bytes from `input`.
     pub(super) fn keystream(&self, input: [u8; 24]) -> [u8; 16] {
         let sealed = self
             .cipher
@@ -181,14 +182,14 @@ impl Keyring {
         Ok(())
     }
 
-    /// All keys, the one that seals first.
+    /// Iterates over all keys, starting with the key for encrypting.
     #[doc(hidden)]
     pub fn sealing_first(&self) -> impl Iterator<Item = &Key> {
         let others = self.keys.iter().filter(|key| *key != self.sealing());
         std::iter::once(self.sealing()).chain(others)
     }
 
-    /// The key that seals.
+    /// Returns the key for encrypting.
     #[doc(hidden)]
     pub fn sealing(&self) -> &Key {
         &self.keys[self.in_use]

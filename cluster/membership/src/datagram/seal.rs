@@ -1,4 +1,4 @@
-//! One datagram: its bytes, and what they are bound to.
+//! The format, encryption and authenticated data of a single datagram.
 
 use chacha20poly1305::XNonce;
 use chacha20poly1305::aead::{Aead, Payload};
@@ -16,7 +16,7 @@ pub(super) const COOKIE_BYTES: usize = 16;
 /// The maximum number of bytes that sealing adds to a payload.
 pub const OVERHEAD_BYTES_MAX: usize = HEADER_BYTES + TAG_BYTES + COOKIE_BYTES;
 
-/// What a datagram is for.
+/// The type of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Hello,
@@ -33,12 +33,12 @@ impl Kind {
     }
 }
 
-/// The readable part, which is authenticated with the rest.
+/// The plaintext header, which is authenticated together with the payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Envelope {
     pub(super) kind: Kind,
     pub(super) sender: BootUid,
-    /// 0 when the sender does not know it.
+    /// The receiver's boot, or 0 if the sender does not know it.
     pub(super) receiver: BootUid,
     pub(super) sequence: u64,
 }
@@ -51,7 +51,8 @@ fn bound_to(cluster: &str, header: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Seals a payload. `random` must never repeat for one sequence number of one boot; it is 128 bits from the operating system.
+/// Seals a payload. `random` is 128 bits from the operating system, and must never repeat for the
+/// same boot and sequence number.
 pub(super) fn seal(
     keyring: &Keyring,
     cluster: &str,
@@ -81,7 +82,7 @@ pub(super) fn seal(
     out
 }
 
-/// Opens a datagram with whichever key fits.
+/// Opens a datagram, trying each key that has the ID in its header.
 pub(super) fn open(
     keyring: &Keyring,
     cluster: &str,

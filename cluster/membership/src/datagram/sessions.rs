@@ -1,4 +1,4 @@
-//! Sessions with other addresses: what is sealed for whom, and what is believed from whom.
+//! Per-address sessions: the handshake, address validation and replay protection.
 
 mod sent;
 
@@ -14,11 +14,12 @@ use crate::window::Window;
 use sent::Sent;
 use treewarden_base::env::HashMap;
 
-/// Payloads kept for an address until it has answered.
+/// The maximum number of payloads that are queued for an address during the handshake.
 const WAITING_MAX: usize = 2;
-/// Payload of a hello: as long as that of a challenge, so that the answer is never longer than the question.
+/// The payload size of a hello. It equals that of a challenge, which prevents amplification.
 const HELLO_BYTES: usize = COOKIE_BYTES + 8;
-/// A session that was silent for this long can be taken over by a smaller boot at once; before that, one has to answer a hello first.
+/// The idle time after which a smaller boot can take over a session immediately. Before that, the
+/// smaller boot must first answer a hello.
 const STALE_AFTER: Duration = Duration::from_secs(60);
 
 /// The reason why a datagram was rejected. It affected only the counters.
@@ -69,16 +70,18 @@ pub enum Opened {
     Answer(Vec<Vec<u8>>),
 }
 
-/// What is known of an address.
+/// The session state of one address.
 #[derive(Debug)]
 struct Peer {
-    /// The boot that answered there.
+    /// The boot that responded at this address.
     boot: Option<BootUid>,
-    /// Sent along until the peer has shown that it knows this node.
+    /// The peer's cookie, which is sent with each payload until the peer has shown that it knows
+    /// this node.
     cookie: Option<[u8; COOKIE_BYTES]>,
-    /// Present when the address is proven: what it has sent.
+    /// The sequence numbers that were received. It is present once the address is validated.
     received: Option<Window>,
-    /// Sequence number of the last datagram sent there; a challenge has to name a later one than the last challenge did.
+    /// The sequence number of the last datagram to this address. A challenge must echo a number
+    /// that is at most this, and greater than `challenged_last`.
     sent_last: u64,
     challenged_last: u64,
     waiting: VecDeque<Vec<u8>>,
@@ -244,8 +247,9 @@ impl SecureSessions {
                     ));
                 }
                 if self.may_be_recorded(now, from, envelope.sender) {
-                    // Unless it is, whoever is there answers this and thereby is as fresh as the answer: a process that was started again
-                    // while its clock was set back.
+                    // The proof may be a replay, or come from a process that restarted after its
+                    // clock was set back. Send a hello, whose response shows which boot is at the
+                    // address now.
                     let hello = (rest.len() + COOKIE_BYTES >= HELLO_BYTES)
                         .then(|| self.seal_as(from, Kind::Hello, BootUid(0), &[0; HELLO_BYTES]));
                     return Err((Refusal::Replayed, hello));
@@ -261,7 +265,7 @@ impl SecureSessions {
                     .filter(|peer| peer.boot == Some(envelope.sender));
                 let Some(window) = session.and_then(|peer| {
                     peer.heard_at = now;
-                    peer.cookie = None; // it knows this node: no need to prove it any longer
+                    peer.cookie = None; // The peer knows this node, so stop sending the proof.
                     peer.received.as_mut()
                 }) else {
                     return Err((
@@ -278,7 +282,8 @@ impl SecureSessions {
         }
     }
 
-    /// An earlier process at the same address is history, as a rule: its proofs were recorded.
+    /// Returns whether a proof may be a replay, because a greater boot was recently active at the
+    /// same address.
     fn may_be_recorded(&self, now: Duration, from: SocketAddr, sender: BootUid) -> bool {
         self.peers.get(&from).is_some_and(|peer| {
             let is_later = peer.boot.is_some_and(|boot| boot > sender);
@@ -286,7 +291,7 @@ impl SecureSessions {
         })
     }
 
-    /// A proof was right: the address belongs to that boot.
+    /// Records that the address belongs to the sender's boot, after a valid proof.
     fn admit(
         &mut self,
         now: Duration,
@@ -319,7 +324,7 @@ impl SecureSessions {
         Ok(())
     }
 
-    /// Somebody wants this node to prove its address.
+    /// Handles a challenge, which asks this node to prove its address.
     fn take_challenge(
         &mut self,
         now: Duration,
@@ -343,7 +348,8 @@ impl SecureSessions {
         peer.cookie = Some(*cookie);
         peer.heard_at = now;
         if peer.boot != Some(envelope.sender) || peer.received.is_none() {
-            // It has echoed what was sent to this address, so it is there, and as fresh as the echo.
+            // The peer echoed a number that was sent to this address, so it was there after that
+            // datagram was sent.
             peer.boot = Some(envelope.sender);
             peer.received = Some(Window::starting_with(envelope.sequence));
         }
@@ -366,7 +372,7 @@ impl SecureSessions {
         }
     }
 
-    /// Asks for a proof. Keeps nothing about the asker.
+    /// Creates a challenge that asks for a proof. No state is kept about the peer.
     fn challenge(&mut self, to: SocketAddr, asked: Envelope) -> Vec<u8> {
         let cookie = self.cookie_for(to, asked.sender);
         self.seal_as(
@@ -377,7 +383,7 @@ impl SecureSessions {
         )
     }
 
-    /// A challenge, unless it would be longer than what it answers.
+    /// Creates a challenge, unless it would be larger than the datagram that it responds to.
     fn challenge_in_proportion(
         &mut self,
         to: SocketAddr,
@@ -387,7 +393,8 @@ impl SecureSessions {
         (payload.len() >= HELLO_BYTES).then(|| self.challenge(to, asked))
     }
 
-    /// What only a node at `addr` can know, once it was sent there.
+    /// Computes the cookie for an address and boot. Only a node that receives datagrams at `addr`
+    /// can learn it.
     fn cookie_for(&self, addr: SocketAddr, boot: BootUid) -> [u8; COOKIE_BYTES] {
         let mut input = [0; 24];
         let ip = match addr.ip() {
@@ -429,7 +436,7 @@ impl SecureSessions {
         )
     }
 
-    /// Forgets the address that has been of no use for longest if there are too many.
+    /// Evicts the least recently used address, if `newcomer` would exceed the limit.
     fn make_room(&mut self, newcomer: SocketAddr, now: Duration) {
         if self.peers.len() < self.peers_max || self.peers.contains_key(&newcomer) {
             return;

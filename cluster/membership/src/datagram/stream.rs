@@ -1,4 +1,5 @@
-//! Packets sealed for one stream: the same keys as for datagrams, bound to this very conversation.
+//! Encryption of the packets on a gossip stream. It uses the same keys as datagrams, and binds each
+//! packet to its stream.
 //!
 //! ```text
 //! caller   -> answerer   "TWMS" version:u8 sealed:u8 nonce:[u8;16]
@@ -6,8 +7,9 @@
 //! both                   length:u16 key_id:u8 nonce:[u8;24] ciphertext tag:[u8;16]   (an empty packet ends a turn)
 //! ```
 //!
-//! Each packet is bound to the cluster's name, both nonces, the direction and its number. So nothing that was recorded can be said again, in
-//! another conversation or in this one, and nothing can be left out or moved. All integers are little-endian.
+//! Each packet is bound to the cluster's name, both nonces, the direction and its sequence number.
+//! A recorded packet therefore cannot be replayed on this or another stream, and packets cannot be
+//! omitted or reordered. All integers are little-endian.
 
 use std::fmt;
 
@@ -65,7 +67,7 @@ pub fn read_opening(
 
 /// One end of a gossip stream. It seals outgoing packets and opens incoming ones.
 pub struct SecureStream {
-    /// Absent where the network protects by itself.
+    /// `None` if gossip is sent in plaintext, on a network that is secured by other means.
     keyring: Option<Keyring>,
     bound_to: Vec<u8>,
     is_caller: bool,
@@ -190,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_end_says_the_other_hears_in_order() {
+    fn packets_round_trip_in_order() {
         let (mut caller, mut answerer) = ends(["c", "c"], [7, 7], 1);
         for number in 0..3u8 {
             let sealed = caller.seal(&[number; 5], [number; 24]);
@@ -202,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_packet_counts_once_in_its_place_in_its_own_conversation() {
+    fn replayed_reordered_or_reflected_packet_is_rejected() {
         let (mut caller, mut answerer) = ends(["c", "c"], [7, 7], 1);
         let [first, second] = [caller.seal(b"1", [1; 24]), caller.seal(b"2", [2; 24])];
         let refused = Err(Refusal::Unauthentic);
@@ -217,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn another_cluster_or_key_hears_nothing_and_no_change_passes() {
+    fn wrong_cluster_wrong_key_or_tampering_is_rejected() {
         for (clusters, keys) in [(["c", "d"], [7, 7]), (["c", "c"], [7, 8])] {
             let (mut caller, mut answerer) = ends(clusters, keys, 1);
             let sealed = caller.seal(b"1", [1; 24]);

@@ -1,4 +1,5 @@
-//! Whoever stays unreachable goes down. Both sides of a partition do that to each other: only for work where that is harmless.
+//! The policy that declares members down if they stay unreachable. Both sides of a partition do
+//! that to each other, so use it only where a split brain is harmless.
 
 use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 

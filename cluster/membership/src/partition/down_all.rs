@@ -1,4 +1,5 @@
-//! Everybody who sees a partition yields: for work that must rather stop than be done twice, with something outside that starts it again.
+//! The policy in which every member that sees a partition goes down. It suits work that should stop
+//! rather than run twice, and that an external system restarts.
 
 use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 

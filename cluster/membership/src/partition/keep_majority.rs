@@ -1,12 +1,13 @@
-//! The side with more members stays, the other downs itself. The default.
+//! The default policy: the side with more members survives, and the other side goes down.
 //!
-//! The majority is one of the *current view*: members that went down before no longer count, so a cluster can shrink step by step. A
-//! member counts for this side only if it was heard from after the last change: after a split the lost members are found one after
-//! another, and one that is not found yet must not lend its vote. It counts over gossip, and is best effort: where two sides disagree on
-//! who is a member at all, both may believe to be the greater.
+//! The majority refers to the *current view*. Members that are already down do not count, so a
+//! cluster can shrink step by step. A member counts for this side only if it has responded since
+//! the last change, because lost members are detected one at a time, and an undetected one must not
+//! vote. The count relies on gossip, and is best effort. If two sides disagree about who is a
+//! member, both may conclude that they are the majority.
 //!
-//! On an even split the side with the smallest boot (the oldest process) stays; Pekko takes the lowest address. Two nodes have no
-//! majority, whichever of them is lost, so there has to be said what is wanted.
+//! In an even split, the side with the smallest boot (the oldest process) survives. Pekko uses the
+//! lowest address instead. With two nodes, neither has a majority, so `OfTwo` selects the behavior.
 
 use std::cmp::Ordering;
 
@@ -81,7 +82,7 @@ impl PartitionPolicy for KeepMajority {
     }
 }
 
-/// The rule itself. A verdict is given as soon as no silent member could change it.
+/// Applies the majority rule. It decides as soon as no silent member could change the result.
 pub(super) fn majority(votes: &Tally<'_>) -> Verdict {
     let if_all_silent_are_lost = votes.proven().cmp(&(votes.silent() + votes.lost()));
     let if_none_is = (votes.proven() + votes.silent()).cmp(&votes.lost());
@@ -90,7 +91,7 @@ pub(super) fn majority(votes: &Tally<'_>) -> Verdict {
         (Ordering::Equal, _, Some(Whereabouts::Here)) => Verdict::DownUnreachable,
         (_, Ordering::Less, _) => Verdict::DownMyself,
         (_, Ordering::Equal, Some(Whereabouts::Lost)) => Verdict::DownMyself,
-        // Nobody with a vote is lost, or anywhere.
+        // This side and the lost side both have no voting members.
         (_, Ordering::Equal, None) => Verdict::DownUnreachable,
         (Ordering::Less | Ordering::Equal, _, _) if votes.silent() > 0 => Verdict::Ask,
         _ => Verdict::DownMyself,

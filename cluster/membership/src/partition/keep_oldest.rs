@@ -1,7 +1,9 @@
-//! The side with the oldest process stays. For clusters whose singletons live there anyway: they need not move in a partition.
+//! The policy that keeps the side with the oldest process. Singletons that run on that process do
+//! not have to move during a partition.
 //!
-//! When the oldest is alone on its side, the others stay: otherwise its crash, which nobody can tell from a partition, would end the whole
-//! cluster. As in Pekko (`down-if-alone`), this can be switched off.
+//! If the oldest process is alone on its side, the other side survives. Otherwise its crash, which
+//! is indistinguishable from a partition, would stop the whole cluster. As in Pekko
+//! (`down-if-alone`), this rule can be disabled.
 
 use super::tally::{Tally, Whereabouts};
 use super::{PartitionPolicy, StabilityWindow, Verdict, View};
@@ -54,7 +56,7 @@ impl PartitionPolicy for KeepOldest {
             Some(Whereabouts::Here) if !self.yields_if_alone => Verdict::DownUnreachable,
             Some(Whereabouts::Lost) if !self.yields_if_alone => Verdict::DownMyself,
             Some(Whereabouts::Here) => match (proven, silent, lost) {
-                // Of two nodes the older stays: the younger is as alone as it is.
+                // With two nodes, both are alone, so the older one survives.
                 (1, 0, 0 | 1) => Verdict::DownUnreachable,
                 (1, 0, _) => Verdict::DownMyself,
                 (1, _, _) => Verdict::Ask,

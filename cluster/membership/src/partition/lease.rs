@@ -1,4 +1,5 @@
-//! The seam to a third party that decides which side stays, and [`SideLease`], which lets any [lease](treewarden_base::lease) decide.
+//! The trait for an external arbiter that decides which side survives, and [`SideLease`], which
+//! adapts any [lease](treewarden_base::lease) to it.
 
 use std::fmt::Debug;
 use std::future::Future;
@@ -87,7 +88,7 @@ mod tests {
     use super::*;
     use crate::swim::{BootUid, NodeName};
 
-    /// Grants a lease to whoever asks first, for ever.
+    /// Grants the lease permanently to the first owner that requests it.
     #[derive(Debug, Default)]
     struct First(Mutex<Option<String>>);
 

@@ -1,5 +1,5 @@
-//! A third party decides: the side that gets the lease stays. The majority asks at once, a minority later, so that the greater side gets it
-//! if it is alive at all.
+//! The policy in which the side that acquires an external lease survives. The majority requests the
+//! lease first and a minority later, so that the majority gets it if it is alive.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use super::keep_majority::majority;
 use super::tally::Tally;
 use super::{LeaseAnswer, PartitionPolicy, StabilityWindow, Verdict, View};
 
-/// How many times as long as the view had to be stable a minority waits for, by default, before it asks.
+/// The default additional delay before a minority requests the lease.
 const MINORITY_WAITS_DEFAULT: Duration = Duration::from_secs(2);
 
 /// A policy that keeps the side that acquires a lease.
@@ -56,7 +56,7 @@ impl PartitionPolicy for LeaseMajority {
         }
         match majority(&Tally::of(view, self.role.as_deref())) {
             Verdict::DownUnreachable => Verdict::AskLease,
-            // A minority, or who cannot know: it waits, and then asks all the same.
+            // This side is a minority, or cannot tell. It requests the lease after a delay.
             _ => {
                 let stable_after = self.stability.stable_after(view.len());
                 let asks_after = stable_after.saturating_add(self.minority_waits);

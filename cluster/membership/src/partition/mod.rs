@@ -58,7 +58,8 @@ pub use stability::{OnFlapping, StabilityWindow};
 pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
 
-/// The earlier name of [`OnFlapping`]. It is no deprecated type alias, because variants can't be imported through one.
+/// The old name of [`OnFlapping`]. It is a re-export, because variants cannot be imported through a
+/// deprecated type alias.
 #[doc(hidden)]
 pub use self::stability::OnFlapping as Restless;
 

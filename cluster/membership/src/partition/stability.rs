@@ -1,19 +1,25 @@
-//! When a view counts as settled: after a split the lost members are found one after another, and a verdict on half the news would be a
-//! different one on each side.
+//! The wait for a stable view. After a partition, lost members are detected one at a time, and
+//! verdicts on incomplete views could conflict between the sides.
 
 use std::time::Duration;
 
 use super::{Verdict, View};
 
-/// How many times as long as a view has to be stable can a flapping one put off the verdict.
+/// The longest that a flapping view can delay the verdict, as a multiple of the stability window.
 const FLAPPING_FACTOR: u32 = 4;
 
-/// How many times as long as others a member waits that met one of the unreachable as lost already. Those who witnessed the loss have decided by
-/// then, or have yielded and come back; and a process that was counted on the other side before it started again on this one is missed there.
+/// The factor by which a member waits longer if an unreachable member was already lost when it
+/// became known.
+///
+/// By then, the members that observed the loss have decided, or have gone down and rejoined. If the
+/// process was counted on the other side before it restarted on this one, that side has also
+/// detected its absence.
 const NEWCOMER_FACTOR: u32 = 4;
 
-/// Where the hosts of all lost members say that the processes are gone, the view has to be stable for this part of the time. There is no other
-/// side then that is found out about bit by bit; what is left is time for the others to see the same, whose votes are asked for anyway.
+/// The divisor of the stability window if the hosts of all lost members refuse connections.
+///
+/// Those processes are gone, so there is no other side to detect gradually. The remaining time lets
+/// the other members reach the same view, which the vote checks anyway.
 const REFUSED_DIVISOR: u32 = 20;
 
 /// What a policy does with a view that never becomes stable.
@@ -62,7 +68,8 @@ impl StabilityWindow {
             .unwrap_or(Duration::MAX)
     }
 
-    /// What to do instead of deciding, if it is not yet time to decide.
+    /// Returns the verdict that takes precedence while the view is unstable, or `None` if the
+    /// policy can decide.
     pub(super) fn instead(&self, view: &View) -> Option<Verdict> {
         let mut stable_after = self.stable_after(view.len());
         if view.unreachable.iter().all(|lost| lost.refused) {

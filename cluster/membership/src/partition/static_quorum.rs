@@ -1,11 +1,13 @@
-//! A side with at least so many members stays, every other downs itself.
+//! The policy in which a side with at least `size` members survives, and all other sides go down.
 //!
-//! Of at most `2 * size - 1` members no two sides can both have `size`. With more members they could, so then nobody stays (as in Pekko): a
-//! cluster that is to grow beyond that needs a greater quorum first.
+//! With at most `2 * size - 1` members, two sides cannot both have a quorum. With more members they
+//! could, so then no side survives (as in Pekko). Increase the quorum before the cluster grows
+//! beyond that size.
 //!
-//! Exclusive as long as a member is heard by one side at a time. Where a member is in touch with two sides that cannot reach each other,
-//! indirect probes keep all of them together; the verdict is terminal and travels, so a side that would go on nevertheless is ended by the
-//! first member that has heard of it.
+//! At most one side survives, as long as each member is in contact with one side at a time. If a
+//! member is in contact with two sides that cannot reach each other, indirect probes keep them all
+//! together. A verdict is final and is gossiped, so a side that continues anyway is stopped by the
+//! first member that has received the verdict.
 
 use std::cmp::Ordering;
 

@@ -1,20 +1,20 @@
-//! Counting votes, once for all policies that count.
+//! Vote counting, shared by the policies.
 
 use super::{Peer, View};
 use crate::swim::{BootUid, NodeId};
 
-/// The votes of a view. A newcomer has none; with a role, whoever lacks it has none.
+/// The votes in a view. Newcomers do not vote. If a role is set, only members with that role vote.
 #[derive(Debug)]
 pub(super) struct Tally<'v> {
-    /// Surely on this side.
+    /// Members that are confirmed to be on this side.
     proven: Vec<&'v NodeId>,
-    /// On this side, unless they are lost and not found out yet.
+    /// Members that are on this side, unless they are lost but not yet detected.
     silent: Vec<&'v NodeId>,
-    /// On the other side, or dead.
+    /// Members that are on the other side, or dead.
     lost: Vec<&'v NodeId>,
 }
 
-/// By age: a smaller boot is an older process. Boots of two nodes may be equal, so the name decides last.
+/// Orders members by age: a smaller boot is an older process. The name breaks ties.
 type Age<'v> = (BootUid, &'v NodeId);
 
 impl<'v> Tally<'v> {
@@ -48,7 +48,7 @@ impl<'v> Tally<'v> {
         self.proven() + self.silent() + self.lost()
     }
 
-    /// Where the oldest of all is.
+    /// Returns the location of the oldest voting member.
     pub(super) fn eldest(&self) -> Option<Whereabouts> {
         let eldest = |ids: &[&'v NodeId]| ids.iter().map(|id| -> Age<'v> { (id.boot, id) }).min();
         [
@@ -63,12 +63,12 @@ impl<'v> Tally<'v> {
     }
 }
 
-/// Where a member is, seen from the one that decides.
+/// The location of a member, as seen by the deciding member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Whereabouts {
-    /// Surely on this side.
+    /// Confirmed to be on this side.
     Here,
-    /// Nobody knows.
+    /// Unknown, because the member has not confirmed the view.
     Silent,
     /// On the other side, or dead.
     Lost,

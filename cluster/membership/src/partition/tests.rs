@@ -1,5 +1,5 @@
-//! The decisions as tables. The model is Pekko's `SplitBrainResolverSpec`: a cluster falls apart in some way, and each policy is asked on
-//! each side.
+//! Table tests of the policies, modeled on Pekko's `SplitBrainResolverSpec`. Each row splits a
+//! cluster, and consults the policy on each side.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -41,7 +41,7 @@ fn peers(boots: &[u64]) -> Vec<Peer> {
     boots.iter().copied().map(peer).collect()
 }
 
-/// The unreachable ones are so for as long as the view is stable.
+/// Builds a view whose unreachable members have been unreachable for `stable_for`.
 fn view(reachable: &[u64], silent: &[u64], unreachable: &[u64], stable_for: Duration) -> View {
     let lost = |boot: &u64| Unreachable {
         peer: peer(*boot),
@@ -59,7 +59,7 @@ fn view(reachable: &[u64], silent: &[u64], unreachable: &[u64], stable_for: Dura
     }
 }
 
-/// `1 2 | 3`: the boots of each side.
+/// Parses a split such as `1 2 | 3` into the boots of each side.
 fn sides(split: &str) -> Vec<Vec<u64>> {
     let boots = |side: &str| {
         side.split_whitespace()
@@ -69,7 +69,7 @@ fn sides(split: &str) -> Vec<Vec<u64>> {
     split.split('|').map(boots).collect()
 }
 
-/// What each side of a split does.
+/// Returns the verdict of each side of a split.
 fn outcomes(policy: &dyn PartitionPolicy, split: &str) -> String {
     let sides = sides(split);
     let outcome = |here: &Vec<u64>| {
@@ -105,13 +105,13 @@ fn keep_majority() {
             ("1 2 | 3", "stay | yield"),
             ("1 | 2 3", "yield | stay"),
             ("1 2 3 | 4 5", "stay | yield"),
-            // An even split: the side with the oldest.
+            // In an even split, the side with the oldest process survives.
             ("1 4 | 2 3", "stay | yield"),
             ("2 3 | 1 4", "yield | stay"),
             // No side has more than half.
             ("1 2 | 3 4 | 5", "yield | yield | yield"),
             ("1 2 | 3 | 4", "stay | yield | yield"),
-            // Of two nodes somebody else has to decide.
+            // With two nodes, an operator must decide.
             ("1 | 2", "undecided | undecided"),
         ],
     );
@@ -142,7 +142,7 @@ fn keep_majority_of_a_role_counts_only_those_who_have_it() {
         &[
             ("1 3 | 2 4 5", "stay | yield"),
             ("1 2 4 6 | 3 5", "yield | stay"),
-            // One side has none of them, and nothing is lost for the other.
+            // One side has no member with the role, so the other side loses no votes.
             ("1 3 | 2 4", "stay | yield"),
         ],
     );
@@ -159,7 +159,7 @@ fn static_quorum() {
             ("1 2 3 | 4", "stay | yield"),
             ("1 2 | 3 4", "yield | yield"),
             ("1 2 | 3", "yield | yield"),
-            // More members than one quorum can rule: nobody stays.
+            // Two quorums would fit into the cluster, so no side survives.
             ("1 2 3 4 | 5 6", "yield | yield"),
         ],
     );
@@ -206,7 +206,7 @@ fn down_all_and_down_after() {
 }
 
 #[test]
-fn lease_majority_asks_for_the_lease_the_minority_later_and_does_what_was_answered() {
+fn lease_majority_delays_the_minority_and_obeys_the_lease() {
     let policy = LeaseMajority::new(STABLE_AFTER);
     check(
         &policy,
@@ -230,7 +230,7 @@ fn lease_majority_asks_for_the_lease_the_minority_later_and_does_what_was_answer
 }
 
 #[test]
-fn a_member_that_was_not_heard_from_lends_no_vote() {
+fn silent_member_does_not_vote() {
     let majority = KeepMajority::new(STABLE_AFTER);
     let quorum = StaticQuorum::new(3, STABLE_AFTER);
     let oldest = KeepOldest::new(STABLE_AFTER);
@@ -270,7 +270,7 @@ fn a_member_that_was_not_heard_from_lends_no_vote() {
 }
 
 #[test]
-fn who_joined_after_the_first_loss_has_no_vote() {
+fn member_that_joined_after_the_first_loss_does_not_vote() {
     let mut split = view(&[1, 2], &[], &[3, 4, 5], STABLE_AFTER);
     split.newcomers = peers(&[6, 7]);
     for policy in [
@@ -282,7 +282,7 @@ fn who_joined_after_the_first_loss_has_no_vote() {
 }
 
 #[test]
-fn who_met_the_lost_as_lost_leaves_the_decision_to_others_for_four_times_as_long() {
+fn member_that_did_not_see_the_loss_waits_four_times_as_long() {
     for policy in [
         &KeepMajority::new(STABLE_AFTER) as &dyn PartitionPolicy,
         &StaticQuorum::new(2, STABLE_AFTER),
@@ -301,7 +301,7 @@ fn who_met_the_lost_as_lost_leaves_the_decision_to_others_for_four_times_as_long
 }
 
 #[test]
-fn every_policy_waits_until_the_view_has_settled_longer_in_greater_clusters() {
+fn stability_window_grows_with_the_cluster_in_every_policy() {
     let policies: [&dyn PartitionPolicy; 6] = [
         &KeepMajority::new(STABLE_AFTER),
         &StaticQuorum::new(600, STABLE_AFTER),
@@ -326,7 +326,7 @@ fn every_policy_waits_until_the_view_has_settled_longer_in_greater_clusters() {
 }
 
 #[test]
-fn members_whose_hosts_say_that_they_are_gone_are_waited_for_a_twentieth_of_the_time() {
+fn refused_connections_cut_the_stability_window_to_a_twentieth() {
     let policy = KeepMajority::new(STABLE_AFTER);
     let decide = |stable_for_ms, refused: [bool; 2]| {
         let stable_for = Duration::from_millis(stable_for_ms);
@@ -339,12 +339,12 @@ fn members_whose_hosts_say_that_they_are_gone_are_waited_for_a_twentieth_of_the_
     let soon = Duration::from_millis(50);
     assert_eq!(decide(200, [true, true]), Verdict::WaitFor(soon));
     assert_eq!(decide(250, [true, true]), Verdict::DownUnreachable);
-    // One that only does not answer may be on the other side of a split.
+    // A member that is merely silent may be on the other side of a partition.
     assert_eq!(word(decide(250, [true, false])), "wait");
 }
 
 #[test]
-fn a_view_that_never_settles_is_decided_upon_in_the_end_or_ends_all_by_choice() {
+fn flapping_view_is_eventually_decided_or_downs_all() {
     let down_all = StabilityWindow {
         restless: OnFlapping::DownAll,
         ..StabilityWindow::new(STABLE_AFTER)
@@ -365,9 +365,9 @@ fn a_view_that_never_settles_is_decided_upon_in_the_end_or_ends_all_by_choice() 
     }
 }
 
-/// Every way in which seven members can fall into two sides, one of them, or the members of both, perhaps not heard from.
+/// Checks every split of up to seven members into two sides, with some members silent on each.
 #[test]
-fn no_two_sides_of_any_split_stay_under_a_policy_that_chooses_one() {
+fn exclusive_policy_never_keeps_both_sides_of_a_split() {
     let policies: [&dyn PartitionPolicy; 3] = [
         &KeepMajority::new(STABLE_AFTER),
         &StaticQuorum::new(4, STABLE_AFTER),
@@ -397,7 +397,7 @@ fn no_two_sides_of_any_split_stay_under_a_policy_that_chooses_one() {
 }
 
 #[test]
-fn who_is_to_wait_for_ever_never_decides() {
+fn policy_with_an_infinite_wait_never_decides() {
     let never = Duration::MAX;
     let policies: [Box<dyn PartitionPolicy>; 4] = [
         Box::new(KeepMajority::new(never)),
@@ -418,7 +418,7 @@ fn who_is_to_wait_for_ever_never_decides() {
 }
 
 #[test]
-fn a_quorum_that_there_can_never_be_is_not_had() {
+fn unattainable_quorum_downs_every_side() {
     check(
         &StaticQuorum::new(usize::MAX, STABLE_AFTER),
         &[("1 2 | 3", "yield | yield")],

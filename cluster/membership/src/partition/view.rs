@@ -1,4 +1,4 @@
-//! What a policy sees: one member's view, sorted by what each of the others is good for.
+//! The input of a policy: one member's view, with the members grouped by their role in the vote.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,7 +64,7 @@ impl View {
         self.len() == 0
     }
 
-    /// For how long the first of the unreachable has been lost.
+    /// Returns the longest time for which any member has been unreachable.
     pub(super) fn longest_unreachable(&self) -> Duration {
         let durations = self.unreachable.iter().map(|lost| lost.for_duration);
         durations.max().unwrap_or_default()

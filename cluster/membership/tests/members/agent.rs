@@ -1,5 +1,5 @@
-//! Agents on real sockets of the loopback interface. Waits end as soon as what they wait for is there; their limits are generous because
-//! machines are busy.
+//! Tests of agents on real loopback sockets. Each wait ends as soon as its condition holds, and the
+//! timeouts are generous to allow for busy machines.
 
 use std::future::Future;
 use std::io;
@@ -80,7 +80,7 @@ async fn until_counted(
     );
 }
 
-/// The first event that `select` picks something from.
+/// Waits for the first event for which `select` returns a value, and returns that value.
 async fn first<R>(events: &mut Events, select: impl Fn(Event) -> Option<R>) -> R {
     let wait = async {
         loop {
@@ -103,7 +103,7 @@ async fn three_nodes_find_each_other_through_one_seed() {
 }
 
 #[tokio::test]
-async fn a_node_that_ends_without_a_word_is_found_unreachable_and_then_down() {
+async fn crashed_node_becomes_unreachable_and_then_down() {
     let [a, b, c] = three().await;
     let mut events = a.subscribe();
     c.shutdown().await;
@@ -346,7 +346,7 @@ impl Resolver for Headless {
 }
 
 #[tokio::test]
-async fn a_name_that_stands_for_many_addresses_is_resolved_until_one_answers() {
+async fn seed_name_is_resolved_again_until_an_address_responds() {
     let service = Arc::new(Headless::default());
     let mut named = config("b", &[]);
     named.seeds = vec!["nodes.svc:7946".parse().unwrap()];
@@ -438,7 +438,7 @@ async fn dropping_the_last_handle_ends_the_agent() {
     assert!(UdpSocket::bind(addr).await.is_ok(), "its port is free");
 }
 
-/// A socket whose datagrams something on the way begins to drop, in both directions.
+/// A socket that drops datagrams in both directions while the flag is set.
 struct Muffled(UdpSocket, Arc<AtomicBool>);
 
 impl DatagramTransport for Muffled {
@@ -471,7 +471,7 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
     let a = start(config("a", &[])).await;
     let b = start(config("b", &[&a])).await;
     let muffled = Arc::new(AtomicBool::new(false));
-    // A port that is free for datagrams may be taken for streams.
+    // A port that is free for UDP may be in use for TCP.
     let (socket, listener) = loop {
         let socket = UdpSocket::bind(any_port()).await.unwrap();
         match TcpListener::bind(socket.local_addr().unwrap()).await {
@@ -499,7 +499,7 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
         }
         assert!(node.stats().await.unwrap().membership.stream_answers >= 10);
     }
-    // News reach it, too.
+    // Updates also reach the node.
     let metadata = Metadata {
         zone: "z".into(),
         ..Metadata::default()
@@ -513,7 +513,7 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
 }
 
 #[tokio::test]
-async fn strangers_are_not_spoken_with_over_tcp() {
+async fn unauthenticated_tcp_stream_is_rejected() {
     let a = start(config("a", &[])).await;
     for words in [
         [&opening(true, &[1; NONCE_BYTES])[..], &[255; 64]].concat(), // a length that is out of bounds

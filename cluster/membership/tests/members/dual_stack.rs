@@ -1,4 +1,5 @@
-//! Nodes whose sockets, announced addresses and peers are of different kinds find each other by datagrams.
+//! Tests that nodes find each other over UDP when their sockets, advertised addresses and peers use
+//! different address families.
 
 use std::net::{SocketAddr, UdpSocket};
 
@@ -29,7 +30,7 @@ fn is_alive(node: &AgentHandle, name: &str) -> bool {
 #[tokio::test]
 async fn a_node_is_found_whatever_it_listens_at_and_announces() {
     let table = [
-        // The first listens at, the second listens at, and is announced as.
+        // Columns: the first node's bind address, the second's, and its advertised address.
         ("127.0.0.1:0", "[::]:0", Some("127.0.0.1:0")),
         ("127.0.0.1:0", "[::ffff:127.0.0.1]:0", None),
         ("127.0.0.1:0", "0.0.0.0:0", Some("127.0.0.1:0")),
@@ -65,7 +66,7 @@ async fn assert_in_contact(a: AgentHandle, b: AgentHandle, case: String) {
     })
     .await;
     for stats in both().await {
-        // A few are refused while the two get acquainted.
+        // A few datagrams are rejected during the handshake.
         assert!(stats.refusals.unproven < 15, "{case}: {stats:?}");
         assert_eq!(stats.send_errors, 0, "{case}");
     }

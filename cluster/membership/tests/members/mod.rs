@@ -1,4 +1,4 @@
-//! What members find out about each other, over real sockets on loopback. Each test's name is the promise.
+//! Tests of membership guarantees, over real loopback sockets.
 
 mod agent;
 mod dual_stack;
@@ -10,8 +10,10 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use treewarden_membership::datagram::Key;
 
-/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
-/// one key the two clusters would become one.
+/// Returns a key that is unique to the test's thread.
+///
+/// Members keep contacting the port of a departed member, and a concurrent test may reuse that
+/// port. With a shared key, the two clusters would merge.
 fn key(byte: u8) -> Key {
     let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
     let mut bytes = [byte; 32];

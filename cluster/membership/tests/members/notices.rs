@@ -49,7 +49,7 @@ async fn next(notices: &mut Notices) -> Notice {
 }
 
 #[tokio::test]
-async fn a_notice_arrives_once_at_every_other_node_and_old_ones_hear_none_and_stay() {
+async fn notice_reaches_each_node_once_and_skips_old_versions() {
     let a = start(config("a", &[])).await;
     let b = start(config("b", &[&a])).await;
     let mut old = config("c", &[&a]);
@@ -104,7 +104,7 @@ async fn a_notice_that_is_too_large_is_refused_with_its_size() {
 }
 
 #[tokio::test]
-async fn a_subscriber_that_sleeps_misses_notices_and_knows_how_many_and_holds_nobody_up() {
+async fn slow_subscriber_counts_missed_notices_and_blocks_no_other() {
     let a = start(config("a", &[])).await;
     let mut narrow = config("b", &[&a]);
     narrow.events_waiting_max = 16;

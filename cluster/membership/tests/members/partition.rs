@@ -39,7 +39,7 @@ async fn next<R>(events: &mut Events, select: impl Fn(Event) -> Option<R>) -> R 
         .expect("waited in vain for an event")
 }
 
-/// Two agents that know each other: the settings of the first, and what is done to those of both.
+/// Starts two agents, with `change` applied to both configurations, and waits until they meet.
 async fn two(change: impl Fn(&mut AgentConfig)) -> (AgentHandle, AgentHandle) {
     let mut first = config("a", &[]);
     change(&mut first);
@@ -63,7 +63,7 @@ fn down(event: Event) -> Option<(NodeId, DownReason)> {
 }
 
 #[tokio::test]
-async fn of_two_nodes_the_survivor_asks_an_operator_unless_it_was_said_who_stays() {
+async fn two_node_split_needs_an_operator_unless_of_two_is_set() {
     let (a, b) = two(|_| {}).await;
     let mut events = a.subscribe();
     b.shutdown().await;
@@ -88,7 +88,7 @@ async fn of_two_nodes_the_survivor_asks_an_operator_unless_it_was_said_who_stays
 }
 
 #[tokio::test]
-async fn a_policy_that_waits_for_ever_leaves_the_unreachable_as_they_are() {
+async fn infinite_stability_window_leaves_members_unreachable() {
     let (a, b) = two(|config| config.policy = Box::new(DownAfter::new(Duration::MAX))).await;
     let mut events = a.subscribe();
     b.shutdown().await;
@@ -117,7 +117,7 @@ impl Lease for Registrar {
 }
 
 #[tokio::test]
-async fn who_gets_the_lease_goes_on_and_who_does_not_or_hears_nothing_yields() {
+async fn side_survives_only_if_the_lease_is_granted_in_time() {
     let check = async |answer, goes_on: bool| {
         let (a, b) = two(|config| {
             config.policy = Box::new(
@@ -144,7 +144,7 @@ async fn who_gets_the_lease_goes_on_and_who_does_not_or_hears_nothing_yields() {
     );
 }
 
-/// Panics, as an implementation does that takes its database for granted.
+/// A lease that panics, like an implementation that assumes its database is always available.
 #[derive(Debug)]
 struct Broken;
 
@@ -175,9 +175,9 @@ async fn a_policy_that_needs_a_lease_does_not_start_without_one() {
     assert!(matches!(error, AgentError::LeaseNeeded), "{error}");
 }
 
-/// The policies and singletons that go by age take the smaller boot for the older process.
+/// Policies and singletons that select by age treat the smaller boot as the older process.
 #[tokio::test]
-async fn of_processes_that_start_right_after_each_other_the_first_is_the_older() {
+async fn boots_increase_for_agents_started_in_quick_succession() {
     let mut agents = Vec::new();
     for _ in 0..50 {
         agents.push(Agent::start(config("a", &[])).await.expect("it starts"));

@@ -1,4 +1,4 @@
-//! Which addresses a lone member tries, after those that its seeds stand for have changed again and again.
+//! Tests which addresses a lone member tries after its seeds have changed many times.
 
 use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
@@ -26,7 +26,7 @@ fn addr(number: u16) -> SocketAddr {
     ([10, 0, high, low], 7946).into()
 }
 
-/// Whom it sends something until then.
+/// Runs the state machine until `until`, and returns the addresses that it sent to.
 fn tried(machine: &mut Machine, until: Duration) -> BTreeSet<SocketAddr> {
     let mut tried = BTreeSet::new();
     while let Some(due) = machine.poll_timeout().filter(|due| *due <= until) {
@@ -39,7 +39,7 @@ fn tried(machine: &mut Machine, until: Duration) -> BTreeSet<SocketAddr> {
 }
 
 #[test]
-fn the_addresses_that_a_name_stands_for_replace_those_that_it_stood_for() {
+fn resolved_addresses_replace_the_previous_ones() {
     let mut machine = lone_member();
     machine.join(Duration::ZERO, &[addr(1)]).unwrap();
     for number in 2..3000 {

@@ -1,4 +1,4 @@
-//! What handles ask of the task, and how it answers.
+//! The commands that handles send to the driver task, and their execution.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -17,12 +17,12 @@ use crate::swim::{Metadata, NodeId, NodeName, canonical};
 
 pub(super) type Answer = oneshot::Sender<Result<(), CallError>>;
 
-/// What a handle asks for. Callers that have gone are not an error.
+/// A request to the driver task. A caller that no longer waits for the reply is not an error.
 #[derive(Debug)]
 pub(in crate::agent) enum Command {
     SetMetadata(Metadata, Answer),
     Down(NodeName, Answer),
-    /// Name and payload; the answer is the number.
+    /// Posts a notice with this name and payload. The reply is the notice's number.
     Post(String, Vec<u8>, oneshot::Sender<Result<u64, CallError>>),
     Leave(Answer),
     Shutdown,
@@ -32,14 +32,14 @@ pub(in crate::agent) enum Command {
     Stats(oneshot::Sender<AgentStats>),
     Seeds(Found),
     Lease(u64, LeaseAnswer),
-    /// Packets that came by a stream, and what to say to them.
+    /// Handles packets from a stream. The reply has the packets to send back.
     Heard(SocketAddr, Vec<Vec<u8>>, oneshot::Sender<Vec<Vec<u8>>>),
-    /// The keys, for a conversation.
+    /// Requests the keyring, for a gossip stream.
     Keyring(oneshot::Sender<Option<Keyring>>),
     InTouch(Duration, oneshot::Sender<bool>),
     IsSilent(NodeId, Duration, oneshot::Sender<bool>),
     Refused(NodeId),
-    /// A term of office with this epoch begins here.
+    /// Publishes the epoch of a singleton term that starts on this node.
     Epoch(u64),
 }
 
@@ -64,7 +64,7 @@ impl<T: DatagramTransport> Shell<T> {
             }
             Command::Leave(answer) => match self.machine.leave(now) {
                 Ok(()) => self.leaving.push(answer),
-                // A second caller waits with the first.
+                // A second caller waits for the leave that is already in progress.
                 Err(_) if !self.leaving.is_empty() => self.leaving.push(answer),
                 Err(error) => drop(answer.send(Err(CallError::Refused(error)))),
             },
@@ -93,7 +93,7 @@ impl<T: DatagramTransport> Shell<T> {
             }
             Command::Lease(number, answer) => self.machine.handle_lease(now, number, answer),
             Command::Heard(from, packets, answer) => {
-                // What it does not understand it counts by itself.
+                // The state machine counts invalid packets itself.
                 let said = packets
                     .iter()
                     .filter_map(|packet| self.machine.handle_stream(now, from, packet).ok());
@@ -103,7 +103,7 @@ impl<T: DatagramTransport> Shell<T> {
             Command::Seeds(found) => {
                 self.stats.seeds_failed += found.failed;
                 let addrs: Vec<_> = found.addrs.into_iter().map(canonical).collect();
-                let _ = self.machine.join_resolved(now, &addrs); // refused while it is down; the addresses are kept
+                let _ = self.machine.join_resolved(now, &addrs); // While down, this fails but still stores the addresses.
             }
         }
     }

@@ -1,17 +1,19 @@
-//! Blocking work that may never end: questions to name servers and to file systems that hang.
+//! Runs blocking calls that may hang forever, such as DNS lookups and file reads.
 //!
-//! tokio's threads for blocking work are not for it. A runtime that ends waits for them, so that a mute name server would hold up the end of
-//! the program until service managers kill it. The threads here are waited for by nobody, and end with the process.
+//! tokio's blocking pool is unsuitable, because a runtime waits for it on shutdown. An unresponsive
+//! name server would then delay the exit until a service manager kills the process. The threads
+//! here are detached, and end with the process.
 
 use std::{io, thread};
 
 use tokio::sync::oneshot;
 
-/// Runs `work` on a thread of its own, which keeps `permit` until it has ended. Dropping the future leaves the thread to itself.
+/// Runs `work` on a dedicated thread, which holds `permit` until the work is done. If the future is
+/// dropped, the thread keeps running.
 ///
 /// # Errors
 ///
-/// What `work` returns, and that there is no thread to be had.
+/// Returns the error of `work`, or an error if the thread cannot be spawned.
 pub(super) async fn run<T: Send + 'static>(
     permit: impl Send + 'static,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
@@ -19,7 +21,7 @@ pub(super) async fn run<T: Send + 'static>(
     let (done, outcome) = oneshot::channel();
     let work = move || {
         let worked = work();
-        // Whoever hears of the end finds the permit returned.
+        // Release the permit before the caller can observe the result.
         drop(permit);
         let _ = done.send(worked);
     };
@@ -36,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_runtime_ends_while_work_aside_hangs() {
+    fn runtime_shuts_down_while_blocking_work_hangs() {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .build()
             .unwrap();
@@ -49,13 +51,13 @@ mod tests {
         runtime.spawn(run((), work));
         runtime.block_on(tokio::task::yield_now());
         begins.recv().unwrap();
-        // With a thread of the runtime this would wait for what can only come after it.
+        // With the runtime's blocking pool, this drop would deadlock.
         drop(runtime);
         hanging.send(()).unwrap();
     }
 
     #[test]
-    fn its_outcome_comes_back_with_the_permit_returned() {
+    fn permit_is_released_before_the_result_is_returned() {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build()

@@ -1,7 +1,7 @@
-//! What names and files among the seeds stand for, looked up again and again.
+//! Periodic resolution of seed names and seed files.
 //!
-//! Each look brings all addresses of the moment, and they replace those of the look before. A name or a file that fails keeps what it stood
-//! for: it may be the failure of the name server that has to be survived.
+//! Each lookup returns all current addresses, which replace those of the previous lookup. A name or
+//! file that fails keeps its previous addresses, so that the cluster survives a DNS outage.
 
 use std::{
     collections::HashMap,
@@ -25,15 +25,16 @@ use treewarden_base::text;
 
 use crate::agent::run::Command;
 
-/// More addresses than these are not taken from one look at names and files.
+/// The maximum number of addresses from one lookup.
 const ADDRS_MAX: usize = 1024;
-/// A name or a file that has not answered by then counts as failed, so that it holds up the others no longer.
+/// The timeout for one name or file, which limits how long it delays the others.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(5);
-/// Longer files of seeds are not read.
+/// The maximum size of a seed file.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
-/// How many questions to name servers a process has at a time. Those beyond wait, and then count as failed.
+/// The maximum number of concurrent DNS queries in a process. Further queries wait, and fail if
+/// they time out.
 const QUESTIONS_MAX: usize = 16;
-/// How many failures of one look are logged; the others are only counted.
+/// The maximum number of warnings per lookup. Further failures are only counted.
 const TOLD_MAX: usize = 16;
 
 /// The future returned by [`Resolver::resolve`].
@@ -58,7 +59,7 @@ pub trait Resolver: Debug + Send + Sync {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemResolver;
 
-/// The operating system's resolver is one for the whole process, and so is this.
+/// Limits concurrent queries. It is process-wide, like the operating system's resolver.
 static QUESTIONS: Semaphore = Semaphore::const_new(QUESTIONS_MAX);
 
 impl Resolver for SystemResolver {
@@ -71,32 +72,32 @@ impl Resolver for SystemResolver {
     }
 }
 
-/// What one look at names and files has brought.
+/// The result of one lookup of all names and files.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(in crate::agent) struct Found {
-    /// All that they stand for at the moment, each once.
+    /// All current addresses, without duplicates.
     pub(in crate::agent) addrs: Vec<SocketAddr>,
-    /// Names that could not be resolved, files that could not be read, what was no seed in them, and addresses beyond the limit.
+    /// The number of unresolved names, unreadable files, invalid entries and excess addresses.
     pub(in crate::agent) failed: u64,
 }
 
 /// A file of seeds.
 #[derive(Debug)]
 struct List {
-    /// What was in it when it was last read.
+    /// The contents at the last successful read.
     text: String,
-    /// One read at a time, however long a file system hangs.
+    /// Allows one read at a time, however long the file system hangs.
     reading: Arc<Semaphore>,
 }
 
-/// Looks at names and files, and remembers what they stood for.
+/// Resolves names and files, and caches their last results.
 #[derive(Debug)]
 pub(super) struct Lookup {
     seeds: Vec<Seed>,
     resolver: Arc<dyn Resolver>,
     names: HashMap<String, Vec<SocketAddr>>,
     lists: HashMap<PathBuf, List>,
-    /// Failures of the last look that were logged.
+    /// The failures of the previous lookup, which have already been logged.
     told: Vec<String>,
 }
 
@@ -183,12 +184,12 @@ impl Lookup {
     }
 }
 
-/// One look in the making.
+/// The state of a lookup in progress.
 #[derive(Debug, Default)]
 struct Look {
     found: Found,
     names: HashMap<String, Vec<SocketAddr>>,
-    /// The first of them.
+    /// The first `TOLD_MAX` distinct failures.
     failures: Vec<String>,
 }
 
@@ -224,7 +225,7 @@ fn silent() -> io::Error {
     io::Error::new(io::ErrorKind::TimedOut, said)
 }
 
-/// Addresses and names are all that counts, so comments may be in any encoding.
+/// Reads a seed file. Only addresses and names matter, so its comments may be in any encoding.
 async fn read(path: &Path, reading: &Arc<Semaphore>) -> io::Result<String> {
     let Ok(permit) = reading.clone().try_acquire_owned() else {
         return Err(io::Error::other("the previous lookup is still running"));
@@ -239,7 +240,8 @@ async fn read(path: &Path, reading: &Arc<Semaphore>) -> io::Result<String> {
         .unwrap_or_else(|_| Err(silent()))
 }
 
-/// Looks at names and files at once and then after each interval, until the agent has ended. What failed is tried again.
+/// Resolves names and files immediately and then after each interval, until the agent stops. Failed
+/// ones are retried in the next lookup.
 pub(in crate::agent) async fn look_again_and_again(
     seeds: Vec<Seed>,
     resolver: Arc<dyn Resolver>,

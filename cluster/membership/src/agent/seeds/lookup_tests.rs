@@ -1,4 +1,4 @@
-//! What names and files stand for, with a resolver that a test commands.
+//! Tests of the resolution of seed names and files, with a fake resolver.
 
 use std::{
     collections::HashMap,
@@ -16,7 +16,7 @@ use super::{
     lookup::{Found, Lookup, ResolveFuture, Resolver},
 };
 
-/// Knows the names that it was told, and does not answer for the one that is mute.
+/// A resolver for the names that the test has set. It never responds for `mute:7946`.
 #[derive(Debug, Default)]
 struct Names(Mutex<HashMap<&'static str, Vec<SocketAddr>>>);
 
@@ -82,7 +82,7 @@ impl Scratch {
 }
 
 #[tokio::test]
-async fn a_name_stands_for_all_its_addresses_and_one_that_fails_spoils_no_other() {
+async fn failed_name_does_not_affect_the_other_seeds() {
     let (_, mut lookup) = lookup([
         "nowhere:1",
         "headless:7946",
@@ -93,14 +93,14 @@ async fn a_name_stands_for_all_its_addresses_and_one_that_fails_spoils_no_other(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_name_that_nobody_answers_for_holds_up_no_other_for_long() {
+async fn hanging_name_times_out_and_other_seeds_resolve() {
     let (_, mut lookup) = lookup(["mute:7946", "headless:7946"]);
     let looked = tokio::time::timeout(Duration::from_secs(60), lookup.look()).await;
     assert_eq!(looked, Ok(found([1, 2, 3], 1)));
 }
 
 #[tokio::test]
-async fn what_a_name_stands_for_replaces_what_it_stood_for_and_stays_while_nobody_answers() {
+async fn addresses_are_replaced_on_success_and_kept_on_failure() {
     let (names, mut lookup) = lookup(["headless:7946", "10.0.0.9:7946"]);
     assert_eq!(lookup.look().await, found([1, 2, 3, 9], 0));
     names.say("headless:7946", [3, 4]);
@@ -121,7 +121,7 @@ async fn addresses_beyond_the_limit_are_counted() {
 }
 
 #[tokio::test]
-async fn a_file_has_addresses_and_names_and_what_is_neither_is_counted() {
+async fn seed_file_is_resolved_and_invalid_entries_are_counted() {
     let file = Scratch::new("list");
     let (_, mut lookup) = file.lookup();
     assert_eq!(lookup.look().await, found([], 1), "it need not exist yet");
@@ -139,7 +139,7 @@ async fn a_file_has_addresses_and_names_and_what_is_neither_is_counted() {
 }
 
 #[tokio::test]
-async fn a_file_of_seeds_is_the_same_however_an_editor_saves_it() {
+async fn seed_file_accepts_common_encodings_and_line_endings() {
     let file = Scratch::new("saved");
     let (_, mut lookup) = file.lookup();
     let text = "# rack 1\n10.0.0.1:7946\n10.0.0.2:7946\n";
@@ -164,10 +164,10 @@ async fn a_file_of_seeds_is_the_same_however_an_editor_saves_it() {
     }
 }
 
-/// A pipe that nobody writes to is as mute as a file system that hangs.
+/// A pipe without a writer simulates a file system that hangs.
 #[cfg(target_os = "linux")]
 #[tokio::test(start_paused = true)]
-async fn a_file_that_hangs_holds_up_no_other_seed_and_takes_one_thread() {
+async fn hanging_file_blocks_no_other_seed_and_uses_one_thread() {
     let file = Scratch::new("pipe");
     let made = std::process::Command::new("mkfifo").arg(&file.0).status();
     if !made.is_ok_and(|status| status.success()) {

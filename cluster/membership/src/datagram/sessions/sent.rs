@@ -1,19 +1,21 @@
-//! Where the latest datagrams went, by their numbers.
+//! The destinations of recent datagrams, by sequence number.
 //!
-//! A host with several addresses may receive at one and answer from another: its system chooses which. A challenge names the datagram that it
-//! answers, and that tells which address it speaks for.
+//! A host with several addresses may receive at one and respond from another, as its operating
+//! system chooses. A challenge echoes the sequence number of the datagram that it responds to,
+//! which identifies the address that the challenge is valid for.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-/// A challenge comes back before so many more are sent, or is not understood; then the next one is.
+/// The number of remembered datagrams. A challenge for an older one may be rejected, and the next
+/// challenge then succeeds.
 const REMEMBERED: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Sent(VecDeque<(u64, SocketAddr)>);
 
 impl Sent {
-    /// Numbers rise from call to call.
+    /// Records a destination. `sequence` must increase with each call.
     pub(super) fn note(&mut self, sequence: u64, to: SocketAddr) {
         if self.0.len() == REMEMBERED {
             self.0.pop_front();

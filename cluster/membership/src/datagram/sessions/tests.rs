@@ -1,4 +1,4 @@
-//! What sessions promise.
+//! Tests of the handshake, address validation and replay protection.
 
 use super::*;
 
@@ -28,7 +28,7 @@ fn sessions(boot: u64) -> SecureSessions {
     sessions_with("c", boot, 1)
 }
 
-/// Everything that goes to and fro until nothing more does; the payloads that arrived at the second.
+/// Exchanges datagrams until neither side responds, and returns the payloads that `b` received.
 fn converse(a: &mut SecureSessions, b: &mut SecureSessions, first: Vec<u8>) -> Vec<Vec<u8>> {
     let (mut to_b, mut to_a, mut arrived) = (vec![first], Vec::new(), Vec::new());
     while !to_b.is_empty() || !to_a.is_empty() {
@@ -93,7 +93,7 @@ fn a_replayed_datagram_is_counted_and_ignored() {
 }
 
 #[test]
-fn whoever_lacks_the_key_or_belongs_to_another_cluster_is_ignored() {
+fn wrong_key_or_cluster_name_is_rejected() {
     let mut b = sessions(20);
     for mut stranger in [sessions_with("c", 10, 2), sessions_with("d", 10, 1)] {
         let hello = stranger.seal(NOW, addr(2), b"x".to_vec());
@@ -130,7 +130,7 @@ fn a_changed_bit_anywhere_is_noticed() {
 }
 
 #[test]
-fn what_was_recorded_is_worthless_after_a_restart_of_the_receiver() {
+fn replay_to_a_restarted_receiver_is_rejected() {
     let (mut a, _) = acquainted();
     let recorded = a.seal(NOW, addr(2), vec![7; 60]);
     let mut restarted = sessions(30);
@@ -139,7 +139,7 @@ fn what_was_recorded_is_worthless_after_a_restart_of_the_receiver() {
         matches!(outcome, Err((Refusal::Unproven, Some(_)))),
         "{outcome:?}"
     );
-    // But the sender learns of the restart by that, and what it sends next arrives.
+    // The challenge informs the sender of the restart, so its next datagram is accepted.
     let (_, answer) = outcome.unwrap_err();
     assert_eq!(
         a.open(NOW, addr(2), &answer.unwrap()),
@@ -153,7 +153,7 @@ fn what_was_recorded_is_worthless_after_a_restart_of_the_receiver() {
 }
 
 #[test]
-fn what_was_recorded_is_worthless_elsewhere() {
+fn replay_to_another_node_or_from_another_address_is_rejected() {
     let (mut a, _) = acquainted();
     let recorded = a.seal(NOW, addr(2), vec![7; 60]);
     let mut c = sessions(40);
@@ -169,7 +169,7 @@ fn what_was_recorded_is_worthless_elsewhere() {
 }
 
 #[test]
-fn a_restarted_sender_is_known_again_and_its_old_proofs_are_not() {
+fn restarted_sender_is_accepted_and_old_proofs_are_rejected() {
     let (mut a, mut b) = (sessions(10), sessions(20));
     let hello = a.seal(NOW, addr(2), b"the first".to_vec());
     let Ok(Opened::Answer(challenge)) = b.open(NOW, addr(1), &hello) else {
@@ -189,7 +189,7 @@ fn a_restarted_sender_is_known_again_and_its_old_proofs_are_not() {
         panic!("an old proof counts")
     };
     assert!(hello.len() <= proof[0].len());
-    // Whoever is there answers as what it is, and goes on being heard.
+    // The current boot responds to the hello, and its session continues.
     let Ok(Opened::Answer(challenge)) = a.open(NOW, addr(2), &hello) else {
         panic!("no challenge")
     };
@@ -205,7 +205,7 @@ fn a_restarted_sender_is_known_again_and_its_old_proofs_are_not() {
 }
 
 #[test]
-fn a_process_whose_clock_was_set_back_is_heard_at_the_address_of_its_predecessor() {
+fn smaller_boot_can_take_over_its_predecessors_address() {
     let (_, mut b) = acquainted();
     let mut again = sessions(5);
     let first = again.seal(NOW, addr(2), vec![1; 60]);
@@ -231,7 +231,7 @@ fn a_host_with_several_addresses_may_answer_from_another_one() {
         b.open(NOW, addr(1), &proof[0]),
         Ok(Opened::Payload(b"first".to_vec()))
     );
-    // What it says from there has to be proven like anything else.
+    // The other address must be validated like any new address.
     let back = b.seal(NOW, addr(1), vec![7; 60]);
     let Err((Refusal::Unproven, Some(challenge))) = a.open(NOW, addr(3), &back) else {
         panic!("an unproven address was believed")
@@ -270,7 +270,7 @@ fn an_unproven_address_gets_no_more_than_it_sent() {
 }
 
 #[test]
-fn a_challenge_nobody_asked_for_changes_nothing() {
+fn unsolicited_challenge_is_rejected() {
     let (mut a, mut b) = (sessions(10), sessions(20));
     let hello = a.seal(NOW, addr(2), b"1".to_vec());
     let Ok(Opened::Answer(challenge)) = b.open(NOW, addr(1), &hello) else {
@@ -318,7 +318,7 @@ fn keys_rotate_without_a_gap() {
 }
 
 #[test]
-fn memory_is_bounded_whoever_knocks() {
+fn memory_is_bounded_for_any_number_of_peers() {
     let mut a = sessions(10);
     for port in 1..1000 {
         (0..3).for_each(|_| drop(a.seal(NOW, addr(port), vec![0; 10])));
