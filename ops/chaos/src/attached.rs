@@ -33,7 +33,7 @@ use crate::{
 #[derive(Clone)]
 pub struct Chaos {
     system: System,
-    /// `None`: faults are off, and nothing was installed.
+    /// `None` if faults are disabled, in which case nothing was installed.
     shared: Option<Arc<Shared>>,
 }
 
@@ -175,7 +175,8 @@ impl fmt::Debug for Chaos {
     }
 }
 
-/// `None`: messages of this system are asked about elsewhere, and there can be one alone.
+/// Installs the injector. Returns `None` if the system already has a different one, because a
+/// system can have only one.
 fn install(system: &System, settings: Settings) -> Option<Arc<Shared>> {
     let mut is_new = false;
     let injector = system.injector_or(|| {

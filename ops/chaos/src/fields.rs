@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_a_word_and_fields_and_what_is_left_over_is_unknown() {
+    fn line_is_a_word_and_fields_and_extra_fields_are_rejected() {
         let line = "  slow  path=/app/mail by='1m 30s' \tname=\"card provider\" ";
         let mut fields = Fields::of_line(line, "kind").expect("it is one");
         assert_eq!(fields.text("kind"), Ok(Some("slow".into())));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_names_the_field_what_it_is_and_what_it_may_be() {
+    fn error_names_the_field_its_value_and_the_allowed_values() {
         let mut fields = Fields::of_line("x by=soon share=2 n=0 is=perhaps", "kind").unwrap();
         for (error, part) in [
             (
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_is_written_as_it_is_read() {
+    fn duration_round_trips_through_its_text() {
         for text in ["200ms", "30s", "1m30s", "10m"] {
             assert_eq!(time(text).map(in_words).as_deref(), Some(text));
         }

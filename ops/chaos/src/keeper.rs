@@ -29,17 +29,17 @@ use crate::{
 /// How often the thread polls a fault that another thread is about to end.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// What stays with the system. It doesn't hold the system, which holds it.
+/// The state that the system owns. It has only a weak reference to the system, to avoid a cycle.
 pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) system: WeakSystem,
-    /// Where the actors run.
+    /// The runtime on which the actors run.
     pub(crate) runtime: Handle,
     pub(crate) messages: Messages,
     pub(crate) links: Links,
     pub(crate) disks: Disks,
     pub(crate) own: Own,
-    /// How often the faults of each kind were felt.
+    /// How often the faults of each kind had an effect.
     felt: BTreeMap<&'static str, Arc<AtomicU64>>,
     state: Mutex<State>,
     changed: Condvar,
@@ -53,13 +53,13 @@ struct State {
 
 struct Entry {
     kind: &'static str,
-    /// What was ordered, and by whom.
+    /// The fault in its text form, with its operator.
     what: String,
     path: Arc<str>,
     felt: Felt,
     effect: Option<Box<dyn Effect>>,
     next_turn: Option<Instant>,
-    /// It is to end as soon as its effect is back.
+    /// Set if the fault must end as soon as its effect is returned to the table.
     ending: Option<End>,
 }
 
@@ -93,7 +93,7 @@ impl Shared {
         }
     }
 
-    /// Begins a fault. That it begins is an event before it does.
+    /// Starts a fault. The start event is emitted before the fault has any effect.
     pub(crate) fn begin(
         self: &Arc<Self>,
         system: &System,
@@ -145,7 +145,8 @@ impl Shared {
         Ok(Begun { id, text })
     }
 
-    /// An effect has begun, or had its turn. If it is not wanted any more, it ends here.
+    /// Runs an effect's turn and returns it to the table, or ends it if the fault was ended in the
+    /// meantime.
     fn bring_back(&self, id: FaultId, mut effect: Box<dyn Effect>, now: Instant) {
         let next_turn = effect.turn(now);
         let mut state = self.state.locked();
@@ -161,7 +162,7 @@ impl Shared {
         }
     }
 
-    /// Ends faults that are off the list of leases.
+    /// Ends faults whose leases have already been removed, and returns their number.
     fn end(&self, ids: impl IntoIterator<Item = (FaultId, End)>) -> usize {
         let mut over = Vec::new();
         let mut count = 0;
@@ -196,7 +197,7 @@ impl Shared {
         else {
             return;
         };
-        // Whatever happens in the end of one, the others end as well.
+        // A panic while one fault ends must not keep the others from ending.
         let ended = catch_unwind(AssertUnwindSafe(|| drop(effect)));
         if ended.is_err() {
             tracing::error!(%path, "panic while ending a fault: {what}");
@@ -235,13 +236,13 @@ impl Shared {
         }
     }
 
-    /// Ends all faults of a run, or all there are. Returns how many.
+    /// Ends the faults of a run, or all faults if `run` is `None`. Returns their number.
     pub(crate) fn end_all(&self, run: Option<&str>) -> usize {
         let ids = self.state.locked().leases.end_all(run);
         self.end(ids.into_iter().map(|id| (id, End::Ordered)))
     }
 
-    /// False: it has ended before.
+    /// Ends one fault. Returns `false` if it has already ended.
     pub(crate) fn end_one(&self, id: FaultId) -> bool {
         let is_there = self.state.locked().leases.end(id);
         is_there && self.end([(id, End::Ordered)]) > 0
@@ -252,13 +253,13 @@ impl Shared {
         self.state.locked().leases.renew(run, Instant::now())
     }
 
-    /// What is under way, as ordered.
+    /// Returns the active faults in their text form.
     pub(crate) fn active(&self) -> Vec<String> {
         let state = self.state.locked();
         state.faults.values().map(|it| it.what.clone()).collect()
     }
 
-    /// How many there are of each kind, and how often those of its kind were felt.
+    /// Returns each kind with its number of active faults and its number of effects.
     pub(crate) fn figures(&self) -> Vec<(&'static str, u64, u64)> {
         let state = self.state.locked();
         let active = |kind| state.faults.values().filter(|it| it.kind == kind).count() as u64;
@@ -269,7 +270,7 @@ impl Shared {
         felt.collect()
     }
 
-    /// Has the thread look at the table, or starts it.
+    /// Wakes the expiry thread, or starts it if necessary.
     fn watch(self: &Arc<Self>) {
         let mut state = self.state.locked();
         if state.has_thread {
@@ -291,7 +292,7 @@ impl Shared {
         }
     }
 
-    /// The thread.
+    /// The loop of the expiry thread.
     fn keep(&self) {
         let mut state = self.state.locked();
         loop {
@@ -304,7 +305,7 @@ impl Shared {
             });
             let due: Vec<_> = due.collect();
             if !over.is_empty() || !due.is_empty() {
-                // What faults do and undo is others' business: not under the lock.
+                // Effects may run user code, so they run outside the lock.
                 drop(state);
                 self.end(over);
                 for (id, effect) in due {
@@ -319,7 +320,7 @@ impl Shared {
             }
             let turns = state.faults.values().filter_map(|entry| entry.next_turn);
             let next = turns.chain(state.leases.next_end()).min();
-            // Without one, the last one is just ending elsewhere.
+            // If there is no deadline, another thread is about to end the last fault.
             let wait = next.map_or(LOOK_AGAIN, |next| next.saturating_duration_since(now));
             let waited = self.changed.wait_timeout(state, wait);
             state = waited.unwrap_or_else(PoisonError::into_inner).0;

@@ -15,7 +15,7 @@ use crate::{
     experiment::{Conclusion, Report, RunError},
 };
 
-/// How often it looks at the clock.
+/// The interval at which the clock is polled.
 const LOOK: Duration = Duration::from_secs(10);
 
 /// A chaos monkey: it runs randomly chosen experiments at random times within a [`Window`].
@@ -40,7 +40,8 @@ pub enum MonkeyError {
     Run(RunError),
 }
 
-/// What comes next. Pure: the time since the beginning and whether people are at work in; what to run out.
+/// The sans-I/O schedule. It decides which experiment to run from the elapsed time and from whether
+/// the window is open.
 #[derive(Debug)]
 struct Schedule {
     random: Random,
@@ -59,14 +60,14 @@ impl Schedule {
         }
     }
 
-    /// The number of the experiment to run now, if it is time for one.
+    /// Returns the index of the experiment to run now, if one is due.
     fn look(&mut self, now: Duration, is_open: bool) -> Option<usize> {
         if !is_open {
             self.next = None;
             return None;
         }
         let next = *self.next.get_or_insert_with(|| {
-            // From half to one and a half of it.
+            // The wait is 0.5 to 1.5 times the mean.
             now + self.every / 2 + self.random.duration_below(self.every)
         });
         if now < next {
@@ -148,7 +149,7 @@ impl Monkey {
                 thread::sleep(LOOK.min(self.every / 10));
                 continue;
             };
-            // Others are hit each time.
+            // A new seed selects different targets each time.
             seed = seed.wrapping_add(1);
             let experiment = self.experiments[number].clone().seed(seed);
             match experiment.run(by, tell) {
@@ -179,7 +180,7 @@ mod tests {
     const MINUTE: Duration = Duration::from_secs(60);
 
     #[test]
-    fn it_runs_about_once_an_hour_while_people_are_at_work_and_each_in_turn() {
+    fn experiments_run_about_hourly_within_the_window() {
         let mut schedule = Schedule::new(3, HOUR, 7);
         let (mut ran, mut which) = (Vec::new(), [0; 3]);
         for minute in 0..30 * 24 * 60 {
@@ -190,7 +191,7 @@ mod tests {
                 which[number] += 1;
             }
         }
-        // Seven hours on thirty days, and the wait begins anew each morning.
+        // The window is open for seven hours on thirty days, and the wait restarts each morning.
         assert!((150..=210).contains(&ran.len()), "{}", ran.len());
         assert!(which.iter().all(|times| *times > 20), "{which:?}");
         let gaps = ran.windows(2).map(|pair| pair[1] - pair[0]);
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_seed_does_the_same() {
+    fn same_seed_gives_the_same_schedule() {
         let ran = |seed| {
             let mut schedule = Schedule::new(5, HOUR, seed);
             let looks = (0..1000).filter_map(|minute| {

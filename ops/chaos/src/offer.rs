@@ -1,10 +1,7 @@
-//! What people and experiments can do from outside, and what they see: actions at `faults`, and figures.
+//! Registers the fault metrics, and the actions at the path `faults`.
 //!
-//! | action | for | does |
-//! |---|---|---|
-//! | `start` | people | begins a fault |
-//! | `stop` | people | ends all |
-//! | `plan`, `begin`, `renew`, `end` | experiments | the same for the faults of a run, which it has to renew |
+//! Operators use `start` to start a fault, and `stop` to end all faults. Experiments use `plan`,
+//! `begin`, `renew` and `end` for the faults of a run, which they must keep renewing.
 
 use std::{future::ready, sync::Arc};
 
@@ -12,7 +9,7 @@ use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
 
 use crate::{attached::BeginError, effect, keeper::Shared, order::Order};
 
-/// Where the actions are.
+/// The path of the actions.
 pub(crate) const PATH: &str = "faults";
 
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {

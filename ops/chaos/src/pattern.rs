@@ -1,13 +1,13 @@
-//! [`Pattern`]: paths in which `*` stands for any text between two slashes.
+//! [`Pattern`]: a path in which `*` matches any text within one segment.
 
 use std::fmt;
 
-/// A path, or several at once: `/app/payments/*`, `/app/sessions/cart-*`.
+/// A path with optional wildcards, such as `/app/payments/*` or `/app/sessions/cart-*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Pattern(String);
 
 impl Pattern {
-    /// `None`: no path begins so.
+    /// Returns `None` unless the text starts with a slash and does not end with one.
     pub(crate) fn new(text: &str) -> Option<Self> {
         let is_path = text.len() > 1 && text.starts_with('/') && !text.ends_with('/');
         is_path.then(|| Self(text.into()))
@@ -40,7 +40,7 @@ fn segment_matches(wanted: &str, mut found: &str) -> bool {
     };
     found = after;
     let mut parts: Vec<&str> = rest.split('*').collect();
-    // What follows the last star has to be the end; what is between two stars may be anywhere.
+    // The text after the last `*` must be a suffix. The parts between stars may match anywhere.
     let last = parts.pop().unwrap_or("");
     for part in parts {
         match found.find(part) {
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_star_stands_for_text_between_two_slashes() {
+    fn star_matches_any_text_within_one_segment() {
         for (pattern, path, expected) in [
             ("/app/mail", "/app/mail", true),
             ("/app/mail", "/app/mails", false),

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-/// The variable that turns faults on.
+/// The environment variable that enables faults.
 const VARIABLE: &str = "TREEWARDEN_CHAOS";
 
-/// No fault lasts longer, whatever the settings say.
+/// The upper limit on the duration of a fault, which the settings cannot raise.
 const TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// The switch and the limits of fault injection.
@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_are_on_only_if_that_is_said() {
+    fn faults_are_enabled_only_explicitly() {
         let is_on = |value| Settings::of(value).map(|settings| settings.is_on);
         assert_eq!(is_on(""), Ok(false));
         assert_eq!(is_on("off"), Ok(false));
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_lasts_longer_than_ten_minutes() {
+    fn fault_duration_is_capped_at_ten_minutes() {
         let settings = Settings::on().time_max(Duration::from_secs(3600));
         assert_eq!(settings.time_max, TIME_MAX);
     }

@@ -1,4 +1,4 @@
-//! [`FaultyStorage`]: a storage of `treewarden-persistence` that can be slow, full or broken on purpose.
+//! [`FaultyStorage`]: a wrapper that makes a `treewarden-persistence` storage slow, full or broken.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ impl Chaos {
     }
 }
 
-/// Asks before each change what goes wrong with it.
+/// A storage that applies the disk's active fault before it writes or syncs.
 struct FaultyStorage<S> {
     inner: S,
     disk: Arc<Disk>,
@@ -66,7 +66,7 @@ impl<S: Storage> Storage for FaultyStorage<S> {
     }
 
     fn sync(&mut self) -> Result<(), StorageError> {
-        // A full disk can still make durable what it has.
+        // A full disk can still sync the data that it already has.
         match self.write(|| "sync".into()) {
             Err(error) if error.kind != StorageErrorKind::Full => Err(error),
             _ => self.inner.sync(),

@@ -1,15 +1,16 @@
-//! Which children a fault hits. Pure: those whose path fits, and a seed in; the chosen ones or a refusal out.
+//! Selects the children that a fault affects. This is a pure function of the matching children and
+//! a seed.
 //!
-//! Rules.
-//! - Those whose path fits are taken for replicas of each other: at least one of them stays healthy, unless the order says otherwise.
-//! - Not more than a certain share of them is broken at once, with those that others have broken before.
-//! - The same seed chooses the same ones among the same children.
+//! - The matching children are treated as replicas of each other. At least one stays healthy,
+//!   unless the order allows otherwise.
+//! - Only a limited share of them may be broken at once, including those that other faults affect.
+//! - The same seed selects the same targets from the same children.
 
 use std::{fmt, sync::Arc};
 
 use treewarden_base::random::Random;
 
-/// A child whose path fits.
+/// A child whose path matches the pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Candidate {
     pub(crate) path: Arc<str>,
@@ -18,18 +19,18 @@ pub(crate) struct Candidate {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CandidateState {
-    /// It runs, and no fault is at it.
+    /// It is running, and no fault affects it.
     Healthy,
-    /// A fault is at it.
+    /// A fault affects it.
     Broken,
-    /// It does not run.
+    /// It is not running.
     Away,
 }
 
-/// How many are to be hit.
+/// The parameters of a selection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
-    /// `None`: one.
+    /// The fraction of the candidates to select, or `None` for one child.
     pub(crate) share: Option<f64>,
     pub(crate) may_hit_last: bool,
     pub(crate) seed: u64,
@@ -38,13 +39,13 @@ pub(crate) struct Wanted {
 /// The reason why no child was selected.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum NoTargets {
-    /// No path fits.
+    /// No path matches.
     Nobody,
-    /// None of them runs without a fault.
+    /// No candidate is healthy.
     NoneHealthy,
-    /// One would be left, and has to be.
+    /// The selection would leave no healthy child.
     LastOne { healthy: usize },
-    /// So many at once are not allowed.
+    /// The selection would exceed the largest share that may be broken at once.
     TooMany {
         wanted: usize,
         broken: usize,
@@ -78,7 +79,7 @@ impl fmt::Display for NoTargets {
     }
 }
 
-/// Chooses, and returns the chosen ones by path.
+/// Selects the targets, and returns their paths.
 pub(crate) fn choose(
     candidates: Vec<Candidate>,
     wanted: Wanted,
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_healthy_one_is_hit_only_if_that_is_said() {
+    fn last_healthy_child_is_selected_only_if_allowed() {
         assert_eq!(
             chosen((1, 0, 0), None, false),
             Err(NoTargets::LastOne { healthy: 1 })
@@ -181,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn the_seed_chooses_and_each_is_chosen_by_some_seed() {
+    fn selection_depends_on_the_seed_and_covers_every_child() {
         let chosen = |seed| {
             let wanted = Wanted {
                 share: None,

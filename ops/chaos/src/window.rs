@@ -13,19 +13,19 @@ const DAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 pub struct Window {
     text: String,
     days: [bool; 7],
-    /// Minutes of the day: the first, and the one behind the last.
+    /// The start (inclusive) and the end (exclusive), in minutes since midnight.
     from: u16,
     to: u16,
-    /// `None`: that of this machine.
+    /// `None` for the local time zone.
     zone: Option<TimeZone>,
 }
 
-/// What a window looks like.
+/// The description of the syntax, for error messages.
 pub(crate) const FORM: &str =
     "days, hours and an optional time zone, such as \"Mon-Fri 09:00-16:00 Europe/Berlin\"";
 
 impl Window {
-    /// From Monday to Friday, 9 to 16 o'clock on this machine.
+    /// Returns the window from Monday to Friday, 09:00 to 16:00 local time.
     pub(crate) fn office_hours() -> Self {
         Self {
             text: "Mon-Fri 09:00-16:00".into(),
@@ -89,14 +89,14 @@ fn read(text: &str) -> Option<Window> {
     })
 }
 
-/// `Mon-Fri`, `Mon,Wed`.
+/// Parses days such as `Mon-Fri` or `Mon,Wed`.
 fn days(text: &str) -> Option<[bool; 7]> {
     let mut days = [false; 7];
     let day = |name: &str| DAYS.iter().position(|day| day.eq_ignore_ascii_case(name));
     for part in text.split(',') {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let (first, last) = (day(first)?, day(last)?);
-        // Sat-Mon goes over the end of the week.
+        // A range such as `Sat-Mon` wraps around the end of the week.
         let count = (last + 7 - first) % 7;
         for number in first..=first + count {
             days[number % 7] = true;
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_open_in_its_hours_on_its_days() {
+    fn window_is_open_only_in_its_hours_and_days() {
         let office = Window::office_hours();
         assert_eq!(office.text.parse::<Window>(), Ok(office.clone()));
         assert!(office.contains(0, 9 * 60) && office.contains(4, 16 * 60 - 1));
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_window_is_refused() {
+    fn invalid_window_is_rejected() {
         for text in [
             "",
             "Mon",

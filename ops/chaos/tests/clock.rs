@@ -1,4 +1,4 @@
-//! A clock that is wrong, and what goes on by the right time all the same.
+//! Durable timers keep the right time during a clock fault.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::common::Service;
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Its state is how often a timer has fired.
+/// An actor whose state is the number of timers that have fired.
 struct Bills {
     timers: Timers<Msg>,
 }
@@ -73,7 +73,7 @@ async fn bills(service: &Service, store: &Store) -> ActorRef<Msg> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_durable_timer_fires_in_time_whatever_the_clock_says_meanwhile() {
+async fn durable_timer_fires_on_time_despite_a_clock_fault() {
     let service = Service::start().await;
     let disk = SimulatedDisk::seeded(7);
     let store = StoreOptions::new().inline().open(disk.storage()).await;

@@ -1,4 +1,4 @@
-//! Faults where they act, and their end.
+//! The effect of each fault, and how it ends.
 
 use std::time::{Duration, SystemTime};
 
@@ -13,7 +13,7 @@ use treewarden_test_support::until;
 
 use crate::common::Service;
 
-/// Long enough for an answer that comes at all, in a service that has nothing else to do; nothing depends on it where one is expected.
+/// How long a test waits to conclude that no reply comes. Expected replies do not depend on it.
 const SOON: Duration = Duration::from_millis(100);
 
 #[tokio::test]
@@ -26,7 +26,7 @@ async fn when_faults_are_off_nothing_is_installed() {
 }
 
 #[tokio::test]
-async fn a_crashed_child_is_restarted_and_its_siblings_go_on() {
+async fn crashed_child_restarts_and_its_siblings_keep_running() {
     let service = Service::start().await;
     service
         .begin("crash path=/app/carts/* seed=1")
@@ -41,12 +41,12 @@ async fn a_crashed_child_is_restarted_and_its_siblings_go_on() {
 }
 
 #[tokio::test]
-async fn children_crash_again_and_again_until_the_fault_ends() {
+async fn children_crash_repeatedly_until_the_fault_ends() {
     let service = Service::start().await;
     let fault = service.begin("crash path=/app/carts/* every=100ms for=5m");
     until("it goes on", || service.carts().iter().sum::<u64>() > 6).await;
     assert!(service.chaos.end(fault.expect("it begins").id));
-    // In the middle of a crash, it ends after that.
+    // If a crash is in progress, the fault ends only after it.
     until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
     let ended = service.heard.of("fault.ended");
     assert!(
@@ -70,7 +70,7 @@ async fn a_handler_hangs_until_the_fault_ends_and_then_answers() {
 }
 
 #[tokio::test]
-async fn a_fault_ends_by_itself_when_its_time_is_over() {
+async fn fault_expires_after_its_duration() {
     let service = Service::start().await;
     service
         .begin("hang path=/app/mail for=200ms last=true")
@@ -90,7 +90,7 @@ async fn a_fault_ends_by_itself_when_its_time_is_over() {
 }
 
 #[tokio::test]
-async fn refused_messages_are_told_to_askers_and_lost_ones_are_not_until_the_end() {
+async fn refused_asks_fail_at_once_and_lost_asks_when_the_fault_ends() {
     let service = Service::start().await;
     let mail = service.actor("mail");
     let fault = service
@@ -124,7 +124,7 @@ async fn an_actor_panics_at_a_message_and_its_supervisor_restarts_it() {
 }
 
 #[tokio::test]
-async fn only_requests_with_the_mark_are_hit() {
+async fn only_requests_with_the_trace_prefix_are_affected() {
     let service = Service::start().await;
     service
         .begin("fail path=/app/mail trace=c4a05 for=5m last=true")
@@ -141,7 +141,7 @@ async fn only_requests_with_the_mark_are_hit() {
 }
 
 #[tokio::test]
-async fn the_last_healthy_one_and_too_many_at_once_are_left_alone() {
+async fn last_healthy_child_and_excessive_shares_are_protected() {
     let service = Service::start().await;
     let refused = |order| match service.begin(order) {
         Err(BeginError::Refused(why)) => why,
@@ -154,12 +154,12 @@ async fn the_last_healthy_one_and_too_many_at_once_are_left_alone() {
     service
         .begin("hang path=/app/carts/* share=0.6 for=1m")
         .expect("two of three");
-    // One is left.
+    // Only one healthy child is left.
     assert!(refused("hang path=/app/carts/* for=1m").contains("last healthy one"));
     assert_eq!(service.chaos.end_all(), 1);
 }
 
-/// One worker, and a fault that holds it: whoever ends that can't be a task.
+/// The fault blocks the only worker thread, so a task could not end it.
 #[test]
 fn a_fault_ends_though_it_blocks_the_whole_runtime() {
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -180,7 +180,7 @@ fn a_fault_ends_though_it_blocks_the_whole_runtime() {
 }
 
 #[tokio::test]
-async fn processor_time_and_memory_are_given_back() {
+async fn cpu_and_memory_are_released_when_the_fault_ends() {
     let service = Service::start().await;
     service.begin("cpu threads=1 for=5m").expect("it begins");
     if cfg!(target_os = "linux") {
@@ -195,7 +195,7 @@ async fn processor_time_and_memory_are_given_back() {
     assert!(service.chaos.active().is_empty());
 }
 
-/// `/metrics` has a fault under way.
+/// Returns whether the text of `/metrics` shows an active fault.
 fn has_fault(text: &str) -> bool {
     let mut faults = text
         .lines()
@@ -204,9 +204,9 @@ fn has_fault(text: &str) -> bool {
 }
 
 #[tokio::test]
-async fn a_fault_that_is_left_over_wakes_somebody_until_all_are_ended() {
+async fn leftover_fault_raises_an_alert_until_all_faults_end() {
     let service = Service::start().await;
-    // Somebody else hears the events here, so each look at the figures is one of its own.
+    // Another sink takes the events, so each `attach` takes a fresh reading.
     let figures = async || metrics::text(&*Operate::attach(&service.system).reading().await);
     service
         .begin("slow path=/app/mail by=1ms for=5m last=true")

@@ -24,7 +24,7 @@ async fn start(name: &str, seeds: &[&Node]) -> (Chaos, Node) {
 }
 
 #[tokio::test]
-async fn a_node_that_is_cut_off_is_back_when_the_fault_ends() {
+async fn partitioned_node_reconnects_when_the_fault_ends() {
     let (chaos_a, a) = start("a", &[]).await;
     let (chaos_b, b) = start("b", &[&a]).await;
     let state = |node: &Node, other| node.member(other).map(|member| member.state);

@@ -1,4 +1,4 @@
-//! What people and experiments do from outside.
+//! The actions through which operators and experiments control faults.
 
 use treewarden_runtime::{Action, ActionOrder, System};
 use treewarden_test_support::until;
@@ -28,7 +28,7 @@ fn figure(system: &System, name: &str, fault: &str) -> f64 {
 }
 
 #[tokio::test]
-async fn a_person_starts_a_fault_and_ends_all_with_one_command() {
+async fn operator_starts_a_fault_and_ends_all_with_one_action() {
     let service = Service::start().await;
     let system = &service.system;
     let said = act(system, "start", "hang path=/app/carts/* seed=3 for=1m").await;
@@ -46,9 +46,9 @@ async fn a_person_starts_a_fault_and_ends_all_with_one_command() {
     assert!(wrong.is_err_and(|why| why.contains("for: set its duration")));
 }
 
-/// The real time: nobody says for five seconds that the experiment is still there.
+/// This uses real time: the experiment does not renew its fault for five seconds.
 #[tokio::test]
-async fn a_fault_whose_experiment_is_gone_ends_by_itself() {
+async fn fault_expires_when_its_experiment_is_gone() {
     let service = Service::start().await;
     let system = &service.system;
     let order = "hang path=/app/carts/* for=5m run=a1";

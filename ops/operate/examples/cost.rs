@@ -1,4 +1,6 @@
-//! What looking costs with 100 000 actors: `cargo run --release -p treewarden-operate --example cost`.
+//! Measures the overhead of monitoring a system with 100,000 actors.
+//!
+//! Run `cargo run --release -p treewarden-operate --example cost`.
 
 use std::{
     io::{Read, Write},
@@ -10,12 +12,12 @@ use treewarden_operate::{Operate, metrics};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
-/// So many messages are told in one round, and so many rounds are there.
+/// The number of messages that are sent in one round.
 const TELLS: u32 = 1_000_000;
 const ROUNDS: usize = 11;
 const READINGS: usize = 30;
 
-/// Figures are shared for a second.
+/// The interval between readings. It exceeds the one second for which a reading is cached.
 const APART: Duration = Duration::from_millis(1100);
 
 struct Idle;
@@ -33,7 +35,7 @@ fn idle(id: &str) -> Child {
     Child::actor(id, |_| async { Ok(Idle) })
 }
 
-/// Nanoseconds for a tell and its handling.
+/// Returns the mean time to send and handle one message, in nanoseconds.
 async fn tell(system: &System) -> f64 {
     let actor = system.spawn(Idle);
     let begin = Instant::now();
@@ -47,7 +49,8 @@ async fn tell(system: &System) -> f64 {
     begin.elapsed().as_secs_f64() * 1e9 / f64::from(TELLS)
 }
 
-/// By turns, so that both feel whatever else the machine does.
+/// Compares tells with and without monitoring. The rounds alternate, so that other load on the
+/// machine affects both equally.
 async fn compare_tells() -> Result<(), Failure> {
     let (without, with) = (System::new("without"), System::new("with"));
     Operate::attach(&with).serve(SocketAddr::from(([127, 0, 0, 1], 0)))?;
@@ -99,7 +102,7 @@ async fn main() -> Result<(), Failure> {
 
     compare_waits(&operate, &tree.supervisor("sessions")?, took[5]).await?;
 
-    // One page is open, and nothing happens.
+    // Measures an open dashboard on an idle system.
     let page = server.page_addr().expect("there is one");
     let mut stream = TcpStream::connect(page)?;
     write!(stream, "GET /api/stream HTTP/1.1\r\nHost: {page}\r\n\r\n")?;
@@ -124,7 +127,8 @@ async fn main() -> Result<(), Failure> {
     Ok(())
 }
 
-/// The longest wait during each of some readings, and by turns during as long a time in which nothing is read: the machine has pauses of its own.
+/// Compares the longest wait during a reading with the longest wait during an equally long period
+/// without a reading. The baseline is needed because the machine also causes pauses.
 async fn compare_waits(
     operate: &Operate,
     sessions: &Tree,
@@ -154,14 +158,17 @@ async fn compare_waits(
     Ok(())
 }
 
-/// Starts and stops a child until something else is done. That needs the lock of its supervisor, as reading does; messages to actors need none.
+/// Starts and stops a child until the task `until` finishes, and returns the longest start time.
+///
+/// A start needs the supervisor's lock, as a reading does. Messages to actors need no lock.
 async fn longest_start(
     sessions: Tree,
     until: tokio::task::JoinHandle<()>,
 ) -> Result<Duration, Failure> {
     let mut longest = Duration::ZERO;
     while !until.is_finished() {
-        // From a thread outside the runtime, so that the wait of a sleeping worker for a processor counts.
+        // Takes the start time on a thread outside the runtime, so that the result includes the
+        // time that a sleeping worker waits for a CPU.
         let begin = tokio::task::spawn_blocking(|| {
             std::thread::sleep(Duration::from_micros(500));
             Instant::now()
@@ -174,7 +181,7 @@ async fn longest_start(
     Ok(longest)
 }
 
-/// Of this process, from Linux.
+/// Returns the CPU time of this process, as Linux reports it.
 fn processor_time() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let fields = stat.rsplit_once(')').map_or("", |(_, rest)| rest);

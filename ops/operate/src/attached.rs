@@ -28,7 +28,7 @@ use crate::{
     verdict::Diagnosis,
 };
 
-/// How many services may count requests.
+/// The maximum number of services with request counters.
 const SERVICES_MAX: usize = 8;
 
 /// How long a probe waits for a fresh snapshot of the protections.
@@ -44,11 +44,11 @@ pub struct Operate {
     pub(crate) shared: Arc<Shared>,
 }
 
-/// What stays with the system. It doesn't hold the system, which holds it.
+/// The state that the system owns. It does not refer to the system, which would form a cycle.
 pub(crate) struct Shared {
-    /// Where the actors run.
+    /// The runtime on which the actors run.
     pub(crate) runtime: Handle,
-    /// When it was attached: another process has another time.
+    /// When the system was first attached. This also distinguishes one process from the next.
     pub(crate) since: SystemTime,
     events: Mutex<EventLog>,
     readiness: Mutex<Readiness>,
@@ -56,7 +56,7 @@ pub(crate) struct Shared {
     misdirected: Mutex<Misdirected>,
     #[cfg(unix)]
     pub(crate) systemd: std::sync::OnceLock<crate::systemd::Systemd>,
-    /// Whether readiness needs to hear of children.
+    /// Whether there is a core child, so that readiness needs the events of children.
     has_core: AtomicBool,
     pulse: Pulse,
     collector: Mutex<Collector>,
@@ -68,12 +68,12 @@ pub(crate) struct Shared {
     guards: Mutex<Guards>,
 }
 
-/// Which guards of calls let nothing pass.
+/// The cached state of the protections, such as circuit breakers, and which of them block calls.
 #[derive(Default)]
 struct Guards {
     asked: Option<Instant>,
     blocked: Vec<HealthReason>,
-    /// What each let pass when it was last looked at, by kind and name.
+    /// The state of each protection at the last poll, by kind and name.
     known: HashMap<String, Passage>,
 }
 
@@ -153,7 +153,7 @@ impl Operate {
         self
     }
 
-    /// The paths that were called [core](Self::core).
+    /// Returns the paths that were marked as [core](Self::core).
     pub(crate) fn core_children(&self) -> Vec<Arc<str>> {
         self.shared.readiness.locked().core_children()
     }
@@ -192,7 +192,7 @@ impl Operate {
         self.shared.apply(Change::Retires);
     }
 
-    /// One of its edges leaves, or is there again.
+    /// Records that an edge is shutting down, or that it is back.
     pub(crate) fn edge_leaves(&self, leaves: bool) {
         self.shared.apply(Change::EdgeLeaves(leaves));
     }
@@ -235,7 +235,8 @@ impl Operate {
         report
     }
 
-    /// Asked at most once a second, in a thread that may block: they are others' code.
+    /// Returns the protections that block calls. They are polled at most once a second, on a
+    /// blocking thread, because polling runs user code.
     async fn blocked_guards(&self) -> Vec<HealthReason> {
         let is_due = {
             let mut guards = self.shared.guards.locked();
@@ -253,7 +254,7 @@ impl Operate {
                 let seen = system.protections().snapshot();
                 shared.note_guards(&seen);
             });
-            // If they take longer, the answer is that of before.
+            // If the poll times out, the previous result is returned.
             let _ = tokio::time::timeout(GUARDS_PATIENCE, look).await;
         }
         self.shared.guards.locked().blocked.clone()
@@ -400,7 +401,7 @@ impl Shared {
         self.events.locked().record(occurrence, SystemTime::now());
     }
 
-    /// What an event means for readiness.
+    /// Returns the readiness change that an event implies, if any.
     fn change_of(&self, occurrence: &SystemEvent) -> Option<Change> {
         let path = &occurrence.path;
         match occurrence.kind {

@@ -9,9 +9,9 @@ use std::{
 
 use crate::{BOUNDS, Outcome, Reading};
 
-/// How many points are kept: an hour of them, or more with a scrape each 15 s.
+/// The maximum number of points. They cover an hour, or more with a scrape every 15 seconds.
 const POINTS_MAX: usize = 720;
-/// Of points that are closer, the latest is kept.
+/// The minimum spacing of points. Of points that are closer together, the latest is kept.
 const SPACING: Duration = Duration::from_secs(5);
 
 /// Cumulative counters at one moment. Subtract two points to get the activity between them.
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_hour_is_kept_however_often_somebody_looks() {
+    fn history_covers_an_hour_at_any_reading_rate() {
         let mut history = History::default();
         let begin = SystemTime::now();
         for second in 0..10_000 {

@@ -17,10 +17,10 @@ use std::{
 
 use treewarden_runtime::{NodeReading, Slice, System, Totals};
 
-/// How many rows are shown.
+/// The maximum number of rows in a result.
 pub(crate) const ROWS_MAX: usize = 50;
 
-/// What to show.
+/// A query for rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Wanted {
     /// The path of a supervisor; empty or `/` for all trees.
@@ -29,7 +29,7 @@ pub(crate) struct Wanted {
     pub(crate) search: String,
 }
 
-/// Who a row belongs to, in the order in which rows are listed.
+/// The category of a row. Rows are listed in the order of the variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Class {
     /// A tree or one of its children.
@@ -62,7 +62,7 @@ fn component_of(path: &str) -> Option<&str> {
     Some(&path[..name.len() + 2])
 }
 
-/// A child, with all below it.
+/// A child, with the totals of its subtree.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) path: Arc<str>,
@@ -77,7 +77,7 @@ pub(crate) struct Row {
     pub(crate) queued: u64,
     pub(crate) fullness: f64,
     pub(crate) totals: Totals,
-    /// Messages a second since the last look.
+    /// Messages per second since the previous read.
     pub(crate) rate: Option<f64>,
 }
 
@@ -144,11 +144,11 @@ impl Row {
     }
 }
 
-/// What is shown.
+/// The result of a query.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rows {
     pub(crate) rows: Vec<Row>,
-    /// How many there are, shown or not.
+    /// The number of matching rows, including those that are omitted.
     pub(crate) all: u64,
 }
 
@@ -159,7 +159,7 @@ pub(crate) struct Lookout {
 }
 
 impl Lookout {
-    /// Blocks for some milliseconds if there are many.
+    /// Reads the rows. With many actors, this blocks for some milliseconds.
     pub(crate) fn look(&mut self, system: &System, wanted: &Wanted) -> Rows {
         let mut table = Table {
             now: Instant::now(),
@@ -255,7 +255,7 @@ impl Table {
     }
 }
 
-/// Small letters in what is looked for stand for both.
+/// Returns whether `text` contains `wanted`. Lower-case letters in `wanted` match both cases.
 fn contains(text: &[u8], wanted: &[u8]) -> bool {
     let is_same = |(a, b): (&u8, &u8)| a == b || a.to_ascii_lowercase() == *b;
     text.windows(wanted.len())

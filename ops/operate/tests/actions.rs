@@ -1,4 +1,4 @@
-//! What people do to a service, over HTTP and in a browser: what is offered, who may, and what is written down.
+//! Operator actions over HTTP and in a browser: their availability, authorization and audit trail.
 
 use std::net::SocketAddr;
 
@@ -13,7 +13,7 @@ use treewarden_test_support::until_async;
 
 use crate::common::{Answer, Order, ask, browser::Browser, get, serve, shop, tell, worker};
 
-/// Sends an order with these lines in its head, beside what each request has.
+/// Posts an action, with the header lines in `head` in addition to the standard ones.
 async fn order(addr: SocketAddr, head: &str, order: &Value) -> Answer {
     let body = order.to_string();
     let length = body.len();
@@ -46,7 +46,7 @@ fn events(operate: &Operate, kind: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_child_is_stopped_and_started_and_it_is_written_down_who_did_it() {
+async fn stop_and_start_of_a_child_are_recorded_with_the_operator() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -77,7 +77,7 @@ async fn a_child_is_stopped_and_started_and_it_is_written_down_who_did_it() {
         events(&operate, "action.done"),
         ["/app/mail stop, by eve: was stopped by hand"]
     );
-    // It cannot be stopped twice, and the answer says what can be done instead.
+    // A second stop fails, and the response lists the available actions.
     let answer = order(page, &own(page), &stop).await;
     assert_eq!(answer.status, 404);
     assert!(
@@ -119,7 +119,7 @@ async fn a_dynamic_child_and_a_whole_subtree_can_be_stopped() {
 }
 
 #[tokio::test]
-async fn a_foreign_web_page_changes_nothing_and_the_attempt_is_written_down() {
+async fn cross_origin_action_is_rejected_and_logged() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -127,25 +127,25 @@ async fn a_foreign_web_page_changes_nothing_and_the_attempt_is_written_down() {
     let stop = json!({ "path": "/app/mail", "verb": "stop", "by": "eve" });
     let host = format!("Host: {page}\r\n");
     for (head, status) in [
-        // As a form sends it, and as a script does.
+        // The requests that a cross-origin form and a cross-origin script would send.
         (host.clone(), 403),
         (
             format!("{host}Treewarden-Action: 1\r\nOrigin: http://evil.example\r\n"),
             403,
         ),
-        // Its own name, made to resolve to this machine.
+        // DNS rebinding: the attacker's host name resolves to this machine.
         (
             "Host: evil.example\r\nOrigin: http://evil.example\r\nTreewarden-Action: 1\r\n"
                 .to_owned(),
             421,
         ),
-        // Through a proxy that lets everybody in.
+        // A request through a proxy without authentication.
         (format!("{}X-Forwarded-For: 10.0.0.9\r\n", own(page)), 403),
     ] {
         let answer = order(page, &head, &stop).await;
         assert_eq!(answer.status, status, "{head}{answer:?}");
     }
-    // What a browser asks first, before it lets a page send the header.
+    // The CORS preflight that a browser sends before it lets a page set the header.
     let asked = format!(
         "OPTIONS /api/actions HTTP/1.1\r\n{host}Origin: http://evil.example\r\nAccess-Control-Request-Method: POST\r\n\
          Access-Control-Request-Headers: treewarden-action\r\nConnection: close\r\n\r\n"
@@ -163,7 +163,7 @@ async fn a_foreign_web_page_changes_nothing_and_the_attempt_is_written_down() {
 }
 
 #[tokio::test]
-async fn a_request_that_makes_no_sense_is_told_why() {
+async fn invalid_action_request_is_rejected_with_a_reason() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let (_server, _, page) = serve(&operate);
@@ -192,7 +192,7 @@ async fn a_request_that_makes_no_sense_is_told_why() {
 }
 
 #[tokio::test]
-async fn an_application_says_who_may_act_on_its_page() {
+async fn application_authorizes_actions_on_its_dashboard() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
@@ -225,7 +225,7 @@ async fn an_application_says_who_may_act_on_its_page() {
 }
 
 #[tokio::test]
-async fn people_change_a_level_for_a_time_and_end_it_before() {
+async fn operator_changes_a_log_level_and_ends_the_change_early() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let logs = Logs::builder("shop").to(std::io::sink()).start();
@@ -269,7 +269,7 @@ async fn people_change_a_level_for_a_time_and_end_it_before() {
 const EVIL: &str = "<img src=x onerror=alert(1)>";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_a_browser_a_pool_is_resized_after_one_question() {
+async fn browser_resizes_a_pool_after_one_confirmation() {
     let Some(browser) = Browser::start(1200).await else {
         return;
     };
@@ -320,7 +320,7 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
         browser.text("#events").await.contains("resize 3, by eve")
     })
     .await;
-    // A name of a user is text here as well.
+    // A user-supplied name is also rendered as text in the dialog.
     browser
         .run("document.querySelector('#actions .close').click()")
         .await;

@@ -1,4 +1,4 @@
-//! Alerts: the same here and in Prometheus, each with a section in the runbook.
+//! Alerts fire identically in the evaluator and in Prometheus, and each has a runbook section.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,14 +18,14 @@ use crate::common::{program, read, write};
 
 const FILE: &str = "ops/operate/alerts/treewarden.rules.yml";
 
-/// As often as Prometheus reads, in seconds.
+/// The scrape interval, in seconds.
 const STEP: u64 = 15;
 
-/// Series by their names in full, with a value for each step.
+/// The value of each series at each step, by the full name of the series.
 type History = BTreeMap<String, Vec<f64>>;
 
 #[test]
-fn the_rules_in_the_file_are_those_of_the_program() {
+fn rule_file_matches_the_built_in_rules() {
     if std::env::var_os("TREEWARDEN_WRITE").is_some() {
         let path = format!("{}/../../{FILE}", env!("CARGO_MANIFEST_DIR"));
         std::fs::write(path, prometheus_rules()).unwrap();
@@ -53,7 +53,7 @@ fn check_section(sections: &BTreeMap<&str, &str>, name: &str, parts: &[&str]) {
 }
 
 #[test]
-fn each_alert_has_a_section_in_the_runbook_that_says_what_to_do_and_whom_to_wake() {
+fn each_alert_has_a_complete_runbook_section() {
     let runbook = read("docs/RUNBOOK.md");
     let sections = sections(&runbook);
     for rule in rules() {
@@ -63,7 +63,7 @@ fn each_alert_has_a_section_in_the_runbook_that_says_what_to_do_and_whom_to_wake
 }
 
 #[test]
-fn each_finding_of_the_audit_has_a_section_and_no_section_is_about_nothing() {
+fn each_audit_rule_has_a_section_and_no_section_is_orphaned() {
     let runbook = read("docs/RUNBOOK.md");
     let mut sections = sections(&runbook);
     for rule in audit::rules() {
@@ -90,7 +90,7 @@ fn text_at(history: &History, step: usize) -> String {
 /// Names and labels of alerts.
 type Firing = BTreeSet<(&'static str, BTreeMap<String, String>)>;
 
-/// Which alerts fire after each step.
+/// Returns the alerts that are firing after each step.
 fn firing(history: &History) -> Vec<Firing> {
     let mut evaluator = Evaluator::new(rules(), Needs::Prometheus);
     let steps = history.values().next().expect("there are series").len();
@@ -106,7 +106,7 @@ fn firing(history: &History) -> Vec<Firing> {
     firing.collect()
 }
 
-/// What Prometheus is to find after each minute, if it finds the same.
+/// Returns a Prometheus unit test that expects the same alerts after each minute.
 fn unit_test(history: &History, firing: Vec<Firing>) -> String {
     let mut file = "rule_files: [rules.yml]\nevaluation_interval: 15s\ntests:\n  - interval: 15s\n    input_series:\n".to_owned();
     for (name, values) in history {
@@ -141,12 +141,12 @@ fn unit_test(history: &History, firing: Vec<Firing>) -> String {
     file
 }
 
-/// Each metric of the rules, as it goes up and down over more than an hour.
+/// Generates more than an hour of random values for each metric that the rules use.
 fn random_history(seed: u64) -> History {
     let mut random = Random::new(seed);
     let steps = 280;
     let mut history = History::new();
-    // For some minutes the same, then otherwise.
+    // Each value is held for some minutes before it changes.
     let phases = |random: &mut Random, values: &[f64]| -> Vec<f64> {
         let mut all = Vec::new();
         while all.len() < steps {
@@ -171,7 +171,7 @@ fn random_history(seed: u64) -> History {
         "router_workers{router=\"/app/pool\", state=\"ready\"}",
         &[0.0, 2.0],
     );
-    // Time begins with 0. An alert that needs an hour has to get it.
+    // Time starts at 0. The value is constant, because the alert needs it to hold for an hour.
     let ends = [1e5, 2e9][seed as usize % 2];
     gauge("certificate_not_after_seconds", &[ends]);
     for group in ["/app", "/app/carts/*"] {
@@ -196,7 +196,7 @@ fn random_history(seed: u64) -> History {
         let mut count = 0.0;
         let mut values = phases(&mut random, rates);
         for value in &mut values {
-            // Now and then the process begins anew.
+            // Occasionally the process restarts, which resets the counter.
             count = if random.one_in(100) {
                 0.0
             } else {
@@ -241,7 +241,7 @@ fn random_history(seed: u64) -> History {
             &[0.0, 1.0, 10.0, 100.0],
         );
     }
-    // Buckets add up.
+    // Buckets are cumulative.
     let mut sum = vec![0.0; steps];
     for bound in ["0.1", "1", "2.5", "10", "+Inf"] {
         let mut rise = 0.0;
@@ -297,7 +297,7 @@ fn random_history(seed: u64) -> History {
 }
 
 #[test]
-fn prometheus_finds_the_same_alerts_at_the_same_times_in_the_same_series() {
+fn evaluator_matches_prometheus_on_random_histories() {
     let Some(promtool) = program("promtool", "prometheus") else {
         return;
     };
@@ -334,21 +334,21 @@ fn prometheus_finds_the_same_alerts_at_the_same_times_in_the_same_series() {
     }
 }
 
-/// A metric that is as it was until minute 10, and from then on rises by `rate` each step.
+/// Returns a series that is constant until minute 10, and then rises by `rate` at each step.
 fn rises(rate: f64) -> Vec<f64> {
     (0..120)
         .map(|step| f64::from(step - 40_i32.min(step)) * rate)
         .collect()
 }
 
-/// The minute in which the alert fires first.
+/// Returns the minute in which the alert first fires.
 fn fires_at(name: &str, history: &History) -> Option<usize> {
     let fires = |alerts: &BTreeSet<(&str, _)>| alerts.iter().any(|(alert, _)| *alert == name);
     firing(history).iter().position(fires).map(|step| step / 4)
 }
 
 #[test]
-fn a_service_whose_requests_fail_wakes_somebody_after_five_minutes_and_one_failure_at_night_nobody()
+fn sustained_errors_page_after_five_minutes_but_one_does_not()
 {
     let requests = |outcome, values| {
         (
@@ -371,7 +371,7 @@ fn a_service_whose_requests_fail_wakes_somebody_after_five_minutes_and_one_failu
 }
 
 #[test]
-fn an_alert_is_told_once_when_it_begins_and_once_when_it_is_over() {
+fn alert_notifies_once_when_it_fires_and_once_when_it_resolves() {
     let mut evaluator = Evaluator::new(rules(), Needs::Node);
     let mut told = Vec::new();
     for step in 0..80 {

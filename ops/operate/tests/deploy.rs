@@ -1,5 +1,5 @@
-//! The files in `ops/operate/deploy` and `ops/operate/dashboards`, as far as they can be checked without
-//! Kubernetes and Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
+//! Checks the files in `ops/operate/deploy` and `ops/operate/dashboards` without Kubernetes and
+//! Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -34,20 +34,22 @@ fn objects_of_the_kubernetes_manifest_fit_together() {
         .iter()
         .find(|manifest| manifest["metadata"]["name"] == set["serviceName"]);
     let nodes = &nodes.expect("the set names its service")["spec"];
-    // Otherwise no node finds another before it is ready, and none is ready before it has found others.
+    // Without these settings, startup deadlocks: a node could be discovered only once it is ready,
+    // and it is ready only once it has discovered its peers.
     assert_eq!(nodes["clusterIP"].as_str(), Some("None"));
     assert_eq!(nodes["publishNotReadyAddresses"].as_bool(), Some(true));
     assert_eq!(set["podManagementPolicy"].as_str(), Some("Parallel"));
 }
 
 #[test]
-fn a_pod_has_more_time_to_end_than_it_takes_and_its_probes_ask_what_is_there() {
+fn pod_grace_period_covers_shutdown_and_probes_are_valid() {
     let manifests = manifests();
     let pod = &of_kind(&manifests, "StatefulSet")["spec"]["template"]["spec"];
     let grace = pod["terminationGracePeriodSeconds"]
         .as_i64()
         .expect("it is a number");
-    // The last requests, sharding with its entities, volumes, consensus, the node, and the probes.
+    // The stop timeouts of the last requests, sharding with its entities, volumes, consensus, the
+    // node and the probes.
     let takes = Edge::new().leaves_within() + Duration::from_secs(10 + 16 + 10 + 5 + 30 + 5);
     assert!(
         Duration::from_secs(grace as u64) > takes,
@@ -72,12 +74,12 @@ fn a_pod_has_more_time_to_end_than_it_takes_and_its_probes_ask_what_is_there() {
             probe["periodSeconds"].as_i64().unwrap() * probe["failureThreshold"].as_i64().unwrap(),
         );
     }
-    // A node that is not ready is not killed for it.
+    // The liveness probe tolerates failures much longer than the readiness probe does.
     assert!(patience[2] >= 3 * patience[1], "{patience:?}");
 }
 
 #[test]
-fn each_row_of_the_dashboard_is_a_question_that_a_few_panels_answer() {
+fn each_grafana_row_is_a_question_with_a_few_panels() {
     let board: Value =
         serde_json::from_str(&read("ops/operate/dashboards/treewarden.json")).expect("it is JSON");
     let panels = board["panels"].as_array().expect("it has panels");

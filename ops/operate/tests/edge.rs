@@ -1,4 +1,4 @@
-//! In which order an edge leaves.
+//! The steps of an edge's graceful shutdown.
 
 use std::{
     net::SocketAddr,
@@ -44,7 +44,7 @@ async fn ask(stream: &mut TcpStream) -> String {
 }
 
 #[tokio::test]
-async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_answer() {
+async fn leaving_edge_keeps_serving_and_closes_after_each_response() {
     let told = Arc::new(Mutex::new(Vec::new()));
     let (of_leaving, of_answers) = (told.clone(), told.clone());
     let edge = Edge::new()
@@ -61,7 +61,7 @@ async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_
         async move { edge.leave().await }
     });
     until_async("the edge is leaving", async || edge.is_leaving()).await;
-    // Also those who come now, and those who had not asked yet.
+    // New connections are also served and then closed, as are those without a request so far.
     let mut new = TcpStream::connect(address).await.unwrap();
     for stream in [&mut new, &mut kept, &mut idle] {
         assert!(ask(stream).await.contains("connection: close"));
@@ -87,7 +87,7 @@ async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_
 }
 
 #[tokio::test]
-async fn who_does_not_end_a_connection_is_waited_for_only_so_long_and_a_request_is_still_answered()
+async fn drain_times_out_but_a_running_request_gets_its_response()
 {
     let edge = Edge::new()
         .notice(Duration::ZERO)
@@ -125,7 +125,7 @@ async fn who_does_not_end_a_connection_is_waited_for_only_so_long_and_a_request_
 }
 
 #[tokio::test]
-async fn a_request_has_a_number_in_its_context_and_in_its_answer() {
+async fn request_id_is_in_the_context_and_the_response() {
     let edge = Edge::new();
     let number = async || {
         let context = MessageContext::inherited().ok_or(StatusCode::INTERNAL_SERVER_ERROR)?;
@@ -142,7 +142,7 @@ async fn a_request_has_a_number_in_its_context_and_in_its_answer() {
 }
 
 #[tokio::test]
-async fn a_server_in_a_tree_answers_what_it_has_before_the_tree_stops() {
+async fn server_child_finishes_its_requests_before_the_tree_stops() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let edge = operate.edge("shop").notice(Duration::ZERO);
@@ -228,7 +228,7 @@ async fn route_can_read_the_address_of_its_client() {
 }
 
 #[tokio::test]
-async fn an_address_that_is_taken_is_named_when_the_tree_starts() {
+async fn address_in_use_is_named_in_the_start_error() {
     let taken = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = taken.local_addr().unwrap();
     let http = Edge::new().child("http", address, async |_| Ok(Router::new()));
@@ -242,7 +242,7 @@ async fn an_address_that_is_taken_is_named_when_the_tree_starts() {
 }
 
 #[tokio::test]
-async fn a_server_is_given_what_it_uses_and_a_wrong_name_keeps_the_tree_from_starting() {
+async fn server_receives_its_siblings_and_a_wrong_name_fails_the_start() {
     struct Greeter;
     impl Actor for Greeter {
         type Msg = Reply<&'static str>;

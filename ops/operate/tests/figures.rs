@@ -1,4 +1,4 @@
-//! Alerts, runbook and dashboard speak only of figures that `/metrics` has.
+//! The alerts, the runbook and the Grafana dashboard refer only to metrics that `/metrics` has.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -32,7 +32,7 @@ use treewarden_volumes::{Volumes, VolumesConfig};
 
 use crate::common::{Order, app::build, counter::Totals, read, worker};
 
-/// As an authority of the cluster issues them.
+/// Returns credentials like those that the cluster's certificate authority issues.
 fn credentials() -> Credentials {
     let key = || KeyPair::generate().expect("there is randomness");
     let (authority_key, own_key) = (key(), key());
@@ -49,7 +49,7 @@ fn credentials() -> Credentials {
         .expect("they belong together")
 }
 
-/// The names of all figures of a node that has a bit of everything.
+/// Returns the names of all metrics of a node that uses every component.
 async fn figures() -> BTreeSet<String> {
     let system = System::new("test");
     let operate = Operate::attach(&system);
@@ -132,7 +132,8 @@ async fn figures() -> BTreeSet<String> {
     names.map(str::to_owned).collect()
 }
 
-/// The names of metrics in an expression: words with our prefix, and those of a process.
+/// Returns the metric names in an expression: the words that start with `treewarden_` or
+/// `process_`.
 fn metrics_in(expression: &str) -> BTreeSet<String> {
     let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
     let words = expression.split(|letter| !is_part(letter));
@@ -141,7 +142,7 @@ fn metrics_in(expression: &str) -> BTreeSet<String> {
 }
 
 #[tokio::test]
-async fn rules_and_dashboard_use_only_figures_that_exist() {
+async fn rules_and_dashboard_use_only_metrics_that_exist() {
     let figures = figures().await;
     let mut used: Vec<(String, String)> = Vec::new();
     for rule in rules() {

@@ -1,4 +1,4 @@
-//! What probes are answered, and how soon.
+//! The responses of the health probes, and their latency.
 
 use std::{
     sync::{Arc, Mutex, mpsc},
@@ -14,7 +14,7 @@ use treewarden_test_support::{DEADLINE, until_async};
 use crate::common::{Order, get, reserved, serve, shop, tell, worker};
 
 #[tokio::test]
-async fn it_has_started_when_all_trees_have_and_wants_work_from_then_on() {
+async fn node_is_started_and_ready_once_all_trees_have_started() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     operate.expect_tree("/jobs");
@@ -41,7 +41,7 @@ async fn it_has_started_when_all_trees_have_and_wants_work_from_then_on() {
 }
 
 #[tokio::test]
-async fn a_core_child_that_is_away_for_three_seconds_takes_the_node_out_and_a_restart_does_not() {
+async fn long_core_outage_makes_the_node_unready_but_a_restart_does_not() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -80,7 +80,7 @@ async fn a_core_child_that_is_away_for_three_seconds_takes_the_node_out_and_a_re
         ),
         (200, 200)
     );
-    // For three seconds more: it has to stay.
+    // The node stays unready until the child has run for three seconds.
     let back = Instant::now();
     carts.restart_child("a").await.expect("it starts");
     let status = get(probes, "/readyz").await.status;
@@ -88,7 +88,7 @@ async fn a_core_child_that_is_away_for_three_seconds_takes_the_node_out_and_a_re
 }
 
 #[tokio::test]
-async fn what_all_nodes_share_is_degraded_and_not_down() {
+async fn failed_shared_dependency_is_degraded_and_not_down() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
@@ -97,7 +97,7 @@ async fn what_all_nodes_share_is_degraded_and_not_down() {
         Some(breaker.since(Duration::from_secs(7)))
     });
     let (_server, probes, _) = serve(&operate);
-    // A probe waits only a moment for the guards, and otherwise says what was known before.
+    // A probe waits only briefly for the protections, and then uses their previous state.
     until_async("the guards were asked", async || {
         let answer = get(probes, "/readyz").await;
         assert_eq!(answer.status, 200);
@@ -173,7 +173,7 @@ async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_cordoned_or_shuts_down_wants_no_work_and_lives() {
+async fn cordoned_or_stopping_node_is_unready_but_live() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
@@ -206,7 +206,7 @@ async fn probes_are_answered_while_every_worker_thread_is_blocked() {
         blocked.expect("a worker thread takes it");
         let_go
     });
-    // On a thread of its own, as kubelet is.
+    // The probes come from a separate thread, because the kubelet is also independent.
     let asked = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -224,7 +224,7 @@ async fn probes_are_answered_while_every_worker_thread_is_blocked() {
 }
 
 #[tokio::test]
-async fn a_server_is_a_child_of_a_tree_and_frees_its_addresses_with_it() {
+async fn server_child_releases_its_addresses_when_its_tree_stops() {
     let system = System::new("test");
     let addr = reserved();
     let listener = std::net::TcpListener::bind(addr).expect("it is free");

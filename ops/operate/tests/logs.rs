@@ -1,4 +1,4 @@
-//! What the log promises.
+//! The guarantees of the JSON logger.
 
 use std::{
     io::{self, Write},
@@ -34,7 +34,7 @@ impl Write for Lines {
 }
 
 impl Lines {
-    /// All lines up to now, each of them JSON.
+    /// Flushes the log, and removes and returns all lines as parsed JSON.
     pub(crate) fn take(&self, logs: &Logs) -> Vec<Value> {
         assert!(logs.flush(DEADLINE));
         let bytes = std::mem::take(&mut *self.0.lock().unwrap());
@@ -62,7 +62,7 @@ impl Actor for Till {
 }
 
 #[tokio::test]
-async fn a_line_has_the_fields_of_the_elastic_common_schema_and_says_which_actor_and_request() {
+async fn line_has_ecs_fields_and_identifies_actor_and_request() {
     let lines = Lines::default();
     let logs = Logs::builder("shop")
         .version("1.2")
@@ -126,7 +126,7 @@ fn openraft_is_logged_only_if_the_levels_name_it() {
 }
 
 #[test]
-fn text_of_users_stays_text_and_errors_have_their_place() {
+fn user_text_is_escaped_and_errors_use_ecs_fields() {
     let lines = Lines::default();
     let logs = Logs::builder("shop").to(lines.clone()).start().unwrap();
     let _guard = treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
@@ -147,13 +147,13 @@ fn text_of_users_stays_text_and_errors_have_their_place() {
     assert_eq!(all[0]["log.level"], "error");
 }
 
-/// A pipe that nobody reads until it is opened.
+/// A pipe that blocks writes until the test unblocks it.
 struct Blocked(mpsc::Receiver<()>, Lines, bool);
 
 impl Write for Blocked {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if !self.2 {
-            // The other end is there until the test ends.
+            // The sender lives until the test ends.
             let _ = self.0.recv();
             self.2 = true;
         }
@@ -166,7 +166,7 @@ impl Write for Blocked {
 }
 
 #[test]
-fn a_blocked_pipe_stops_nobody_and_the_log_says_how_many_lines_are_missing() {
+fn blocked_pipe_does_not_block_and_dropped_lines_are_logged() {
     let (open, opened) = mpsc::channel();
     let lines = Lines::default();
     let logs = Logs::builder("shop")
@@ -193,7 +193,7 @@ fn a_blocked_pipe_stops_nobody_and_the_log_says_how_many_lines_are_missing() {
 }
 
 #[test]
-fn a_level_is_changed_for_a_subtree_while_the_service_runs_and_goes_back_by_itself() {
+fn subtree_level_changes_at_run_time_and_expires() {
     let lines = Lines::default();
     let logs = Logs::builder("shop").to(lines.clone()).start().unwrap();
     let _guard = treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
@@ -216,7 +216,7 @@ fn a_level_is_changed_for_a_subtree_while_the_service_runs_and_goes_back_by_itse
         .unwrap();
     assert_eq!(written(), ["in /app/pay/1", "about /app/pay/1"]);
     assert_eq!(logs.changes()[0].scope, subtree);
-    // It takes the place of the one before.
+    // This replaces the previous change of the scope.
     let lasts = Duration::from_millis(300);
     logs.change(subtree, LevelFilter::DEBUG, lasts).unwrap();
     until_blocking("the change has expired", || logs.changes().is_empty());
@@ -224,7 +224,7 @@ fn a_level_is_changed_for_a_subtree_while_the_service_runs_and_goes_back_by_itse
 }
 
 #[test]
-fn a_level_is_changed_for_a_module_and_wrong_settings_are_refused_with_the_remedy() {
+fn module_level_changes_and_invalid_settings_are_rejected() {
     let lines = Lines::default();
     let logs = Logs::builder("shop")
         .levels("warn")

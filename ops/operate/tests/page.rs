@@ -1,4 +1,4 @@
-//! The page: who may see it, what it costs, and what a person sees in a real browser.
+//! The dashboard: its access control, its cost, and its rendering in a real browser.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use treewarden_test_support::until_async;
 use crate::common::{Order, ask, browser::Browser, get, node_config, serve, shop, tell, worker};
 
 #[tokio::test]
-async fn the_page_is_served_only_under_names_of_this_machine_and_runs_no_text() {
+async fn dashboard_checks_the_host_name_and_forbids_inline_scripts() {
     let system = System::new("test");
     let (_server, probes, page) = serve(&Operate::attach(&system));
     for path in ["/", "/page.js", "/page.css", "/api/state", "/metrics"] {
@@ -31,14 +31,14 @@ async fn the_page_is_served_only_under_names_of_this_machine_and_runs_no_text() 
         ),
         "{head}"
     );
-    // The listener for machines is reached from elsewhere, and shows no names.
+    // The probe listener is reachable from the network, so it must not serve the dashboard.
     for path in ["/", "/page.js", "/api/state", "/api/events"] {
         assert_eq!(get(probes, path).await.status, 404, "{path}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_a_hundred_thousand_actors_the_page_is_told_the_busiest_in_less_than_a_megabyte() {
+async fn busiest_of_100_000_actors_are_sent_in_under_a_megabyte() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let forever = || async { std::future::pending::<()>().await };
@@ -89,7 +89,7 @@ async fn with_a_hundred_thousand_actors_the_page_is_told_the_busiest_in_less_tha
 }
 
 #[tokio::test]
-async fn whoever_is_cut_off_goes_on_from_the_last_event() {
+async fn reconnecting_viewer_resumes_from_the_last_event() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -115,7 +115,7 @@ async fn whoever_is_cut_off_goes_on_from_the_last_event() {
 }
 
 #[tokio::test]
-async fn an_axum_application_has_it_below_a_path_of_its_own() {
+async fn dashboard_can_be_nested_in_an_axum_application() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let application = axum::Router::new()
@@ -145,7 +145,7 @@ const EVIL: &str =
     "<img src=x onerror=\"document.title='evil'\"><script>document.title='evil'</script>";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_a_browser_a_crash_is_seen_and_its_text_stays_text() {
+async fn browser_shows_a_crash_with_its_text_escaped() {
     let Some(browser) = Browser::start(1200).await else {
         return;
     };
@@ -180,7 +180,7 @@ async fn in_a_browser_a_crash_is_seen_and_its_text_stays_text() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_a_browser_it_fits_a_phone_and_works_with_a_keyboard() {
+async fn browser_layout_fits_a_phone_and_supports_the_keyboard() {
     let Some(browser) = Browser::start(500).await else {
         return;
     };
@@ -202,7 +202,7 @@ async fn in_a_browser_it_fits_a_phone_and_works_with_a_keyboard() {
         .run("return document.documentElement.scrollWidth")
         .await;
     assert!(width.as_u64().is_some_and(|width| width <= 360), "{width}");
-    // Down the tree with Tab and Enter, and a search with its key.
+    // Navigates the tree with Tab and Enter, and then searches with the keyboard shortcut.
     browser.run("document.querySelector('#tree').focus()").await;
     let in_tree = "return document.activeElement.closest('tbody') != null";
     let tab = "\u{E004}";
@@ -225,7 +225,7 @@ async fn in_a_browser_it_fits_a_phone_and_works_with_a_keyboard() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_a_browser_weak_places_are_below_the_verdict_with_what_to_do() {
+async fn browser_shows_audit_findings_with_their_remedies() {
     let Some(browser) = Browser::start(1200).await else {
         return;
     };

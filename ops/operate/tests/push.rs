@@ -1,4 +1,4 @@
-//! Figures that are sent to a collector.
+//! Pushing metrics to an OTLP collector.
 
 use std::{
     collections::BTreeMap,
@@ -31,7 +31,7 @@ async fn take(
 }
 
 #[tokio::test]
-async fn a_collector_is_sent_the_same_figures_as_prometheus_reads() {
+async fn pushed_metrics_match_the_prometheus_scrape() {
     let received = Received::default();
     let collector = Router::new()
         .route("/v1/metrics", post(take))
@@ -81,7 +81,7 @@ async fn a_collector_is_sent_the_same_figures_as_prometheus_reads() {
 }
 
 #[tokio::test]
-async fn an_address_that_is_none_is_refused_at_once() {
+async fn invalid_endpoint_is_rejected_immediately() {
     let operate = Operate::attach(&System::new("shop"));
     let pushed = operate
         .push_metrics(Push::new("shop").endpoint("collector:4318"))

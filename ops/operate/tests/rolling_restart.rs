@@ -1,4 +1,5 @@
-//! Three nodes behind a real HAProxy and a real NGINX, with the files of `ops/operate/deploy`, restarted one after the other under load.
+//! A rolling restart of three nodes under load, behind a real HAProxy and a real NGINX that use the
+//! files in `ops/operate/deploy`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -23,7 +24,7 @@ use treewarden_test_support::{DEADLINE, TempDir, temp_dir, until_blocking};
 
 use crate::common::{program, read, write};
 
-/// Not a test: a node that the next one starts and ends.
+/// Not a test: this is the node process that the test below starts and stops.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "it is started by another test"]
 async fn a_node() {
@@ -54,12 +55,12 @@ async fn a_node() {
     assert!(tree.shutdown().await.is_clean());
 }
 
-/// A program that ends with this.
+/// A child process that is killed on drop.
 struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -84,7 +85,7 @@ fn start_node(address: &str) -> Running {
         .any(|line| line.contains("it serves"));
     let node = Running(node);
     assert!(serves, "a node does not start");
-    // What it says at its end is not to fill the pipe.
+    // Keeps reading the node's output, so that it cannot fill the pipe.
     thread::spawn(move || {
         lines
             .map_while(Result::ok)
@@ -103,7 +104,7 @@ fn terminate(node: &mut Running) {
     );
 }
 
-/// The file of `ops/operate/deploy` with other addresses, and nothing else changed.
+/// Returns a file from `ops/operate/deploy` in which only the addresses are replaced.
 fn deployed(name: &str, net: &str, front: &str) -> String {
     let file = read(&format!("ops/operate/deploy/{name}"));
     assert_eq!(
@@ -149,7 +150,7 @@ fn start_nginx(program: &Path, folder: &TempDir, net: &str, front: &str) -> Runn
     Running(command.stdin(Stdio::null()).spawn().expect("it starts"))
 }
 
-/// Asks, and returns the answer's head in small letters, and its body.
+/// Sends a request, and returns the response's head in lower case, and its body.
 fn ask(stream: &mut TcpStream, method: &str, keeps: bool) -> io::Result<(String, String)> {
     let connection = if keeps { "keep-alive" } else { "close" };
     let body = if method == "POST" {
@@ -184,7 +185,7 @@ fn ask(stream: &mut TcpStream, method: &str, keeps: bool) -> io::Result<(String,
 struct Load {
     is_over: AtomicBool,
     answers: AtomicUsize,
-    /// What went wrong, and when.
+    /// Each failed request, with its time.
     failures: Mutex<Vec<String>>,
     /// The processes that answered, by proxy.
     seen: Mutex<BTreeMap<&'static str, BTreeSet<u32>>>,
@@ -232,7 +233,7 @@ impl Load {
         }
     }
 
-    /// Waits until each proxy has had an answer of this process.
+    /// Waits until each proxy has returned a response from this process.
     fn wait_for(&self, process: u32, proxies: &[(&'static str, SocketAddr)]) {
         until_blocking("each proxy has reached the node", || {
             let seen = self.seen.lock().unwrap();
@@ -249,7 +250,7 @@ fn a_rolling_restart_behind_haproxy_and_nginx_loses_no_request() {
     if haproxy.is_none() && nginx.is_none() {
         return;
     }
-    // Addresses of loopback that no other run has.
+    // The loopback addresses depend on the process ID, so that concurrent runs do not collide.
     let number = id();
     let net = format!("127.{}.{}.", 1 + number / 250 % 250, number % 250);
     let (mut running, mut proxies, folders) = (Vec::new(), Vec::new(), [temp_dir(), temp_dir()]);

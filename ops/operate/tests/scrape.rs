@@ -1,4 +1,5 @@
-//! What Prometheus is told: a bounded number of series, all of them from the start, and counters that never fall.
+//! A Prometheus scrape has a bounded number of series, all of them exist from the start, and its
+//! counters never decrease.
 
 use std::{
     io::Write,
@@ -16,7 +17,7 @@ use crate::common::{
 };
 
 #[tokio::test]
-async fn every_series_is_there_with_0_before_anything_happens() {
+async fn every_series_starts_at_zero() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -66,7 +67,7 @@ async fn every_series_is_there_with_0_before_anything_happens() {
 }
 
 #[tokio::test]
-async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() {
+async fn counters_never_decrease_when_actors_or_trees_are_removed() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
@@ -97,7 +98,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
             .collect()
     };
     let read = async || {
-        // Whoever asks within a second is given the same.
+        // Readings are cached for a second.
         tokio::time::sleep(Duration::from_millis(1010)).await;
         let families = operate.reading().await;
         let text = treewarden_operate::metrics::text(&families);
@@ -137,7 +138,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
     tree.shutdown().await;
     let after = read().await;
     no_less(&after);
-    // Not only held up: a new tree of the same name goes on counting.
+    // The counter does not just keep its last value: a new tree with the same name adds to it.
     let tree = shop(&system).await;
     tell(&tree, "carts/a", Order::Work).await;
     until_async("it is counted", async || {
@@ -148,7 +149,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn there_are_at_most_a_thousand_series_however_many_actors_and_names_there_are() {
+async fn scrape_has_at_most_1000_series_for_any_number_of_actors() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let forever = || async { std::future::pending::<()>().await };
@@ -180,7 +181,7 @@ async fn there_are_at_most_a_thousand_series_however_many_actors_and_names_there
 }
 
 #[tokio::test]
-async fn what_mailboxes_give_up_is_counted_by_class() {
+async fn dropped_messages_are_counted_by_class() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let narrow = worker("narrow").mailbox(Mailbox::bounded(1).shed(Shedding::adaptive()));
@@ -206,7 +207,7 @@ async fn what_mailboxes_give_up_is_counted_by_class() {
 }
 
 #[tokio::test]
-async fn promtool_has_nothing_to_say_against_it() {
+async fn scrape_passes_the_promtool_check() {
     let Some(promtool) = program("promtool", "prometheus") else {
         return;
     };

@@ -1,4 +1,4 @@
-//! The page over TLS: whoever has the token acts from another machine, and nobody else.
+//! The dashboard over TLS: only clients with the token can run actions from another machine.
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -21,7 +21,7 @@ const TOKEN: &str = "0123456789abcdef";
 struct Files(TempDir);
 
 impl Files {
-    /// A certificate for `localhost`, and its key.
+    /// Creates a certificate for `localhost`, and its key.
     fn new() -> Self {
         let files = Self(temp_dir());
         let made = generate_simple_self_signed(["localhost".to_owned()]).expect("it signs");
@@ -31,7 +31,7 @@ impl Files {
         files
     }
 
-    /// At any free port that all machines reach.
+    /// Returns a configuration that serves the dashboard over TLS on a free loopback port.
     fn listen(&self) -> Listen {
         let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
         let listen = Listen::from(anywhere).page(anywhere);
@@ -42,7 +42,7 @@ impl Files {
     }
 }
 
-/// Sends an order as somebody who trusts that certificate, and returns the status.
+/// Posts an action from a client that trusts the certificate, and returns the status.
 async fn order(files: &Files, page: SocketAddr, head: &str) -> String {
     let config = client(Some(&files.0.path().join("page.pem")), None).expect("it is one");
     let stream = TcpStream::connect(page).await.expect("somebody listens");
@@ -70,7 +70,7 @@ async fn order(files: &Files, page: SocketAddr, head: &str) -> String {
 }
 
 #[tokio::test]
-async fn over_tls_actions_are_taken_and_who_calls_in_the_clear_is_not_heard() {
+async fn actions_work_over_tls_and_plaintext_gets_no_response() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
@@ -85,7 +85,7 @@ async fn over_tls_actions_are_taken_and_who_calls_in_the_clear_is_not_heard() {
         "421",
         "another name"
     );
-    // In the clear there is no answer.
+    // A plaintext request gets no HTTP response.
     let mut plain = TcpStream::connect(page).await.expect("somebody listens");
     let request = format!("GET / HTTP/1.1\r\n{own}\r\n");
     plain
@@ -117,7 +117,7 @@ async fn replaced_certificate_is_used_once_its_key_matches() {
 }
 
 #[tokio::test]
-async fn a_certificate_that_cannot_be_used_is_named_and_nothing_listens() {
+async fn unusable_certificate_is_named_and_nothing_listens() {
     let operate = Operate::attach(&System::new("test"));
     let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
     let listen = Listen::from(anywhere).tls("gone.pem", "gone-key.pem");

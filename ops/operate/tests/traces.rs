@@ -1,4 +1,5 @@
-//! Traces from the edge over two nodes to a collector that speaks OTLP, and what happens when that is away.
+//! Traces that run from the edge across two nodes to an OTLP collector, and the behavior when the
+//! collector is unavailable.
 
 use std::{
     sync::{Arc, Mutex},
@@ -37,7 +38,7 @@ use treewarden_test_support::DEADLINE;
 
 type Received = Arc<Mutex<Vec<ExportTraceServiceRequest>>>;
 
-/// A collector: `POST /v1/traces`, protobuf.
+/// Starts a collector that accepts `POST /v1/traces` with protobuf.
 async fn collector() -> (String, Received) {
     async fn take(State(received): State<Received>, headers: HeaderMap, body: Bytes) -> Vec<u8> {
         assert_eq!(headers["content-type"], "application/x-protobuf");
@@ -57,7 +58,7 @@ async fn collector() -> (String, Received) {
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Store {
-    /// Answers with the header that it would send to another service.
+    /// Replies with the header that the handler would send to another service.
     Look(Reply<String>),
     Break(Reply<()>),
 }
@@ -142,7 +143,7 @@ async fn node(name: &str, seeds: &[&Node]) -> Node {
     node
 }
 
-/// One GET over a connection of its own; the whole answer.
+/// Sends one GET request on a new connection, and returns the whole response.
 async fn fetch(address: std::net::SocketAddr, path: &str, parent: &str) -> String {
     let mut stream = TcpStream::connect(address).await.unwrap();
     let request = format!(
@@ -167,7 +168,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What the collector has, as soon as that are `count` spans.
+/// Waits until the collector has at least `count` spans, and returns them.
 async fn spans(otlp: &Otlp, received: &Received, count: usize) -> Vec<Span> {
     let all = async {
         loop {
@@ -178,7 +179,7 @@ async fn spans(otlp: &Otlp, received: &Received, count: usize) -> Vec<Span> {
             if all.len() >= count {
                 return all;
             }
-            // Handlers that nobody waits for may still be at work.
+            // The handlers of tells may still be running.
             tokio::task::yield_now().await;
         }
     };
@@ -204,7 +205,7 @@ fn received_spans(received: &Received) -> Vec<Span> {
 const PARENT: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 #[tokio::test]
-async fn who_asks_is_the_parent_over_two_nodes_and_who_tells_is_linked() {
+async fn ask_is_a_child_span_across_nodes_and_tell_is_linked() {
     let (address, received) = collector().await;
     let otlp = Otlp::builder("shop").endpoint(address).start().unwrap();
     let subscriber = tracing_subscriber::registry().with(Traces::new().keep(otlp.keep()));
@@ -246,26 +247,26 @@ async fn who_asks_is_the_parent_over_two_nodes_and_who_tells_is_linked() {
         named("process Audit"),
     );
 
-    // Who waits for whom.
+    // The span of an ask is a child of its caller's span.
     assert_eq!(hex(&request.parent_span_id), "00f067aa0ba902b7");
     assert_eq!(desk.parent_span_id, request.span_id);
     assert_eq!(shelf.parent_span_id, desk.span_id);
     for span in [request, desk, shelf] {
         assert_eq!(hex(&span.trace_id), "4bf92f3577b34da6a3ce929d0e0e4736");
     }
-    // Nobody waits for what was told.
+    // A tell starts a new trace, which links to the sender.
     assert_ne!(audit.trace_id, shelf.trace_id);
     assert!(audit.parent_span_id.is_empty());
     assert_eq!(audit.links[0].span_id, shelf.span_id);
     assert_eq!(audit.links[0].trace_id, shelf.trace_id);
-    // What would go on to another service.
+    // The header that would be propagated to another service.
     let header = format!(
         "00-4bf92f3577b34da6a3ce929d0e0e4736-{}-01",
         hex(&shelf.span_id)
     );
     assert!(answer.ends_with(&header), "{answer}");
 
-    // The conventions.
+    // Kinds and attributes follow the semantic conventions.
     assert_eq!(request.kind(), SpanKind::Server);
     assert_eq!(desk.kind(), SpanKind::Internal);
     assert_eq!(shelf.kind(), SpanKind::Server);
@@ -297,8 +298,8 @@ async fn a_handler_that_fails_is_a_span_with_an_error() {
 }
 
 #[tokio::test]
-async fn spans_for_a_collector_that_is_away_are_dropped_and_counted_and_delay_nobody() {
-    // Nobody listens there, and no collector of another test gets the port.
+async fn spans_for_an_unavailable_collector_are_dropped_without_blocking() {
+    // The port is bound but does not listen, so no collector of another test can take it.
     let port = tokio::net::TcpSocket::new_v4().unwrap();
     port.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let address = port.local_addr().unwrap();
@@ -322,7 +323,7 @@ async fn spans_for_a_collector_that_is_away_are_dropped_and_counted_and_delay_no
 }
 
 #[tokio::test]
-async fn a_broken_traceparent_is_passed_over_and_an_unsampled_trace_is_not_kept() {
+async fn invalid_traceparent_is_ignored_and_unsampled_trace_is_dropped() {
     let (address, received) = collector().await;
     let otlp = Otlp::builder("shop").endpoint(address).start().unwrap();
     let subscriber = tracing_subscriber::registry().with(Traces::new().keep(otlp.keep()));

@@ -1,4 +1,4 @@
-//! Alerts on their way to an address.
+//! The delivery of alerts to a webhook.
 
 use std::{
     sync::{Arc, Mutex},
@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use treewarden_operate::alerts::{Evaluator, Needs, Notice, Webhook, WebhookCounts, rules};
 use treewarden_test_support::until_some;
 
-/// What came, and what is answered: one after the other, and then always the last.
+/// The received alerts, and the statuses to respond with in order. The last status repeats.
 #[derive(Clone)]
 struct Pager(Arc<Mutex<(Vec<Value>, Vec<u16>)>>);
 
@@ -35,7 +35,7 @@ async fn pager(answers: &[u16]) -> (String, Pager) {
     (address, pager)
 }
 
-/// An alert that begins, and then ends.
+/// Returns the notifications of an alert that fires and then resolves.
 pub(crate) fn notices() -> Vec<Notice> {
     let mut evaluator = Evaluator::new(rules(), Needs::Node);
     let steps = [0, 0, 0, 1, 1].into_iter().chain([1; 30]);
@@ -60,7 +60,7 @@ async fn settled(webhook: &Webhook, alerts: u64) -> WebhookCounts {
 }
 
 #[tokio::test]
-async fn an_alert_is_sent_when_it_begins_and_when_it_is_over_and_again_if_it_was_not_taken() {
+async fn firing_and_resolved_alerts_are_sent_and_retried() {
     let (address, pager) = pager(&[503, 200]).await;
     let webhook = Webhook::start("shop", &address).unwrap();
     notices()
@@ -91,7 +91,7 @@ async fn an_alert_is_sent_when_it_begins_and_when_it_is_over_and_again_if_it_was
 }
 
 #[tokio::test]
-async fn an_alert_that_is_refused_is_counted_and_the_next_one_is_sent() {
+async fn rejected_alert_is_counted_and_the_next_one_is_sent() {
     let (address, _pager) = pager(&[400, 200]).await;
     let webhook = Webhook::start("shop", &address).unwrap();
     notices()
@@ -102,7 +102,7 @@ async fn an_alert_that_is_refused_is_counted_and_the_next_one_is_sent() {
 }
 
 #[test]
-fn an_address_that_is_none_is_refused_with_the_remedy() {
+fn invalid_url_is_rejected_with_a_remedy() {
     for wrong in ["pager", "ftp://127.0.0.1/", "", "http://"] {
         let error = Webhook::start("shop", wrong).unwrap_err().to_string();
         assert!(

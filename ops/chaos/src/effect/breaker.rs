@@ -1,4 +1,5 @@
-//! Breakers that let nothing pass, through what they offer to people: see `protection::register_adjustable` of `treewarden`.
+//! Forces circuit breakers open through their operator actions; see
+//! `protection::register_adjustable` in `treewarden`.
 
 use std::{
     sync::Arc,
@@ -55,7 +56,8 @@ impl Drop for Open {
     }
 }
 
-/// Does it without waiting for a task: a breaker changes in the first poll. Should another kind take longer, the runtime goes on with it.
+/// Runs an action without waiting for a task. A breaker's action completes in the first poll. Any
+/// action that is still pending then continues on the runtime.
 fn at_once(action: &Action, runtime: &Handle) -> Result<(), Failure> {
     let mut acting = action.act(ActionOrder::by("a fault"));
     match acting

@@ -1,6 +1,7 @@
-//! A clock that is wrong: what this process takes for the time of day is ahead or behind. See `treewarden_base::clock` for who reads it.
+//! Sets the wall clock of this process ahead or behind. `treewarden_base::clock` documents which
+//! components read it.
 //!
-//! What is written meanwhile keeps the wrong time, so it can't be wrong by more than a day.
+//! Data that is written during the fault keeps the wrong time, so the offset is limited to a day.
 
 use std::time::{Duration, Instant};
 

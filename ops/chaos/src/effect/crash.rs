@@ -1,4 +1,4 @@
-//! Children that end as if they had crashed, once or again and again. Their supervisors do what they do after each failure.
+//! Crashes children, once or repeatedly. Their supervisors handle this like any other failure.
 
 use std::{
     sync::{Arc, Weak},
@@ -79,7 +79,7 @@ impl Effect for Crashes {
         if now < next {
             return Some(next);
         }
-        // Others are hit the next time. If too few are healthy just now, nobody is.
+        // A new seed selects different children. If too few are healthy now, none is crashed.
         self.order.seed = self.order.seed.wrapping_add(1);
         if let Some(system) = self.system.upgrade()
             && let Ok(paths) = self.targets(&system)

@@ -1,4 +1,5 @@
-//! Stores that are slow, full or broken. What they do meanwhile is in [`Disk::write`], which a wrapped storage calls before each change.
+//! Makes stores slow, full or broken. A wrapped storage calls [`Disk::write`] before each change,
+//! which applies the fault.
 
 use std::{
     collections::BTreeMap,
@@ -11,18 +12,18 @@ use treewarden_base::sync::MutexExt;
 use super::{Effect, Felt, Plan};
 use crate::order::DiskHarm;
 
-/// The disks of this process that can be broken, by the names that the program has given them.
+/// The disks that faults can target, by the names under which the program registered them.
 #[derive(Default)]
 pub(crate) struct Disks(Mutex<BTreeMap<String, Arc<Disk>>>);
 
-/// What goes wrong with one disk.
+/// The fault state of one disk.
 #[derive(Default)]
 pub(crate) struct Disk {
     harm: Mutex<Option<(DiskHarm, Felt)>>,
     changed: Condvar,
 }
 
-/// Why a change is refused.
+/// The reason why a write is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
 pub(crate) enum DiskRefusal {
@@ -64,7 +65,7 @@ impl Disks {
 }
 
 impl Disk {
-    /// Before something is written: waits, or says that it can't be.
+    /// Applies the active fault before a write, by blocking or by returning an error.
     #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
     pub(crate) fn write(&self) -> Result<(), DiskRefusal> {
         let mut harm = self.harm.locked();
@@ -79,7 +80,7 @@ impl Disk {
                 }
             }
         };
-        // Until then, or until the fault is over.
+        // Waits for the delay, or until the fault ends.
         let until = Instant::now() + by;
         while harm.is_some() {
             let left = until.saturating_duration_since(Instant::now());

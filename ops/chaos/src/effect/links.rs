@@ -1,4 +1,5 @@
-//! What this node and others send each other: held up by the gate of the node, which is there only if the program has asked for one.
+//! Cuts, delays or throttles the traffic between this node and others. This uses the node's gate,
+//! which exists only if the program has configured one.
 
 use crate::{
     effect::Plan,
@@ -39,7 +40,7 @@ mod gated {
 
     type Members = dyn Fn() -> Vec<(String, Vec<SocketAddr>)> + Send + Sync;
 
-    /// The gate of the node of this process, and who is behind it.
+    /// The gate of this process's node, and the members that it connects to.
     #[derive(Clone, Default)]
     pub(crate) struct Links(Arc<Shared>);
 
@@ -47,7 +48,7 @@ mod gated {
     struct Shared {
         gate: Gate,
         members: Mutex<Option<Arc<Members>>>,
-        /// What each fault wants, so that one can end without the others.
+        /// The impairments of each fault, kept separately so that faults can end independently.
         wanted: Mutex<Vec<Wish>>,
     }
 
@@ -127,7 +128,7 @@ mod gated {
             wanted.iter().map(|wish| wish.fault).max().unwrap_or(0) + 1
         }
 
-        /// Has the gate do what all faults want together.
+        /// Applies the combined impairments of all faults to the gate.
         fn apply(&self, addrs: &[SocketAddr]) {
             let wanted = self.0.wanted.locked();
             for addr in addrs {

@@ -1,4 +1,4 @@
-//! What is taken away from everybody else: processor time, memory, worker threads.
+//! Faults that exhaust a resource: CPU time, memory or worker threads.
 
 use std::{
     sync::{
@@ -12,15 +12,15 @@ use tokio::runtime::Handle;
 
 use super::{Effect, Plan};
 
-/// How long a thread or task goes on after the end, at most.
+/// The longest time that a thread or task keeps running after the fault has ended.
 const SLICE: Duration = Duration::from_millis(50);
 
-/// So much of the memory there is may be in use, with what is taken away.
+/// The largest fraction of the memory that may be in use, including the fault's allocation.
 const MEMORY_SHARE_MAX: f64 = 0.8;
 
 const MEBIBYTE: u64 = 1 << 20;
 
-/// Threads or tasks that go on until it is dropped.
+/// Stops the fault's threads or tasks when it is dropped.
 struct Busy(Arc<AtomicBool>);
 
 impl Effect for Busy {}
@@ -42,7 +42,7 @@ pub(super) fn cpu(threads: u64) -> Plan {
                     (0..10_000).for_each(|_| std::hint::spin_loop());
                 }
             };
-            // Those that have begun end with `busy`.
+            // On an error, dropping `busy` stops the threads that have already started.
             let begun = std::thread::Builder::new()
                 .name("chaos-cpu".into())
                 .spawn(burn);
@@ -63,7 +63,7 @@ pub(super) fn workers(threads: u64, runtime: Handle) -> Plan {
             let (is_over, felt) = (busy.0.clone(), felt.clone());
             runtime.spawn(async move {
                 felt.note();
-                // On purpose without an await: that is what blocks a worker.
+                // This deliberately has no await, so that it blocks the worker thread.
                 while !is_over.load(Ordering::Relaxed) {
                     std::thread::sleep(SLICE);
                 }
@@ -101,12 +101,13 @@ pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
     }))
 }
 
-/// Memory that is written to: the system would only promise it otherwise. In pieces, because that takes a while.
+/// Allocates memory and writes to it, because the kernel commits pages only when they are touched.
+/// That is slow, so it is done in chunks and stops early if the fault ends.
 fn ballast(mebibytes: u64, is_over: &AtomicBool) -> Vec<Vec<u8>> {
     let mut pieces = Vec::new();
     for _ in 0..mebibytes {
         let mut piece = Vec::new();
-        // What is not to be had is taken away from everybody already.
+        // If an allocation fails, the memory is already exhausted.
         if is_over.load(Ordering::Relaxed) || piece.try_reserve_exact(MEBIBYTE as usize).is_err() {
             break;
         }
@@ -116,7 +117,8 @@ fn ballast(mebibytes: u64, is_over: &AtomicBool) -> Vec<Vec<u8>> {
     pieces
 }
 
-/// How many bytes can be taken until too little is left, on this machine and in this container.
+/// Returns how many bytes the fault may allocate, given the limits of the machine and the
+/// container.
 fn room() -> Option<u64> {
     let machine = std::fs::read_to_string("/proc/meminfo").ok()?;
     let machine = room_of_machine(&machine)?;

@@ -1,4 +1,4 @@
-//! What happens to messages before they are handled: see [`Injector`].
+//! Faults that affect messages before they are handled; see [`Injector`].
 
 use std::{
     any::Any,
@@ -27,24 +27,25 @@ use crate::{
     order::{Children, Harm, Which},
 };
 
-/// So many lost messages are kept until the fault ends, so that their askers hear nothing. Further ones are dropped, and their askers are told.
+/// The maximum number of lost messages that are kept until the fault ends, so that their asks stay
+/// pending. Further messages are dropped, which fails their asks.
 const KEPT_MAX: usize = 10_000;
 
-/// The faults at the messages of each actor, by its path.
+/// The message faults of each actor, by its path.
 #[derive(Default)]
 pub(crate) struct Messages(RwLock<HashMap<Arc<str>, Vec<Arc<MessageFault>>>>);
 
-/// A fault at the messages of some actors.
+/// A fault that affects the messages of some actors.
 pub(crate) struct MessageFault {
     which: Which,
     harm: Harm,
     seed: u64,
-    /// Messages that fitted.
+    /// The number of messages that matched.
     fitted: AtomicU64,
     felt: Felt,
     /// Closed when the fault is over.
     over: watch::Receiver<()>,
-    /// Its drop closes it.
+    /// The sender of `over`. Dropping it closes the channel.
     open: Mutex<Option<watch::Sender<()>>>,
     kept: Mutex<Vec<Box<dyn Any + Send>>>,
 }
@@ -86,7 +87,8 @@ impl MessageFault {
         let _ = self.over.clone().changed().await;
     }
 
-    /// What becomes of a message that it hits, after the time that this takes.
+    /// Applies the fault to a matching message, including any delay, and returns the message's
+    /// fate.
     async fn happens(&self) -> Fate {
         self.felt.note();
         match self.harm {
@@ -105,7 +107,7 @@ impl MessageFault {
     }
 }
 
-/// Whether a `traceparent` (`00-4bf9..-00f0..-01`) belongs to a trace whose id begins so.
+/// Returns whether the trace ID in a `traceparent` (`00-4bf9..-00f0..-01`) starts with `beginning`.
 fn is_of_trace(parent: &str, beginning: &str) -> bool {
     let id = parent.split('-').nth(1).unwrap_or("");
     id.get(..beginning.len())
@@ -113,7 +115,7 @@ fn is_of_trace(parent: &str, beginning: &str) -> bool {
 }
 
 impl Messages {
-    /// Whether any fault is at the messages of this actor.
+    /// Returns whether any fault affects the messages of this actor.
     pub(crate) fn are_hit(&self, path: &str) -> bool {
         !self.of(path).is_empty()
     }
@@ -128,7 +130,7 @@ impl Messages {
         faults.entry(path).or_default().push(fault);
     }
 
-    /// Returns whether it was the last one there.
+    /// Removes a fault from an actor, and returns whether the actor has no faults left.
     fn remove(&self, path: &str, fault: &Arc<MessageFault>) -> bool {
         let mut faults = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let Some(there) = faults.get_mut(path) else {
@@ -143,7 +145,7 @@ impl Messages {
     }
 }
 
-/// What the system asks.
+/// The injector that the system calls before a message is handled.
 pub(crate) struct Hook(pub(crate) Arc<Shared>);
 
 impl Injector for Hook {
@@ -175,7 +177,7 @@ impl Injector for Hook {
                 kept.push(message);
             }
         }
-        // If it was not kept it is dropped here, without the lock.
+        // A message that was not kept is dropped here, outside the lock.
     }
 }
 
@@ -234,17 +236,17 @@ impl Drop for AtMessages {
         for (path, host) in &self.hosts {
             if self.shared.messages.remove(path, &self.fault) {
                 host.inject(false);
-                // Another one may have begun in between.
+                // Another fault may have started in the meantime.
                 if self.shared.messages.are_hit(path) {
                     host.inject(true);
                 }
             }
         }
-        // Whoever hangs or waits goes on.
+        // Releases the messages that hang or are delayed.
         drop(self.fault.open.locked().take());
         let kept = std::mem::take(&mut *self.fault.kept.locked());
         for message in kept {
-            // What drops with a message is the user's.
+            // A message's destructor is user code, and may panic.
             let _ = catch_unwind(AssertUnwindSafe(|| drop(message)));
         }
     }
@@ -255,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_known_by_the_beginning_of_its_trace_id() {
+    fn request_is_matched_by_a_prefix_of_its_trace_id() {
         let parent = "00-c4a05bf92f3577b34da6a3ce929d0e0e-00f067aa0ba902b7-01";
         assert!(is_of_trace(parent, "c4a05") && is_of_trace(parent, "C4A05bf9"));
         assert!(!is_of_trace(parent, "c4a06") && !is_of_trace("", "c4a05"));

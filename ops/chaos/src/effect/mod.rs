@@ -1,20 +1,18 @@
-//! Faults at work, each where it acts.
+//! The implementations of the faults. This module dispatches each order to one of them:
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what all have in common, and which order is done by whom |
-//! | `crash` | children that end |
-//! | `messages` | what happens to messages before they are handled |
-//! | `breaker` | breakers that let nothing pass |
-//! | `links` | what nodes send each other |
-//! | `clock` | a time of day that is wrong |
-//! | `disk` | stores that are slow, full or broken |
-//! | `load` | processor time, memory and worker threads that nobody else has |
-//! | `own` | what a program itself knows how to break |
-//! | `process` | a process that stands still, or is gone |
+//! - `crash` crashes children.
+//! - `messages` affects messages before they are handled.
+//! - `breaker` forces circuit breakers open.
+//! - `links` impairs the traffic between nodes.
+//! - `clock` offsets the wall clock.
+//! - `disk` makes stores slow, full or broken.
+//! - `load` exhausts CPU time, memory or worker threads.
+//! - `own` runs the program's custom faults.
+//! - `process` pauses or kills the process.
 //!
-//! Rules. [`plan`] looks and changes nothing; [`Plan::start`] acts. An [`Effect`] ends when it is dropped: on any thread, at once, and also while the
-//! runtime is blocked. So it never waits for a task.
+//! [`plan`] has no side effects, and [`Plan::start`] injects the fault. Dropping an [`Effect`] ends
+//! the fault immediately. The drop must work on any thread and while the runtime is blocked, so it
+//! never waits for a task.
 
 mod breaker;
 mod clock;
@@ -42,16 +40,16 @@ use crate::{
     targets::{Candidate, CandidateState, Wanted, choose},
 };
 
-/// A fault at work. Its drop ends it.
+/// An active fault. Dropping it ends the fault.
 pub(crate) trait Effect: Send {
-    /// Does what is due, and says when it wants to be called again.
+    /// Does any periodic work that is due, and returns when to call this method again.
     fn turn(&mut self, now: Instant) -> Option<Instant> {
         let _ = now;
         None
     }
 }
 
-/// Nothing that would have to be ended.
+/// An effect that needs no cleanup.
 struct Done;
 
 impl Effect for Done {}
@@ -60,7 +58,7 @@ impl Effect for Done {}
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Felt {
     own: Arc<AtomicU64>,
-    /// Of all faults of its kind.
+    /// The counter that all faults of this kind share.
     of_kind: Arc<AtomicU64>,
 }
 
@@ -88,11 +86,12 @@ impl Felt {
 
 type Start = Box<dyn FnOnce(Felt) -> Result<Box<dyn Effect>, String> + Send>;
 
-/// What an order would do now.
+/// A fault that has been validated, and is ready to start.
 pub(crate) struct Plan {
-    /// Whom it hits, as in events: the path of a child if it is one alone, a pattern, `node`, `breaker/card provider`.
+    /// The target, as it appears in events: the path of a single child, a pattern, `node` or
+    /// `breaker/card provider`.
     pub(crate) path: Arc<str>,
-    /// The same in words.
+    /// A description of the effect, for operators.
     pub(crate) text: String,
     start: Start,
 }
@@ -110,13 +109,13 @@ impl Plan {
         }
     }
 
-    /// Does it. The error says what to do about it; nothing is left then.
+    /// Injects the fault. An error includes the remedy, and leaves no effect behind.
     pub(crate) fn start(self, felt: Felt) -> Result<Box<dyn Effect>, String> {
         (self.start)(felt)
     }
 }
 
-/// What this order would do, or why it can't be done.
+/// Returns the plan for an order, or the reason why the fault cannot be injected.
 pub(crate) fn plan(shared: &Arc<Shared>, system: &System, order: &Order) -> Result<Plan, String> {
     match &order.fault {
         Fault::Crash { children, every } => {
@@ -145,7 +144,7 @@ pub(crate) fn plan(shared: &Arc<Shared>, system: &System, order: &Order) -> Resu
     }
 }
 
-/// The children that are hit.
+/// Selects the children that the fault affects.
 fn targets(
     shared: &Shared,
     system: &System,
@@ -176,7 +175,7 @@ fn candidates(shared: &Shared, system: &System, children: &Children) -> Vec<Cand
     fitting.map(candidate).collect()
 }
 
-/// One path if it is one alone, otherwise the pattern that they have in common.
+/// Returns the path if there is only one, and otherwise the pattern that selected the paths.
 fn common_path(children: &Children, paths: &[Arc<str>]) -> Arc<str> {
     match paths {
         [path] => path.clone(),
@@ -184,7 +183,7 @@ fn common_path(children: &Children, paths: &[Arc<str>]) -> Arc<str> {
     }
 }
 
-/// So many paths are told by name.
+/// The maximum number of paths that a description lists.
 const TOLD_MAX: usize = 8;
 
 fn in_words(paths: &[Arc<str>]) -> String {

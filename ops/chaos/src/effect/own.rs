@@ -1,4 +1,5 @@
-//! What a program itself knows how to break: more customers than usual, a provider that says no, settings that are wrong.
+//! Custom faults that the program defines, such as a traffic spike, a failing provider or an
+//! invalid configuration.
 
 use std::{
     any::Any,
@@ -12,7 +13,7 @@ use super::{Effect, Plan};
 
 type Begin = dyn Fn() -> Box<dyn Any + Send> + Send + Sync;
 
-/// What the program has added, by name.
+/// The registered custom faults, by name.
 #[derive(Default)]
 pub(crate) struct Own(Mutex<BTreeMap<String, (String, Arc<Begin>)>>);
 
@@ -45,7 +46,7 @@ impl Own {
     }
 }
 
-/// It ends with what the program has returned.
+/// Holds the guard that the program has returned. Dropping the guard ends the fault.
 struct Begun(#[allow(dead_code, reason = "it is dropped in the end")] Box<dyn Any + Send>);
 
 impl Effect for Begun {}

@@ -1,4 +1,4 @@
-//! A process that stands still, or is gone.
+//! Pauses or kills this process.
 //!
 //! A stopped process cannot resume itself. So a helper shell in its own process group stops it, and
 //! resumes it when the time is over. If the process has exited by then, the helper sends no signal.
@@ -16,8 +16,10 @@ use crate::order::Order;
 /// A pause cannot be ended early, so it is short.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Whoever has ordered it is told before that it begins: so the helper waits for a second. `$1`: the process, `$2`: the signal, `$3`: for how many
-/// seconds. Where there is /proc, it looks whether the process is still its parent.
+/// The helper's script. `$1` is the process ID, `$2` the signal, and `$3` the pause in seconds.
+///
+/// The script first waits for a second, so that the client gets its response. Where `/proc` exists,
+/// the script checks that the process is still its parent.
 const HELPER: &str = r#"
 is_there() {
     read -r _ _ _ parent _ 2>/dev/null < /proc/$$/stat || parent=$1
@@ -36,10 +38,11 @@ impl Effect for Helper {}
 
 impl Drop for Helper {
     fn drop(&mut self) {
-        // It may have stopped this process just now: without it nobody would let it go on. So it is never killed, only waited for.
+        // The helper may be about to stop this process, and only the helper can resume it. So the
+        // helper is never killed, only reaped.
         if let Some(mut helper) = self.0.take() {
             let reaper = std::thread::Builder::new().name("chaos-helper".into());
-            // Without a thread it stays a zombie until this process ends.
+            // If the thread cannot start, the helper stays a zombie until this process exits.
             let _ = reaper.spawn(move || helper.wait());
         }
     }
@@ -69,7 +72,7 @@ pub(super) fn kill(system: &System, order: &Order) -> Result<Plan, String> {
     }))
 }
 
-/// Whether others go on without this node.
+/// Checks that the process can be signaled, and that other members can continue without it.
 fn check(system: &System, order: &Order) -> Result<(), String> {
     if !cfg!(unix) {
         return Err("processes can be stopped only on Unix".into());
@@ -88,7 +91,7 @@ fn check(system: &System, order: &Order) -> Result<(), String> {
     Ok(())
 }
 
-/// How many other members this node sees.
+/// Returns the number of other members that this node considers alive.
 fn others_alive(system: &System) -> u64 {
     let figures = system.metrics().read();
     let members = figures.iter().filter(|family| family.name == "members");

@@ -1,4 +1,4 @@
-//! A figure of the service, and what it has to be.
+//! Conditions on the metrics of a service.
 
 use std::{fmt, time::SystemTime};
 
@@ -6,10 +6,10 @@ use treewarden_operate::alerts::{Evaluator, Expr};
 
 use crate::fields::{FieldError, Fields};
 
-/// A figure with a bound.
+/// A metric expression with a bound.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Condition {
-    /// What people call it.
+    /// The display name.
     pub(super) name: String,
     pub(super) measure: Expr,
     pub(super) bound: Bound,
@@ -22,7 +22,7 @@ pub(super) enum Bound {
     Equals(f64),
 }
 
-/// What was measured. Of several series, the one that is furthest beyond the bound.
+/// The result of a measurement. Of several series, the worst one relative to the bound is used.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Measured {
     /// The metric does not exist or has no value, such as an error ratio without requests.
@@ -49,7 +49,7 @@ impl Bound {
         }
     }
 
-    /// How far beyond it is.
+    /// Returns how far `value` is beyond the bound.
     fn excess(self, value: f64) -> f64 {
         match self {
             Self::Below(max) => value - max,
@@ -72,7 +72,7 @@ impl fmt::Display for Bound {
 impl Condition {
     pub(super) fn measured(&self, evaluator: &Evaluator, now: SystemTime) -> Measured {
         let values = evaluator.value(&self.measure, now).into_values();
-        // 0 of 0 requests is no share.
+        // A ratio of 0 to 0 requests is NaN, which counts as no value.
         let values = values.filter(|value| !value.is_nan());
         let worst = values.max_by(|one, other| {
             let (one, other) = (self.bound.excess(*one), self.bound.excess(*other));
@@ -85,13 +85,13 @@ impl Condition {
         }
     }
 
-    /// The value of a series that is as the bound says, if there is one: for what has to stop an experiment.
+    /// Returns the value of any series that satisfies the bound. This is used for abort conditions.
     pub(super) fn met(&self, evaluator: &Evaluator, now: SystemTime) -> Option<f64> {
         let mut values = evaluator.value(&self.measure, now).into_values();
         values.find(|value| self.bound.holds(*value))
     }
 
-    /// Takes out what belongs to a condition.
+    /// Reads and consumes the fields of a condition.
     pub(super) fn read(fields: &mut Fields) -> Result<Self, FieldError> {
         let text = fields.text("measure")?;
         let text = text.ok_or_else(|| {
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_series_the_worst_counts_and_no_figure_is_no_good_figure() {
+    fn worst_series_counts_and_a_missing_metric_is_not_healthy() {
         let now = SystemTime::UNIX_EPOCH + Duration::from_secs(1000);
         let mut evaluator = Evaluator::new(Vec::new(), Needs::Node);
         let text = "treewarden_queued{group=\"a\"} 3\ntreewarden_queued{group=\"b\"} 7\ntreewarden_none 0\n";
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_has_a_figure_and_one_bound() {
+    fn condition_needs_a_measure_and_exactly_one_bound() {
         for (line, part) in [
             ("below=1", "missing"),
             ("queued", "one of below"),

@@ -304,7 +304,7 @@ text = "Who has restarted?"
 "#;
 
     #[test]
-    fn a_file_says_what_is_normal_broken_and_expected() {
+    fn file_defines_steady_state_faults_and_expectations() {
         let experiment = Experiment::from_toml(FILE).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(
             (experiment.name(), experiment.seed),
@@ -319,7 +319,7 @@ text = "Who has restarted?"
             orders.collect::<Vec<_>>(),
             [
                 "0 These([0]) crash path=/app/payments/* share=0.34 every=10s for=1m",
-                // On both sides.
+                // Isolation cuts the link on both sides.
                 "5 These([0]) cut member=b for=20s",
                 "5 These([1]) cut member=* for=20s",
             ]
@@ -333,7 +333,7 @@ text = "Who has restarted?"
         assert_eq!(experiment.well_again_within, Duration::from_secs(5));
     }
 
-    /// With one piece replaced, or left out.
+    /// Returns the error for the sample file with `piece` replaced by `by`.
     fn error(piece: &str, by: &str) -> String {
         assert!(FILE.contains(piece), "{piece}");
         let error = Experiment::from_toml(&FILE.replacen(piece, by, 1)).expect_err(by);

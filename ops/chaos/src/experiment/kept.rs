@@ -10,7 +10,7 @@ use serde_json::Value;
 use treewarden_base::text;
 use treewarden_runtime::{Setup, System};
 
-/// A report has the events of its experiment, and no more than a few thousand.
+/// The size limit of a report file. A report has at most a few thousand events.
 const REPORT_BYTES_MAX: u64 = 16 << 20;
 
 /// Lets `treewarden audit` check when the last game day was held, for as long as the system exists.
@@ -51,7 +51,7 @@ fn last_game_day(place: &Path) -> Option<SystemTime> {
     reports.filter_map(|file| game_day_in(&file)).max()
 }
 
-/// The latest one in a file, which has one report or several.
+/// Returns the time of the latest game day in a file, which has one or several reports.
 fn game_day_in(file: &Path) -> Option<SystemTime> {
     let bytes = text::read_bytes(file, REPORT_BYTES_MAX).ok()?;
     match serde_json::from_slice(&bytes).ok()? {
@@ -60,7 +60,7 @@ fn game_day_in(file: &Path) -> Option<SystemTime> {
     }
 }
 
-/// `None`: it is no report of a game day that was held.
+/// Returns the start time, or `None` unless the report is of a conclusive game day.
 fn held_at(report: &Value) -> Option<SystemTime> {
     let has_story = report["story"].as_str().is_some_and(|it| !it.is_empty());
     let was_held = matches!(report["verdict"].as_str(), Some("held" | "failed"));
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_game_days_that_were_held_count_and_the_last_one_is_told() {
+    fn latest_conclusive_game_day_is_reported() {
         let report = |begun: &str, story: &str, verdict: &str| {
             format!(r#"{{"begun":"{begun}","story":"{story}","verdict":"{verdict}"}}"#)
         };

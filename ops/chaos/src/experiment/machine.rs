@@ -1,51 +1,52 @@
-//! What follows what in an experiment, and what comes of it. Pure: what was seen and the time since its beginning in; commands and a verdict out.
+//! The sans-I/O state machine of an experiment. Its inputs are observations and the elapsed time,
+//! and its outputs are commands and a verdict.
 //!
 //! ```text
-//! before: all is well for a while ── faults begin and end ── after: all is well again, and stays so
-//!    │ it is not                        │ a condition is broken for too long, or an abort
-//!    └ inconclusive                     └ all faults end at once: failed
+//! before: steady state holds ── during: faults run ── after: steady state returns and holds
+//!    │ it does not hold           │ a violation lasts too long, or an abort condition holds
+//!    └ inconclusive               └ all faults end at once: failed
 //! ```
 
 use std::time::Duration;
 
 use super::{condition::Measured, report::Conclusion};
 
-/// How much longer than asked for it is waited until all is well in the beginning: rates have to be read twice.
+/// The extra time that the initial steady state gets to hold, because a rate needs two samples.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What an experiment is made of, for the machine.
+/// The parameters of an experiment that the state machine needs.
 #[derive(Clone, Debug)]
 pub(super) struct Terms {
     pub(super) before: Duration,
     pub(super) after: Duration,
     pub(super) well_again_within: Duration,
-    /// Names of conditions, with how long each may be broken at a time.
+    /// The name of each condition, and how long it may be violated continuously.
     pub(super) steady: Vec<(String, Duration)>,
-    /// Names of faults, with when each begins and how long it lasts.
+    /// The name, start offset and duration of each fault.
     pub(super) faults: Vec<(String, Duration, Duration)>,
-    /// Kinds of events that have to be seen.
+    /// The event kinds that must occur.
     pub(super) events: Vec<String>,
 }
 
-/// What was seen at a moment.
+/// The observations of one poll.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Seen {
     pub(super) steady: Vec<Measured>,
-    /// What says that all has to end at once.
+    /// The reason to abort the experiment, if an abort condition holds.
     pub(super) abort: Option<String>,
-    /// Kinds of events that are new.
+    /// The kinds of the new events.
     pub(super) events: Vec<String>,
-    /// Something that is trouble has happened.
+    /// Whether a warning or an error has occurred, or a node did not respond.
     pub(super) has_trouble: bool,
-    /// Which faults were felt by now.
+    /// Whether each fault has had an effect so far.
     pub(super) felt: Vec<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// Begin this fault.
+    /// Start the fault with this index.
     Begin(usize),
-    /// End all.
+    /// End all faults.
     EndAll,
 }
 
@@ -57,14 +58,14 @@ pub(super) enum Phase {
     Over,
 }
 
-/// See the [module](self).
+/// The state of one run; see the [module](self).
 #[derive(Debug)]
 pub(super) struct Machine {
     terms: Terms,
     pub(super) phase: Phase,
-    /// Since when each condition is broken.
+    /// Since when each condition has been violated.
     broken: Vec<Option<Duration>>,
-    /// Since when all is well.
+    /// Since when all conditions have held.
     well_since: Option<Duration>,
     has_begun: Vec<bool>,
     felt: Vec<bool>,
@@ -72,9 +73,9 @@ pub(super) struct Machine {
     /// When the faults began and ended.
     pub(super) faults_at: Option<Duration>,
     pub(super) over_at: Option<Duration>,
-    /// When anything showed that something was wrong.
+    /// When the first sign of a problem appeared.
     pub(super) noticed_at: Option<Duration>,
-    /// When all was well after the faults.
+    /// When the steady state was restored after the faults.
     pub(super) well_at: Option<Duration>,
     pub(super) verdict: Option<Conclusion>,
 }
@@ -201,7 +202,7 @@ impl Machine {
         let unfelt = self.felt.iter().position(|felt| !felt);
         let is_missing = unfelt.is_some() || !self.events_missing.is_empty();
         if is_missing && now - over_at < self.terms.well_again_within {
-            // What a fault leads to may come late.
+            // The effects of a fault may be delayed.
             return Vec::new();
         }
         let verdict = match (self.events_missing.first(), unfelt) {
@@ -217,7 +218,7 @@ impl Machine {
         self.end(verdict)
     }
 
-    /// Whether something is wrong that should not be.
+    /// Fails the experiment if an abort condition holds or a violation has lasted too long.
     fn failed(&mut self, now: Duration, seen: &Seen, is_after: bool) -> Option<Vec<Command>> {
         if let Some(why) = &seen.abort {
             let why = format!("stopped at once: {why}");
@@ -228,7 +229,7 @@ impl Machine {
         let broken = self.broken.iter().zip(&self.terms.steady).enumerate();
         let mut too_long = broken.filter_map(|(number, (broken, (_, grace)))| {
             let time = now - (*broken)?;
-            // After the faults it has time to recover, however short its grace.
+            // After the faults, the recovery time applies instead of the grace period.
             let is_too_long = match is_after {
                 true => late,
                 false => time > *grace,
@@ -273,7 +274,7 @@ impl Machine {
     }
 }
 
-/// Three digits behind the point are enough for people.
+/// Rounds to three decimal places for display.
 pub(super) fn rounded(value: f64) -> f64 {
     (value * 1000.0).round() / 1000.0
 }
@@ -298,7 +299,8 @@ mod tests {
         })
     }
 
-    /// Looks each second until it is over; `broken` says when the condition is. Returns the commands with their seconds.
+    /// Polls once a second until the experiment ends, and returns each command with its second.
+    /// `broken` returns whether the condition is violated in a given second.
     fn run(
         machine: &mut Machine,
         broken: impl Fn(u32) -> bool,
@@ -330,9 +332,9 @@ mod tests {
     }
 
     #[test]
-    fn faults_begin_when_all_was_well_and_it_ends_when_all_was_well_again() {
+    fn faults_start_after_steady_state_and_run_ends_after_recovery() {
         let mut machine = machine(2, &["child.exited"]);
-        // It is noticed, and well again two seconds after the end.
+        // The fault is detected, and the service recovers two seconds after it ends.
         let broken = |second| (13..15).contains(&second);
         let commands = run(&mut machine, broken, |second, seen| {
             if second == 8 {
@@ -354,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn it_does_not_begin_while_something_is_wrong() {
+    fn faults_do_not_start_without_a_steady_state() {
         let mut machine = machine(2, &[]);
         let commands = run(&mut machine, |_| true, |_, _| {});
         assert_eq!(commands, [(23, Command::EndAll)]);
@@ -362,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_that_is_broken_for_too_long_ends_all_at_once() {
+    fn long_violation_ends_all_faults_immediately() {
         let mut machine = machine(2, &[]);
         let commands = run(&mut machine, |second| second >= 5, |_, _| {});
         assert_eq!(
@@ -377,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn an_abort_ends_all_at_once_whatever_the_conditions_say() {
+    fn abort_ends_all_faults_regardless_of_the_conditions() {
         let mut machine = machine(2, &[]);
         let commands = run(
             &mut machine,
@@ -398,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_expected_may_come_after_the_fault() {
+    fn expected_event_may_arrive_after_the_fault() {
         let mut machine = machine(2, &["member.joined"]);
         let commands = run(
             &mut machine,
@@ -414,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_felt_proves_nothing() {
+    fn fault_without_an_effect_is_inconclusive() {
         let mut unseen = machine(2, &["child.exited"]);
         run(&mut unseen, |_| false, |_, _| {});
         assert!(verdict(&unseen).contains("child.exited was expected"));

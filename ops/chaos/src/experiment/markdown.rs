@@ -1,6 +1,6 @@
-//! A [`Report`] as a page that one would hand round: the verdict first, then what was expected and seen, then what happened.
+//! Formats a [`Report`] as Markdown: the verdict, the expected and measured values, and the events.
 //!
-//! What comes from the service may quote its users: it stays text, whatever it contains.
+//! Text from the service may quote user input, so it is always escaped.
 
 use std::{fmt::Write, time::Duration};
 
@@ -9,7 +9,7 @@ use super::{
     report::{Report, Spread},
 };
 
-/// So many events are in the page; the JSON has all.
+/// The maximum number of events in the Markdown report. The JSON report has all of them.
 const EVENTS_MAX: usize = 60;
 
 pub(super) fn page(report: &Report) -> String {
@@ -121,7 +121,7 @@ fn spread(spread: Option<Spread>) -> String {
     }
 }
 
-/// A text that means nothing to Markdown or HTML, in one line.
+/// Escapes a text for Markdown and HTML, and puts it on one line.
 fn plain(text: &str) -> String {
     let mut plain = String::new();
     for letter in text.chars() {
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_users_have_sent_stays_text() {
+    fn user_input_is_escaped() {
         assert_eq!(
             plain("<img src=x> [a](b) | `c`\n# *d*"),
             "&lt;img src=x> \\[a\\](b) \\| \\`c\\` \\# \\*d\\*"

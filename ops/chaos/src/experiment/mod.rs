@@ -37,59 +37,59 @@ pub struct Experiment {
     seed: u64,
     window: Option<Window>,
     nodes: Vec<Endpoint>,
-    /// How long all has to be well before it begins, and after it was well again.
+    /// How long the steady state must hold before the faults, and (`after`) once it is restored.
     before: Duration,
     after: Duration,
     steady: Vec<Steady>,
     faults: Vec<Planned>,
     aborts: Vec<Condition>,
-    /// Kinds of events without which the faults were not felt.
+    /// The event kinds that must occur for the faults to count as effective.
     events: Vec<String>,
     well_again_within: Duration,
     day: Option<GameDay>,
 }
 
-/// What turns an experiment into an exercise for people.
+/// The script that turns an experiment into an exercise for operators.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct GameDay {
-    /// What everybody is told in the beginning.
+    /// The scenario that the participants get at the start.
     story: String,
-    /// Who does what.
+    /// The roles of the participants.
     roles: Vec<String>,
-    /// What is told when people are stuck, and how long after the first fault.
+    /// The hints, each with its delay after the first fault.
     hints: Vec<(Duration, String)>,
-    /// What it was, told in the end.
+    /// The explanation that is revealed at the end.
     solution: String,
 }
 
-/// Where the page of a node is.
+/// A node, and the address of its dashboard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Endpoint {
     name: String,
     addr: String,
 }
 
-/// What is normal.
+/// A steady-state condition.
 #[derive(Clone, Debug)]
 struct Steady {
     condition: Condition,
-    /// How long it may be otherwise at a time.
+    /// How long the condition may be violated continuously.
     grace: Duration,
 }
 
-/// A fault, and when it begins.
+/// A scheduled fault.
 #[derive(Clone, Debug)]
 struct Planned {
-    /// Since the first could have begun.
+    /// The offset from the start of the fault phase.
     at: Duration,
     order: Order,
     on: On,
 }
 
-/// On which nodes a fault begins.
+/// The nodes on which a fault is injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum On {
-    /// One, which follows from the seed.
+    /// One node, which the seed selects.
     Any,
     All,
     These(Vec<usize>),
@@ -168,7 +168,7 @@ impl Experiment {
         self
     }
 
-    /// The nodes on which a fault begins.
+    /// Returns the indexes of the nodes on which a fault is injected.
     fn nodes_of(&self, fault: usize) -> Vec<usize> {
         match &self.faults[fault].on {
             On::All => (0..self.nodes.len()).collect(),
@@ -180,7 +180,7 @@ impl Experiment {
         }
     }
 
-    /// The order of a fault, with the seed of this run.
+    /// Returns the order for a fault, with the ID and the seed of this run.
     fn order_of(&self, fault: usize, run: &str) -> Order {
         let mut order = self.faults[fault].order.clone().of_run(run);
         if order.seed == 0 {

@@ -19,16 +19,16 @@ use super::{
 };
 use crate::{fields::in_words, order::Fault};
 
-/// How often it looks, and says that it is there.
+/// The interval at which the nodes are polled and the faults are renewed.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// How often it looks again when a fault is under way.
+/// How often a node is polled again before the start, if it still reports an active fault.
 const LOOKS_MAX: u32 = 2;
 
-/// Rates look back this far at most.
+/// The longest time range of a rate.
 const RANGE_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// So many events are in a report.
+/// The maximum number of events in a report.
 const EVENTS_MAX: usize = 1000;
 
 /// The reason why an experiment did not start. No fault was injected.
@@ -142,7 +142,7 @@ type Values = BTreeMap<BTreeMap<String, String>, f64>;
 struct Run<'e> {
     experiment: &'e Experiment,
     by: String,
-    /// What its faults are renewed by.
+    /// The ID of the run, with which its faults are renewed.
     id: String,
     begun: Instant,
     begun_at: SystemTime,
@@ -152,7 +152,7 @@ struct Run<'e> {
     histories: Vec<History>,
     faults: Vec<FaultReport>,
     measures: Vec<MeasureReport>,
-    /// How often faults were felt when each began; `None`: it has not.
+    /// The effect counters at the start of each fault, or `None` if it has not started.
     felt_before: Vec<Option<Values>>,
     lost_before: Values,
     events: Vec<Moment>,
@@ -189,7 +189,7 @@ impl<'e> Run<'e> {
                 if looks == LOOKS_MAX {
                     return Err(RunError::Busy { node });
                 }
-                // Figures are shared for a second: it may have ended just now.
+                // Metrics are cached for a second, so the fault may have ended already.
                 looks += 1;
                 thread::sleep(EVERY);
             }
@@ -224,11 +224,11 @@ impl<'e> Run<'e> {
         })
     }
 
-    /// One look at all nodes, and what follows from it.
+    /// Polls all nodes once, and executes the resulting commands.
     fn look(&mut self, tell: &mut dyn FnMut(&str)) {
         let run = (self.machine.phase == Phase::During).then_some(&*self.id);
         let nodes = &self.experiment.nodes;
-        // All at once: one that stands still is not to hold up the others.
+        // The nodes are polled in parallel, so that a paused one does not delay the others.
         let looked: Vec<Result<Looked, String>> = thread::scope(|scope| {
             let looks: Vec<_> = nodes
                 .iter()
@@ -244,7 +244,7 @@ impl<'e> Run<'e> {
         for (number, looked) in looked.into_iter().enumerate() {
             self.read(number, looked, now, &mut seen);
         }
-        // There are no rules; it forgets what is old.
+        // The evaluator has no rules, so this only removes old samples.
         self.evaluator.evaluate(now);
         self.measure(now, &mut seen);
         let before = self.machine.phase;
@@ -273,7 +273,7 @@ impl<'e> Run<'e> {
     ) {
         let name = &self.experiment.nodes[number].name;
         let Ok(looked) = looked else {
-            // Its last figures say nothing any more.
+            // The node's last metrics are stale now.
             self.evaluator.forget(name);
             self.evaluator.read(now, Some(name), "up 0");
             seen.has_trouble = true;
@@ -326,7 +326,7 @@ impl<'e> Run<'e> {
                 Spread::add(into, value);
             }
         }
-        // An abort says when to stop: whenever it holds.
+        // Unlike a steady-state condition, an abort condition triggers when it holds.
         seen.abort = self.experiment.aborts.iter().find_map(|abort| {
             let value = abort.met(&self.evaluator, now)?;
             Some(format!("{} was {}", abort.name, rounded(value)))
@@ -337,7 +337,7 @@ impl<'e> Run<'e> {
             .map(|(number, before)| {
                 let fault = &self.experiment.faults[number].order.fault;
                 let is_felt = |before: &Values| {
-                    // Whoever stands still or is gone can't say so.
+                    // A paused or killed process cannot report the effect.
                     matches!(fault, Fault::Pause | Fault::Kill)
                         || felt.iter().any(|(labels, times)| {
                             labels.get("fault").is_some_and(|kind| kind == fault.kind())
@@ -360,7 +360,8 @@ impl<'e> Run<'e> {
             match command {
                 Command::EndAll => {
                     for place in &self.experiment.nodes {
-                        // Whoever does not answer ends them by itself.
+                        // If a node does not respond, its faults expire because they are not
+                        // renewed.
                         let _ = place.order("end", &self.id, &self.by);
                     }
                 }
@@ -397,7 +398,7 @@ impl<'e> Run<'e> {
         Ok(())
     }
 
-    /// Helps people who are stuck, and tells them in the end what it was.
+    /// Prints the hints that are due, and the solution at the end.
     fn hint(&mut self, at: Duration, tell: &mut dyn FnMut(&str)) {
         let (Some(day), Some(begun)) = (&self.experiment.day, self.machine.faults_at) else {
             return;
@@ -480,7 +481,7 @@ impl Experiment {
                 .map(|planned| {
                     let name = planned.order.fault.to_string();
                     let lasts = match planned.order.fault {
-                        // It begins after a second, and what it leads to takes its time.
+                        // The kill happens after a second, and its consequences take more time.
                         Fault::Kill => Duration::from_secs(3),
                         _ => planned.order.lasts,
                     };
@@ -496,7 +497,7 @@ fn felt(evaluator: &Evaluator, now: SystemTime) -> Values {
     evaluator.value(&series("faults_felt_total").last(), now)
 }
 
-/// Messages that were not handled, and requests that were not answered well.
+/// Returns the counters of dead letters, and of failed or refused requests.
 fn lost(evaluator: &Evaluator, now: SystemTime) -> Values {
     let requests: Expr = series("requests_total")
         .with("outcome", &["error", "refused"])
@@ -506,12 +507,12 @@ fn lost(evaluator: &Evaluator, now: SystemTime) -> Values {
     lost
 }
 
-/// How much each has risen, by what became of it.
+/// Returns the increase of the counters, by reason or outcome.
 fn difference(before: &Values, now: &Values) -> BTreeMap<String, u64> {
     let mut lost = BTreeMap::new();
     for (labels, value) in now {
         let before = before.get(labels).copied().unwrap_or(0.0);
-        // A new process begins with 0.
+        // A restarted process counts from 0.
         let risen = if *value >= before {
             value - before
         } else {
@@ -533,7 +534,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_lost_is_what_has_risen_also_over_a_restart() {
+    fn losses_are_counter_increases_even_across_a_restart() {
         let values = |stale: f64, shed: f64| {
             let labels = |reason: &str| BTreeMap::from([("reason".to_owned(), reason.to_owned())]);
             Values::from([(labels("stale"), stale), (labels("shed"), shed)])

@@ -12,11 +12,11 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 /// A fault begins at once, but the node may be busy.
 const ORDER_TIME_MAX: Duration = Duration::from_secs(4);
 
-/// An event, as the page tells it.
+/// An event, as the dashboard's API returns it.
 #[derive(Clone, Debug)]
 pub(super) struct Told {
     pub(super) number: u64,
-    /// Milliseconds since 1970, by the clock of the node.
+    /// The Unix time of its first occurrence in milliseconds, by the node's clock.
     pub(super) at: u64,
     /// The time of its latest occurrence.
     pub(super) last_at: u64,
@@ -28,22 +28,22 @@ pub(super) struct Told {
     pub(super) is_trouble: bool,
 }
 
-/// What one look at a node has brought.
+/// The result of polling a node.
 #[derive(Clone, Debug)]
 pub(super) struct Looked {
-    /// What `/metrics` says.
+    /// The text of `/metrics`.
     pub(super) metrics: String,
     /// The latest events, the newest first.
     pub(super) events: Vec<Told>,
-    /// There were more.
+    /// Whether the node has further events that are not in `events`.
     pub(super) has_more: bool,
 }
 
 impl Endpoint {
-    /// Looks at the node, and says that the run is still there if it has one.
+    /// Polls the node. If `run` is given, this also renews the faults of that run.
     pub(super) fn look(&self, run: Option<&str>) -> Result<Looked, String> {
         if let Some(run) = run {
-            // First: it is what must not be late.
+            // The renewal goes first, because it must not be late.
             self.order("renew", run, "")?;
         }
         let metrics = self.get("/metrics")?;
@@ -69,7 +69,7 @@ impl Endpoint {
         }
     }
 
-    /// Does one of the actions for experiments, and returns what was said.
+    /// Runs one of the actions for experiments, and returns its result.
     pub(super) fn order(&self, verb: &str, value: &str, by: &str) -> Result<String, String> {
         let order = json!({ "path": crate::offer::PATH, "verb": verb, "value": value, "by": by });
         let answer = client::request(

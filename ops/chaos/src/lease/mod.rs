@@ -1,12 +1,11 @@
 //! The sans-I/O state machine that decides when faults expire.
 //!
-//! Rules.
-//! - Every fault has a latest end, which nothing moves.
+//! - Every fault has a fixed deadline, which cannot be extended.
 //! - A fault of a run (an experiment) also ends if it is not renewed for [`RENEWED_WITHIN`].
 //! - A run excludes all other faults, because they would distort its result.
 //! - The number of active faults is limited.
 //!
-//! Nothing here is ever written to a disk: a new process has no faults.
+//! This state is never persisted, so a new process has no faults.
 
 #[cfg(test)]
 mod tests;
@@ -34,7 +33,7 @@ impl fmt::Display for FaultId {
 /// Why a fault has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum End {
-    /// Its time was over.
+    /// It reached its deadline.
     Over,
     /// Its run did not renew it.
     Abandoned,
@@ -61,7 +60,7 @@ pub(crate) enum Refused {
     TooLong {
         max: Duration,
     },
-    /// A run is under way, and this is not a part of it.
+    /// An active fault belongs to another run, or only one of the two faults belongs to a run.
     Busy {
         by: Arc<str>,
     },
@@ -72,7 +71,7 @@ struct Lease {
     run: Option<Arc<str>>,
     by: Arc<str>,
     latest_end: Instant,
-    /// Of a run: until when it is renewed.
+    /// For a fault of a run, the time at which it expires unless it is renewed.
     renewed_until: Option<Instant>,
 }
 
@@ -85,7 +84,7 @@ impl Lease {
     }
 }
 
-/// The faults that are under way.
+/// The leases of the active faults.
 #[derive(Debug)]
 pub(crate) struct Leases {
     count_max: usize,
@@ -104,7 +103,7 @@ impl Leases {
         }
     }
 
-    /// A fault begins, for so long at most.
+    /// Registers a fault that lasts at most `lasts`.
     pub(crate) fn begin(
         &mut self,
         run: Option<Arc<str>>,
@@ -147,18 +146,18 @@ impl Leases {
         count
     }
 
-    /// False: it has ended before.
+    /// Removes a fault. Returns `false` if it has already ended.
     pub(crate) fn end(&mut self, id: FaultId) -> bool {
         self.active.remove(&id).is_some()
     }
 
-    /// Ends all faults of a run; without one, all there are.
+    /// Removes the faults of a run, or all faults if `run` is `None`.
     pub(crate) fn end_all(&mut self, run: Option<&str>) -> Vec<FaultId> {
         let is_meant = |lease: &Lease| run.is_none() || lease.run.as_deref() == run;
         self.take(is_meant)
     }
 
-    /// Those whose time is over, and why.
+    /// Removes the expired faults, and returns each with the reason.
     pub(crate) fn over(&mut self, now: Instant) -> Vec<(FaultId, End)> {
         let over = self.active.iter().filter(|(_, lease)| lease.end() <= now);
         let over = over.map(|(id, lease)| match lease.latest_end <= now {
@@ -172,7 +171,7 @@ impl Leases {
         over
     }
 
-    /// When the next one ends.
+    /// Returns the time of the next expiry.
     pub(crate) fn next_end(&self) -> Option<Instant> {
         self.active.values().map(Lease::end).min()
     }

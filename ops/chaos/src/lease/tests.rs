@@ -19,7 +19,7 @@ fn begin(
 }
 
 #[test]
-fn a_fault_of_a_person_ends_when_its_time_is_over() {
+fn manual_fault_ends_at_its_deadline() {
     let (mut leases, now) = (leases(), Instant::now());
     let id = begin(&mut leases, None, 60, now).unwrap();
     assert_eq!(leases.next_end(), Some(now + 60 * SECOND));
@@ -29,7 +29,7 @@ fn a_fault_of_a_person_ends_when_its_time_is_over() {
 }
 
 #[test]
-fn a_fault_of_a_run_ends_soon_when_nobody_renews_it_and_never_after_its_latest_end() {
+fn run_fault_ends_without_renewal_and_at_its_deadline() {
     let (mut leases, now) = (leases(), Instant::now());
     let id = begin(&mut leases, Some("a"), 20, now).unwrap();
     for second in 1..=10 {
@@ -45,7 +45,7 @@ fn a_fault_of_a_run_ends_soon_when_nobody_renews_it_and_never_after_its_latest_e
 }
 
 #[test]
-fn what_has_run_out_cannot_be_renewed() {
+fn expired_fault_cannot_be_renewed() {
     let (mut leases, now) = (leases(), Instant::now());
     let id = begin(&mut leases, Some("a"), 60, now).unwrap();
     let late = now + RENEWED_WITHIN;
@@ -54,7 +54,7 @@ fn what_has_run_out_cannot_be_renewed() {
 }
 
 #[test]
-fn there_is_one_run_at_a_time_and_so_many_faults() {
+fn runs_are_exclusive_and_the_fault_count_is_limited() {
     let (mut leases, now) = (leases(), Instant::now());
     for _ in 0..3 {
         begin(&mut leases, Some("a"), 60, now).unwrap();
@@ -76,7 +76,7 @@ fn there_is_one_run_at_a_time_and_so_many_faults() {
     );
 }
 
-/// Whatever is ordered and renewed: nothing outlives its latest end, nor the silence of whoever drives it.
+/// In any sequence of starts and renewals, no fault outlives its deadline or its renewal timeout.
 #[test]
 fn no_history_leaves_a_fault_behind() {
     for seed in 0..500 {

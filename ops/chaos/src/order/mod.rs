@@ -16,93 +16,93 @@ use crate::pattern::Pattern;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Order {
     pub(crate) fault: Fault,
-    /// How long it lasts at most. Zero: it is done at once, and nothing remains.
+    /// The maximum duration. It is zero for an instantaneous fault.
     pub(crate) lasts: Duration,
-    /// The last healthy one may be hit as well.
+    /// Whether the fault may also affect the last healthy child or member.
     pub(crate) may_hit_last: bool,
-    /// What is chosen follows from it.
+    /// The seed that selects the targets.
     pub(crate) seed: u64,
-    /// The experiment that this is a part of, which has to renew it.
+    /// The run of an experiment that owns this fault, and must renew it.
     pub(crate) run: Option<Arc<str>>,
 }
 
-/// What goes wrong.
+/// The kind of a fault, with its parameters.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Fault {
-    /// Children end as if they had crashed.
+    /// Children exit as if they had crashed.
     Crash {
         children: Children,
-        /// Again and again.
+        /// The interval at which the crash repeats, if any.
         every: Option<Duration>,
     },
-    /// Something happens to messages before they are handled.
+    /// Messages are affected before they are handled.
     Messages {
         children: Children,
         which: Which,
         harm: Harm,
     },
-    /// What this node and another one send each other is held up.
+    /// The traffic between this node and another one is impaired.
     Link {
-        /// `*`: all others.
+        /// The name of the other member, or `*` for all other members.
         member: String,
         way: Way,
         harm: LinkHarm,
     },
     /// A disk is slow, full or broken.
     Disk { name: String, harm: DiskHarm },
-    /// A breaker lets nothing pass.
+    /// A circuit breaker is forced open.
     Breaker { name: String },
-    /// What the program itself knows how to break.
+    /// A custom fault that the program has registered.
     Own { name: String },
-    /// What the process takes for the time of day is wrong.
+    /// The wall clock of the process is offset.
     Clock { by: Duration, is_ahead: bool },
-    /// Threads that only take processor time.
+    /// Threads that consume CPU time.
     Cpu { threads: u64 },
     /// Allocated and touched memory.
     Memory { mebibytes: u64 },
-    /// Worker threads of the runtime that do nothing else.
+    /// Blocked worker threads of the runtime.
     Workers { threads: u64 },
-    /// The process stands still.
+    /// The process is paused.
     Pause,
-    /// The process is gone.
+    /// The process is killed.
     Kill,
 }
 
-/// Some of the children whose path fits.
+/// A selection from the children whose path matches a pattern.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Children {
     pub(crate) pattern: Pattern,
-    /// `None`: one.
+    /// The fraction of the matching children to affect, or `None` for one child.
     pub(crate) share: Option<f64>,
 }
 
-/// Which messages of an actor.
+/// The messages of an actor that a fault affects.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Which {
-    /// 1: all.
+    /// The fraction of the matching messages, where 1 is all.
     pub(crate) part: f64,
-    /// Only those of this name.
+    /// Matches only messages with this label.
     pub(crate) label: Option<String>,
-    /// Only those of requests whose trace id begins so.
+    /// Matches only messages whose trace ID has this prefix.
     pub(crate) trace: Option<String>,
 }
 
-/// What happens to a message.
+/// The effect on a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Harm {
-    /// Its handler does not come to an end before the fault does.
+    /// Its handler hangs until the fault ends.
     Hang,
-    /// It waits.
+    /// It is delayed.
     Slow(Duration),
-    /// It is not handled, and an asker is told so at once.
+    /// It is dropped, and an ask fails immediately.
     Fail,
-    /// It is not handled, and an asker hears nothing.
+    /// It is not handled, and an ask gets no reply.
     Lose,
     /// Its actor panics.
     Panic,
 }
 
-/// In which direction, as seen from this node.
+/// The direction of the traffic, as seen from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     Both,
@@ -115,29 +115,29 @@ impl Way {
         [("both", Self::Both), ("in", Self::In), ("out", Self::Out)];
 }
 
-/// What happens between two nodes.
+/// The effect on the traffic between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LinkHarm {
-    /// Nothing passes.
+    /// All traffic is blocked.
     Cut,
-    /// What is sent takes longer.
+    /// The traffic is delayed.
     Lag(Duration),
-    /// Links carry so many bytes in a second.
+    /// The traffic is limited to this many bytes per second.
     Throttle(u64),
 }
 
-/// What happens to a disk.
+/// The effect on a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskHarm {
     /// Each write and each sync takes longer.
     Slow(Duration),
-    /// There is no room.
+    /// The disk is full.
     Full,
     /// Writes and syncs fail.
     Fails,
 }
 
-/// The kinds of faults, as they are written, with what each does.
+/// The name and the description of each kind of fault.
 pub(crate) const KINDS: [(&str, &str); 20] = [
     ("crash", "children end as if they had crashed"),
     ("hang", "handlers hang"),
@@ -165,7 +165,7 @@ pub(crate) const KINDS: [(&str, &str); 20] = [
 ];
 
 impl Fault {
-    /// Its kind, as it is written.
+    /// Returns the name of the fault's kind, as used in the text form.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Crash { .. } => "crash",
@@ -199,7 +199,7 @@ impl Fault {
 }
 
 impl Order {
-    /// The same as a part of an experiment, which has to renew it.
+    /// Makes this fault part of an experiment's run, which must renew it.
     pub(crate) fn of_run(mut self, run: impl Into<Arc<str>>) -> Self {
         self.run = Some(run.into());
         self

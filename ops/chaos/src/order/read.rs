@@ -1,4 +1,4 @@
-//! Orders from fields, each with its bounds.
+//! Parses an order from its fields, and checks the bounds of each field.
 
 use std::{str::FromStr, time::Duration};
 
@@ -8,10 +8,10 @@ use crate::{
     pattern::Pattern,
 };
 
-/// Nothing that is taken away is more than this.
+/// The upper limits of the resource faults.
 const THREADS_MAX: u64 = 1024;
 const MEBIBYTES_MAX: u64 = 1 << 20;
-/// What is written while a clock is wrong keeps that time.
+/// The largest clock offset. Data that is written during the fault keeps the wrong time.
 const CLOCK_OFF_MAX: Duration = Duration::from_secs(24 * 3600);
 
 impl FromStr for Order {
@@ -26,7 +26,7 @@ impl FromStr for Order {
 }
 
 impl Order {
-    /// Takes out what belongs to an order.
+    /// Reads and consumes the fields of an order.
     pub(crate) fn read(fields: &mut Fields) -> Result<Self, FieldError> {
         let kinds = KINDS.map(|(kind, _)| kind);
         let bound = format!("one of {}", kinds.join(", "));
@@ -145,7 +145,7 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
     })
 }
 
-/// How much longer something takes.
+/// Reads the required delay in the field `by`.
 fn by(fields: &mut Fields, what: &str) -> Result<Duration, FieldError> {
     let by = fields.time("by")?.filter(|by| !by.is_zero());
     let missing = || fields.wrong("by", format!("set how long {what} waits, such as 200ms"));
@@ -192,7 +192,7 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
             let known = Way::WORDS.iter().find(|(word, _)| *word == text);
             known.map(|(_, way)| *way)
         })?,
-        // Each node slows down what it sends itself.
+        // A node can delay or throttle only its outgoing traffic.
         LinkHarm::Lag(_) | LinkHarm::Throttle(_) => Some(Way::Out),
     };
     let bound = "the name of a member, or * for all others";

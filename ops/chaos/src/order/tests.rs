@@ -1,6 +1,6 @@
 use super::*;
 
-/// One of each kind, in the form in which it is written.
+/// One order of each kind, in its canonical text form.
 const ALL: [&str; 24] = [
     "crash path=/app/mail last=true",
     "crash path=/app/payments/* share=0.5 every=10s for=1m",
@@ -29,7 +29,7 @@ const ALL: [&str; 24] = [
 ];
 
 #[test]
-fn an_order_is_written_as_it_is_read_and_there_is_one_of_each_kind() {
+fn each_kind_of_order_round_trips_through_its_text() {
     let mut kinds: Vec<_> = KINDS.map(|(kind, _)| kind).to_vec();
     for line in ALL {
         let order: Order = line
@@ -42,7 +42,7 @@ fn an_order_is_written_as_it_is_read_and_there_is_one_of_each_kind() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_the_field_and_what_to_write() {
+fn invalid_order_is_rejected_with_the_field_and_a_remedy() {
     for (line, field, part) in [
         ("", "kind", "missing"),
         ("break path=/app", "kind", "one of crash, hang"),

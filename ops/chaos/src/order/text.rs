@@ -1,4 +1,4 @@
-//! Orders as lines, in the form in which they are read.
+//! Formats an order as a line that can be parsed again.
 
 use std::fmt::{self, Display, Formatter};
 

@@ -1,4 +1,4 @@
-//! A service to break, and somebody who hears what happens to it.
+//! A service to inject faults into, and a sink that records its events.
 
 use std::{
     sync::{Arc, Mutex},
@@ -11,7 +11,7 @@ use treewarden_runtime::{
 };
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
-/// Answers with its incarnation.
+/// An actor that replies with its incarnation.
 pub(crate) struct Worker;
 
 impl Actor for Worker {
@@ -39,7 +39,7 @@ impl EventSink for Heard {
 }
 
 impl Heard {
-    /// `kind path: text` of those whose kind begins so.
+    /// Returns the events whose kind has this prefix, each as `kind path: text`.
     pub(crate) fn of(&self, kind: &str) -> Vec<String> {
         let heard = self.0.lock().expect("nobody panics");
         let heard = heard.iter().filter(|event| event.kind.starts_with(kind));
@@ -48,7 +48,7 @@ impl Heard {
     }
 }
 
-/// `/app` with `mail` and three `carts`.
+/// A tree `/app` with the child `mail` and three `carts`.
 pub(crate) struct Service {
     pub(crate) system: System,
     pub(crate) tree: Tree,

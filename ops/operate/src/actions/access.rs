@@ -42,7 +42,7 @@ impl Token {
         })
     }
 
-    /// Takes as long whatever is wrong.
+    /// Compares the tokens in a time that does not depend on which bytes differ.
     fn is(&self, given: &str) -> bool {
         let pairs = given.bytes().zip(self.0.bytes());
         let difference = pairs.fold(0, |difference, (a, b)| difference | (a ^ b));
@@ -59,22 +59,22 @@ impl fmt::Debug for Token {
 /// Returns the user of a request, or `None` if the user may not run actions.
 type Who = dyn Fn(&HeaderMap) -> Option<String> + Send + Sync;
 
-/// Who may act.
+/// The rule that decides which clients may run actions.
 #[derive(Clone)]
 pub(crate) enum Access {
     /// Clients on loopback. With a token, also clients behind a local proxy.
     Local(Option<Token>),
     /// The port is reachable from the network over TLS, and clients need the token.
     Remote(Token),
-    /// The port can be reached from elsewhere, in the clear.
+    /// The port is reachable from the network without TLS, so all actions are rejected.
     Open,
-    /// The application that this is a part of knows its users.
+    /// The application that embeds the dashboard authenticates its users.
     Asked(Arc<Who>),
     /// The dashboard allows no actions.
     ReadOnly,
 }
 
-/// Why a request may not act.
+/// The reason why a request may not run an action.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Refused {
     pub(super) status: StatusCode,
@@ -89,7 +89,8 @@ fn forbidden(why: &'static str) -> Refused {
 }
 
 impl Access {
-    /// The name of who asks, if the application knows it; otherwise they say it themselves.
+    /// Checks that a request may run actions. Returns the user's name if the application knows it.
+    /// Otherwise the client supplies the name.
     pub(super) fn check(&self, head: &HeaderMap) -> Result<Option<String>, Refused> {
         check_origin(head)?;
         match self {
@@ -240,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_foreign_page_cannot_act_whatever_it_sends() {
+    fn cross_origin_requests_cannot_run_actions() {
         let access = local(None);
         assert_eq!(access.check(&head(&OWN)), Ok(None));
         assert_eq!(
@@ -256,12 +257,12 @@ mod tests {
         ] {
             assert!(access.check(&with(&OWN, foreign)).is_err(), "{foreign:?}");
         }
-        // As a form or an image would.
+        // A form or an image sends no custom header.
         assert!(access.check(&head(&OWN[..1])).is_err());
     }
 
     #[test]
-    fn through_a_proxy_only_a_token_over_tls_acts() {
+    fn proxied_actions_need_tls_and_the_token() {
         let status = |access: Access, head: HeaderMap| match access.check(&head) {
             Ok(_) => StatusCode::OK,
             Err(refused) => refused.status,
@@ -286,7 +287,7 @@ mod tests {
         let mut clear = with(&PROXY, good);
         clear.insert("x-forwarded-proto", HeaderValue::from_static("http"));
         assert_eq!(status(token(), clear), StatusCode::FORBIDDEN);
-        // A proxy that keeps the name of this machine.
+        // A proxy that keeps the loopback host name.
         assert_eq!(
             status(local(None), with(&OWN, ("x-forwarded-for", "10.0.0.9"))),
             StatusCode::FORBIDDEN
@@ -294,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn from_other_machines_the_token_acts_whatever_else_is_said() {
+    fn remote_access_depends_only_on_the_token() {
         let access = Access::Remote(Token::new("0123456789abcdef"));
         let good = ("authorization", "Bearer 0123456789abcdef");
         assert_eq!(access.check(&with(&OWN, good)), Ok(None));
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_acts_on_an_open_port_and_an_application_says_who_does() {
+    fn open_port_rejects_actions_and_application_authorizes_users() {
         assert!(Access::Open.check(&head(&OWN)).is_err());
         assert!(Access::ReadOnly.check(&head(&OWN)).is_err());
         let asked = Access::Asked(Arc::new(|head| Some(text(head, "x-user")?.to_owned())));

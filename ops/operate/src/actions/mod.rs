@@ -15,7 +15,7 @@ pub(crate) use access::{Access, TOKEN_MIN, Token};
 pub(crate) use audit::{AUDIT, Refusals};
 pub(crate) use routes::routes;
 
-/// The longest name of a person, in characters.
+/// The maximum length of an operator's name, in characters.
 const NAME_MAX: usize = 64;
 
 /// An error from [`Operate::act`].
@@ -169,7 +169,7 @@ fn is_inspection(action: &Action) -> bool {
     action.path.starts_with("entities/") && matches!(action.verb, "events" | "inspect" | "keys")
 }
 
-/// Short, and in one line.
+/// Removes control characters from an operator's name, and truncates it.
 fn name_of(by: &str) -> String {
     let by = by.chars().filter(|character| !character.is_control());
     let by: String = by.take(NAME_MAX).collect();

@@ -17,7 +17,7 @@ use treewarden_runtime::{Action, ActionOrder};
 use super::{Access, ActError, Refusals, access::Refused};
 use crate::Operate;
 
-/// How long an order may be, in bytes.
+/// The maximum size of a request body, in bytes.
 const ORDER_MAX: usize = 16 * 1024;
 
 type Served = State<(Operate, Access, Refusals)>;
@@ -80,7 +80,7 @@ async fn act(
     head: HeaderMap,
     wanted: Result<Json<Wanted>, JsonRejection>,
 ) -> Response {
-    // Before anything is said of what there is.
+    // Access is checked first, so that an error does not reveal which paths and actions exist.
     let known = match access.check(&head) {
         Ok(known) => known,
         Err(Refused { status, why }) => {

@@ -7,14 +7,14 @@ use super::{
     history::{History, Labels, Point, seconds},
 };
 
-/// Values by labels, or one number for all.
+/// The result of an expression: a scalar, or a value for each label set.
 #[derive(Clone, Debug)]
 enum Value {
     Number(f64),
     Vector(BTreeMap<Labels, f64>),
 }
 
-/// The series for which the expression has a value at `now`.
+/// Evaluates an expression at `now`, and returns the series for which it has a value.
 pub(super) fn evaluate(expr: &Expr, history: &History, now: SystemTime) -> BTreeMap<Labels, f64> {
     match value(expr, history, seconds(now)) {
         Value::Vector(vector) => vector,
@@ -84,7 +84,7 @@ fn extrapolated(points: &[Point], range: f64, now: f64) -> Option<f64> {
     let between = seen / (count - 1) as f64;
     let mut before = first.0 - (now - range);
     if risen > 0.0 && first.1 >= 0.0 {
-        // It was not below zero.
+        // A counter is never negative, so the extrapolation stops where it would reach zero.
         before = before.min(seen * (first.1 / risen));
     }
     let missing = |gap: f64| match gap < between * 1.1 {
@@ -127,7 +127,7 @@ fn quantiles(quantile: f64, buckets: BTreeMap<Labels, f64>) -> BTreeMap<Labels, 
     values.collect()
 }
 
-/// Between two bounds all values are taken to be evenly spread.
+/// Estimates a quantile, assuming that the values within each bucket are evenly distributed.
 fn quantile_of(quantile: f64, buckets: &[(f64, f64)]) -> Option<f64> {
     let (bound, all) = *buckets.last()?;
     if bound != f64::INFINITY || buckets.len() < 2 || all == 0.0 {
@@ -136,7 +136,7 @@ fn quantile_of(quantile: f64, buckets: &[(f64, f64)]) -> Option<f64> {
     let rank = quantile * all;
     let at = buckets.iter().position(|(_, count)| *count >= rank)?;
     if at == buckets.len() - 1 {
-        // Beyond the last bound nothing is known but that.
+        // The `+Inf` bucket cannot be interpolated, so the result is the highest finite bound.
         return Some(buckets[at - 1].0);
     }
     let (from, before) = if at == 0 { (0.0, 0.0) } else { buckets[at - 1] };
@@ -156,7 +156,7 @@ fn pair(left: Value, operator: Operator, right: Value) -> Value {
         Operator::And => Some(left),
     };
     Value::Vector(match (left, right) {
-        // A comparison of numbers that does not hold has no value.
+        // A false comparison of two scalars has no value.
         (Value::Number(left), Value::Number(right)) => {
             let value = of(left, right).map(|value| (Labels::new(), value));
             value.into_iter().collect()

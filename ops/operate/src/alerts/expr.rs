@@ -93,7 +93,7 @@ impl Series {
         Expr::Rate(self, range)
     }
 
-    /// The name in full.
+    /// Returns the full name of the metric, including its prefix.
     pub(super) fn metric(&self) -> String {
         match self.name == "up" || self.name.starts_with("process_") {
             true => self.name.to_string(),
@@ -153,7 +153,7 @@ impl Expr {
         }
     }
 
-    /// The longest time that it looks back.
+    /// Returns the longest time range in the expression.
     pub(super) fn range(&self) -> Duration {
         match self {
             Self::Increase(_, range) | Self::Rate(_, range) => *range,
@@ -225,7 +225,7 @@ impl fmt::Display for Expr {
     }
 }
 
-/// In parentheses, unless it is one thing.
+/// Formats an operand, in parentheses if it is a binary operation.
 struct Side<'a>(&'a Expr);
 
 impl fmt::Display for Side<'_> {
@@ -237,7 +237,7 @@ impl fmt::Display for Side<'_> {
     }
 }
 
-/// A duration as Prometheus writes it: `90s`, `5m`, `3d`.
+/// Formats a duration in Prometheus syntax, such as `90s`, `5m` or `3d`.
 pub(super) fn short(time: Duration) -> String {
     let seconds = time.as_secs();
     let units = [(86400, 'd'), (3600, 'h'), (60, 'm')];

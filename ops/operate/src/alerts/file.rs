@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::{Rule, expr::short, rules};
 
-/// Where the runbook is; the section has the name of the alert.
+/// The URL of the runbook, which has a section named after each alert.
 const RUNBOOK: &str = "https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md";
 
 /// Returns the [rules](super::rules()) as a rule file for Prometheus 2.42 or later.
@@ -59,7 +59,7 @@ pub fn runbook_url(rule: &str) -> String {
     format!("{RUNBOOK}#{}", rule.to_lowercase())
 }
 
-/// In single quotes nothing but the quote itself means anything to YAML.
+/// Quotes a YAML string. Within single quotes, only the quote character needs escaping.
 fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }

@@ -5,16 +5,16 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-/// Names and values, without the name of the metric.
+/// The label names and values of a series, without the metric name.
 pub(super) type Labels = BTreeMap<String, String>;
 
 /// The maximum number of series. Further ones are counted.
 pub(super) const SERIES_MAX: usize = 20_000;
 
-/// A value that is older counts as none.
+/// The age at which a sample becomes stale and is ignored.
 const STALE: Duration = Duration::from_secs(5 * 60);
 
-/// Seconds since 1970, and what the series was then.
+/// A sample: its Unix time in seconds, and its value.
 pub(super) type Point = (f64, f64);
 
 #[derive(Debug, Default)]
@@ -49,7 +49,7 @@ impl History {
                 self.count += 1;
             }
             let points = series.entry(labels).or_default();
-            // A clock that was set back: what is from the future is no past.
+            // If the clock was set back, this drops the samples that are now in the future.
             while points.back().is_some_and(|(at, _)| *at >= now) {
                 points.pop_back();
             }
@@ -57,7 +57,7 @@ impl History {
         }
     }
 
-    /// Forgets what is older than `keep`, and series that are gone.
+    /// Removes the samples that are older than both `keep` and `STALE`, and then any empty series.
     pub(super) fn forget(&mut self, now: SystemTime, keep: Duration) {
         let oldest = seconds(now) - keep.max(STALE).as_secs_f64();
         for series in self.metrics.values_mut() {
@@ -79,12 +79,12 @@ impl History {
         self.count = self.metrics.values().map(BTreeMap::len).sum();
     }
 
-    /// How many values found no room.
+    /// Returns the number of samples that were dropped because of the series limit.
     pub(super) fn left_out(&self) -> u64 {
         self.left_out
     }
 
-    /// The values of each series of `metric` from `from` to `to`.
+    /// Returns the samples of each series of `metric` between `from` and `to`, inclusive.
     pub(super) fn range(
         &self,
         metric: &str,
@@ -99,14 +99,14 @@ impl History {
         })
     }
 
-    /// The newest value of each series of `metric`, unless it is stale.
+    /// Returns the newest value of each series of `metric`, unless it is stale.
     pub(super) fn last(&self, metric: &str, now: f64) -> impl Iterator<Item = (&Labels, f64)> {
         let range = self.range(metric, now - STALE.as_secs_f64(), now);
         range.filter_map(|(labels, points)| Some((labels, points.last()?.1)))
     }
 }
 
-/// One line of the text format. `None`: it is none.
+/// Parses one line of the text format. Returns `None` if the line is not a sample.
 fn sample(line: &str) -> Option<(String, Labels, f64)> {
     let mut labels = Labels::new();
     let end = line.find(['{', ' '])?;
@@ -129,7 +129,7 @@ fn sample(line: &str) -> Option<(String, Labels, f64)> {
     Some((name.to_owned(), labels, value.parse().ok()?))
 }
 
-/// Up to the closing quote, and what is behind it.
+/// Parses a string up to its closing quote. Returns the unescaped value and the remaining text.
 fn quoted(text: &str) -> Option<(String, &str)> {
     let mut value = String::new();
     let mut letters = text.char_indices();
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_of_a_scrape_is_read_with_all_that_may_be_in_a_label() {
+    fn scrape_line_with_special_characters_in_labels_is_parsed() {
         let (name, labels, value) =
             sample(r#"treewarden_x{path="/a,b}",text="say \"hi\"\\\n"} 1.5e3 17"#).unwrap();
         assert_eq!((&*name, value), ("treewarden_x", 1500.0));
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn series_that_are_gone_are_forgotten_and_their_number_is_bounded() {
+    fn old_series_are_removed_and_series_count_is_bounded() {
         let now = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000);
         let mut history = History::default();
         let text: String = (0..SERIES_MAX + 2)

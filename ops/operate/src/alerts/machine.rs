@@ -46,7 +46,7 @@ struct Active {
     since: SystemTime,
     value: f64,
     fires: Option<SystemTime>,
-    /// Since when it would be over, but for the time that it stays.
+    /// When the condition ended, while the alert keeps firing because of `keep_firing_for`.
     fades: Option<SystemTime>,
 }
 

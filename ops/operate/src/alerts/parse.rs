@@ -17,7 +17,7 @@ pub struct ExprError {
     pub why: String,
 }
 
-/// How tightly an operator binds.
+/// The binary operators with their precedence. A higher number binds more tightly.
 const OPERATORS: [(&str, Operator, u8); 8] = [
     ("and", Operator::And, 0),
     (">=", Operator::AtLeast, 1),
@@ -29,7 +29,7 @@ const OPERATORS: [(&str, Operator, u8); 8] = [
     ("/", Operator::DividedBy, 3),
 ];
 
-/// No expression has more in each other.
+/// The maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 32;
 
 impl FromStr for Expr {
@@ -69,7 +69,7 @@ impl<'t> Reader<'t> {
         self.left
     }
 
-    /// Takes this text if it comes next.
+    /// Consumes `wanted` if it comes next, and returns whether it did.
     fn takes(&mut self, wanted: &str) -> bool {
         let rest = self.trimmed().strip_prefix(wanted);
         if let Some(rest) = rest {
@@ -85,7 +85,7 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// Takes what consists of such letters; empty if nothing does.
+    /// Consumes and returns the leading characters that match `is_part`. The result may be empty.
     fn word(&mut self, is_part: impl Fn(char) -> bool) -> &'t str {
         let text = self.trimmed();
         let end = text.find(|letter| !is_part(letter)).unwrap_or(text.len());
@@ -97,7 +97,7 @@ impl<'t> Reader<'t> {
         self.word(|letter| letter.is_ascii_alphanumeric() || letter == '_')
     }
 
-    /// What is joined by operators that bind at least so tightly.
+    /// Parses operands that are joined by operators with a precedence of at least `binds`.
     fn operation(&mut self, binds: u8) -> Result<Expr, ExprError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
@@ -108,7 +108,7 @@ impl<'t> Reader<'t> {
             let text = self.trimmed();
             let found = OPERATORS.iter().find(|(sign, _, at)| {
                 let rest = text.strip_prefix(sign);
-                // A word ends where the next one could not go on.
+                // `and` is an operator only if it is not the start of a longer word.
                 let ends = |rest: &str| *sign != "and" || !rest.starts_with(char::is_alphanumeric);
                 *at >= binds && rest.is_some_and(ends)
             });
@@ -273,7 +273,7 @@ mod tests {
     use crate::alerts::rules;
 
     #[test]
-    fn each_rule_is_read_as_it_is_written() {
+    fn each_rule_round_trips_through_its_text() {
         for rule in rules() {
             let text = rule.expr.to_string();
             let read: Expr = text
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn operators_bind_as_in_prometheus_and_our_prefix_may_be_left_out() {
+    fn precedence_matches_prometheus_and_prefix_is_optional() {
         for (text, same) in [
             ("a / b - c > 1", "((a / b) - c) > 1"),
             ("a > 1 and b < 2", "(a > 1) and (b < 2)"),
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_says_where_it_is() {
+    fn syntax_error_reports_its_position() {
         let deep = format!("{}a{}", "(".repeat(100), ")".repeat(100));
         for (text, at) in [
             ("", 1),

@@ -62,7 +62,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3600);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// Which part of the requests has failed, by service.
+/// Returns an expression for the fraction of requests with one of `outcomes`, by service.
 fn failed(outcomes: &[&'static str], range: Duration) -> Expr {
     let bad = series("requests_total")
         .with("outcome", outcomes)

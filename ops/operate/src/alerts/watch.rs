@@ -7,7 +7,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::{Evaluator, Needs, Notice, rules};
 use crate::{Operate, metrics::text};
 
-/// As often as Prometheus would read.
+/// The evaluation interval, which matches a typical Prometheus scrape interval.
 const INTERVAL: Duration = Duration::from_secs(15);
 
 impl Operate {

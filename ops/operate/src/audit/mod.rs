@@ -70,7 +70,7 @@ pub struct Audit {
 }
 
 impl Audit {
-    /// Judges what is known.
+    /// Applies all rules to the description of a service.
     pub(crate) fn of(picture: &Picture) -> Self {
         let (mut findings, mut left_out) = (Vec::new(), 0);
         for rule in rules() {

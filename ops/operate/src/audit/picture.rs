@@ -8,17 +8,17 @@ use std::{
 
 use treewarden_runtime::{MetricFamily, Setup};
 
-/// All that is known. What is not known is empty or `None`.
+/// Everything that the audit knows about a service. Unknown values are empty or `None`.
 #[derive(Clone, Debug)]
 pub(crate) struct Picture {
     pub(super) now: SystemTime,
     /// Children that have to run for the node to be ready.
     pub(super) core: Vec<Arc<str>>,
     pub(super) children: Vec<Child>,
-    /// Equal workers that stand in for each other: pools, partitions and routers.
+    /// Sets of interchangeable workers: pools, partitions and routers.
     pub(super) teams: Vec<Team>,
     pub(super) calls: Vec<Call>,
-    /// This node first, then the others that are not down. None without a cluster.
+    /// This node first, then the other members that are not down. It is empty without a cluster.
     pub(super) members: Vec<Member>,
     pub(super) seeds: Option<Seeds>,
     pub(super) voters: Vec<String>,
@@ -35,21 +35,21 @@ pub(crate) struct Picture {
 /// The settings of the process's orchestrator.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Deployment {
-    /// How long it has to end.
+    /// The grace period in which the process must exit.
     pub(super) grace: Option<Duration>,
-    /// After how long without an answer it is killed.
+    /// How long the liveness probe may fail before the process is killed.
     pub(super) killed_after: Option<Duration>,
-    /// After how long without an answer it gets no more requests.
+    /// How long the readiness probe may fail before the process gets no more requests.
     pub(super) left_alone_after: Option<Duration>,
-    /// It is killed when it wants no requests.
+    /// Whether the process is killed when it is not ready.
     pub(super) is_killed_unready: bool,
 }
 
-/// A child of a tree, or all that were started alike.
+/// A child of a tree, or a set of children that were started with the same specification.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Child {
     pub(super) path: String,
-    /// How many crashes in a row end its whole tree.
+    /// The number of consecutive crashes that stop its whole tree.
     pub(super) crashes: Option<u64>,
     /// Whether it has no mailbox, so that no message can crash it.
     pub(super) is_task: bool,
@@ -57,7 +57,7 @@ pub(super) struct Child {
     /// Whether it has a handler budget.
     pub(super) is_watched: bool,
     pub(super) start_timeout: Option<Duration>,
-    /// After that it is killed.
+    /// How long it may take to stop before it is killed.
     pub(super) stop_time: Option<Duration>,
 }
 
@@ -67,12 +67,12 @@ pub(super) struct Team {
     pub(super) workers: u64,
 }
 
-/// Who calls whom.
+/// A call from one component to another.
 #[derive(Clone, Debug)]
 pub(super) struct Call {
     pub(super) from: String,
     pub(super) to: String,
-    /// For all attempts.
+    /// The timeout for all attempts together.
     pub(super) timeout: Option<Duration>,
     pub(super) attempts: u64,
     /// Whether a budget limits its retries.
@@ -86,18 +86,18 @@ pub(super) struct Member {
     /// Empty if it is not known.
     pub(super) zone: String,
     pub(super) roles: Vec<String>,
-    /// That of its links.
+    /// When the certificate of its links expires.
     pub(super) certificate_ends: Option<SystemTime>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Seeds {
     pub(super) fixed: u64,
-    /// Some stand for any number.
+    /// Whether some seeds are looked up, and can therefore resolve to any number of addresses.
     pub(super) looks_up: bool,
 }
 
-/// Actors under one name in the cluster, by the nodes that they are on.
+/// The actors that are registered under one name in the cluster, with the node of each.
 #[derive(Clone, Debug)]
 pub(super) struct Group {
     pub(super) path: String,
@@ -107,7 +107,7 @@ pub(super) struct Group {
 #[derive(Clone, Debug)]
 pub(super) struct Singleton {
     pub(super) path: String,
-    /// Empty: all members may do its work.
+    /// The role that a member needs to run it. If this is empty, any member may run it.
     pub(super) role: String,
 }
 
@@ -119,14 +119,14 @@ pub(super) struct Backup {
     pub(super) drilled: Option<SystemTime>,
 }
 
-/// How much of what it can do a part of this node did at its busiest.
+/// The peak utilization of one component of this node.
 #[derive(Clone, Debug)]
 pub(super) struct Load {
     pub(super) path: String,
     pub(super) percent: u64,
 }
 
-/// Where reports of experiments are kept.
+/// A location that stores reports of experiments.
 #[derive(Clone, Debug)]
 pub(super) struct Reports {
     pub(super) path: String,
@@ -185,7 +185,7 @@ impl Picture {
             }
             "member" => self.members.push(Member::of(setup)),
             "voters" => self.voters = setup.list("names").to_vec(),
-            // The others are those of placement itself.
+            // Groups whose names start with `~` are internal to placement.
             "group" if !path.starts_with("group/~") => self.groups.push(Group {
                 path,
                 nodes: setup.list("nodes").to_vec(),
@@ -223,12 +223,12 @@ impl Picture {
         }
     }
 
-    /// What is known of a member.
+    /// Returns the member with this name.
     pub(super) fn member(&self, name: &str) -> Option<&Member> {
         self.members.iter().find(|member| member.name == name)
     }
 
-    /// The zones of the cluster that are known.
+    /// Returns the known zones of the cluster.
     pub(super) fn zones(&self) -> BTreeSet<&str> {
         let zones = self.members.iter().map(|member| &*member.zone);
         zones.filter(|zone| !zone.is_empty()).collect()
@@ -269,7 +269,7 @@ impl Member {
     }
 }
 
-/// Routers that show how many workers they have. Of a pool, they have the path of that.
+/// Returns the routers that report their number of workers. A pool's router has the pool's path.
 fn routers(figures: &[MetricFamily]) -> Vec<Team> {
     let mut teams: Vec<Team> = Vec::new();
     let shown = figures

@@ -1,4 +1,4 @@
-//! The rules on pictures: what is weak is found, at its bounds, and what is not is left alone.
+//! Tests of the audit rules: each risk is found at its threshold, and a safe setup has no findings.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -14,7 +14,7 @@ const DAY: Duration = Duration::from_secs(24 * 3600);
 const HOUR: Duration = Duration::from_secs(3600);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Each as `Name path`.
+/// Returns each finding as `Name path`.
 fn found(picture: &Picture) -> Vec<String> {
     let findings = Audit::of(picture).findings.into_iter();
     findings
@@ -52,7 +52,7 @@ fn names(names: &[&str]) -> Vec<String> {
     names.iter().map(|name| (*name).into()).collect()
 }
 
-/// A cluster over three zones in which all is as it should be.
+/// Returns a cluster in three zones that has no findings.
 fn clean() -> Picture {
     let now = UNIX_EPOCH + 20_000 * DAY;
     let ends = |member: Member, days: u32| Member {
@@ -122,7 +122,7 @@ fn clean() -> Picture {
     }
 }
 
-/// The clean one with a change.
+/// Returns the `clean` cluster with one change.
 fn with(change: impl FnOnce(&mut Picture)) -> Picture {
     let mut picture = clean();
     change(&mut picture);
@@ -130,13 +130,13 @@ fn with(change: impl FnOnce(&mut Picture)) -> Picture {
 }
 
 #[test]
-fn nothing_is_found_where_all_is_as_it_should_be_or_nothing_is_known() {
+fn clean_or_empty_setup_has_no_findings() {
     assert_eq!(found(&clean()), Vec::<String>::new());
     assert_eq!(found(&Picture::default()), Vec::<String>::new());
 }
 
 #[test]
-fn each_weakness_is_found_alone_and_by_its_name() {
+fn each_risk_triggers_only_its_own_rule() {
     type Change = fn(&mut Picture);
     let weak: [(&str, Change); 31] = [
         ("LowIntensity /app", |it| {
@@ -238,13 +238,13 @@ fn each_weakness_is_found_alone_and_by_its_name() {
 }
 
 #[test]
-fn retries_multiply_over_all_layers_between_and_not_with_a_budget() {
+fn nested_retries_multiply_unless_they_have_a_budget() {
     let mut picture = Picture {
         calls: vec![
             call("/edge", "/api", 9, 3),
             call("/api", "/carts", 9, 1),
             call("/carts/7", "/db", 9, 4),
-            // A circle ends.
+            // A cycle of calls must not cause an endless search.
             call("/db", "/api", 9, 1),
         ],
         ..Picture::default()
@@ -258,7 +258,7 @@ fn retries_multiply_over_all_layers_between_and_not_with_a_budget() {
 }
 
 #[test]
-fn certificates_may_end_together_as_long_as_more_than_half_of_the_nodes_go_on() {
+fn certificates_may_expire_together_if_a_majority_remains() {
     let five = |ends: [u32; 5]| {
         with(|it| {
             let now = it.now;
@@ -276,14 +276,14 @@ fn certificates_may_end_together_as_long_as_more_than_half_of_the_nodes_go_on() 
         reason(&three, "CertificatesTogether"),
         "the certificates of 3 of 5 nodes expire within 12 hours of each other, in 70 days"
     );
-    // Of whom nothing is known, nothing is said.
+    // A member with an unknown expiry date does not contribute to a finding.
     let mut unknown = three;
     unknown.members[1].certificate_ends = None;
     assert_eq!(found(&unknown), [""; 0]);
 }
 
 #[test]
-fn the_rest_takes_over_the_load_of_a_node_that_is_lost() {
+fn headroom_accounts_for_the_load_of_a_lost_node() {
     let two = with(|it| {
         it.members.truncate(2);
         it.loads[0].percent = 45;
@@ -295,7 +295,7 @@ fn the_rest_takes_over_the_load_of_a_node_that_is_lost() {
 }
 
 #[test]
-fn a_node_alone_misses_no_others_and_what_is_of_unknown_zones_is_left_alone() {
+fn single_node_and_unknown_zones_cause_no_findings() {
     let alone = with(|it| {
         it.members.truncate(1);
         it.voters.clear();
@@ -312,7 +312,7 @@ fn a_node_alone_misses_no_others_and_what_is_of_unknown_zones_is_left_alone() {
 }
 
 #[test]
-fn the_worst_come_first_and_of_many_the_rest_is_counted() {
+fn findings_are_sorted_by_risk_and_the_excess_is_counted() {
     let picture = with(|it| {
         it.teams[0].workers = 1;
         it.children = (0..60)

@@ -115,7 +115,7 @@ where
                 note: self.shared.notes.locked().clone(),
             },
         };
-        // The future is made in the span and context, too: it may ask at once.
+        // The inner service is also called inside the span, because it may start work immediately.
         let handled = span.in_scope(|| self.inner.call(request));
         let handled = context.scope(handled).instrument(span);
         Box::pin(async move { Ok(answer.with(handled.await?)) })
@@ -147,7 +147,7 @@ fn span(request: &Request, id: NonZeroU64, parent: Option<&str>) -> Span {
     )
 }
 
-/// What is done to the answer.
+/// The state that is needed to add headers to a response and to record it.
 struct Answer {
     shared: Arc<Shared>,
     is_http_1: bool,

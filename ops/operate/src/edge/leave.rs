@@ -21,16 +21,16 @@ use super::{
     presence::Presence,
 };
 
-/// How far it is.
+/// The progress of the shutdown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
     #[default]
     Serves,
-    /// It serves, and wants no more.
+    /// The edge still serves requests, but has announced its shutdown.
     Notified,
-    /// The port closes.
+    /// The port is closing.
     Closes,
-    /// What is left is ended by the server.
+    /// The shutdown is complete. The server closes any remaining connections.
     Left,
 }
 
@@ -39,7 +39,7 @@ pub(super) enum Stage {
 pub struct Edge {
     pub(super) shared: Arc<Shared>,
     pub(super) presence: Arc<Presence>,
-    /// Where it was bound last.
+    /// The most recently bound address.
     address: Arc<Mutex<Option<SocketAddr>>>,
     notice: Duration,
     drain_timeout: Duration,
@@ -52,7 +52,7 @@ pub(super) type Note = Box<dyn Fn(u16, Duration) + Send + Sync>;
 #[derive(Default)]
 pub(super) struct Shared {
     pub(super) stage: watch::Sender<Stage>,
-    /// Open ports, and connections.
+    /// The numbers of open ports and connections.
     pub(super) open: watch::Sender<Open>,
     pub(super) clients: Clients,
     on_leave: Mutex<Vec<Box<dyn FnOnce() + Send>>>,
@@ -153,7 +153,7 @@ impl Edge {
         *self.address.locked()
     }
 
-    /// The same edge for another server, as if it had never left.
+    /// Returns a copy of this edge for another server, with its shutdown state reset.
     pub(super) fn again(&self) -> Self {
         let mut shared = Shared::default();
         shared.clients.meters = self.shared.clients.meters.clone();
@@ -247,7 +247,7 @@ impl Shared {
             .await;
     }
 
-    /// It never goes back.
+    /// Advances to a stage. The stage never moves backwards.
     fn reach(&self, reached: Stage) {
         self.stage.send_if_modified(|stage| {
             let is_new = *stage < reached;

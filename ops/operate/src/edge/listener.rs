@@ -39,7 +39,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// A listener for `axum::serve` that accepts connections until its [`Edge`](super::Edge) shuts
 /// down.
 pub struct EdgeListener {
-    /// `None`: closed.
+    /// `None` once the port is closed.
     port: Option<TcpListener>,
     address: SocketAddr,
     is_shut: bool,
@@ -65,7 +65,7 @@ impl EdgeListener {
     async fn next(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
         loop {
             let Some(port) = &self.port else {
-                // The server ends in another way.
+                // The port is closed, so this never resolves. The shutdown signal stops the server.
                 return std::future::pending().await;
             };
             if !self.is_shut {
@@ -79,7 +79,8 @@ impl EdgeListener {
                     tracing::debug!(%error, "failed to block new connections while the port closes");
                 }
             }
-            // Each one that is accepted may be followed by another.
+            // Accepts the pending connections, and closes the port once none arrives within
+            // `SETTLE`.
             match timeout(SETTLE, port.accept()).await {
                 Ok(accepted) => return accepted,
                 Err(_) => self.close(),
@@ -113,11 +114,12 @@ impl Listener for EdgeListener {
                     {
                         sleep(PAUSE).await;
                     }
-                    // Answers are written at once; waiting for more only delays them.
+                    // Responses are written in one piece, so Nagle's algorithm would only delay
+                    // them.
                     let _ = stream.set_nodelay(true);
                     return (Connection::new(stream, self.shared.clone()), address);
                 }
-                // The client has gone before it was its turn.
+                // The client disconnected before it was accepted.
                 Err(error) if is_of_the_client(&error) => {}
                 Err(error) => {
                     tracing::warn!(%error, "failed to accept a connection");
@@ -140,7 +142,7 @@ fn is_of_the_client(error: &io::Error) -> bool {
     )
 }
 
-/// Drops packets that begin a connection; all others pass.
+/// Installs a filter that drops the SYN packets of new connections, and passes all other packets.
 #[cfg(target_os = "linux")]
 fn shut_out(port: &TcpListener) -> io::Result<()> {
     use socket2::{SockFilter, SockRef};

@@ -184,7 +184,7 @@ async fn serve<A: ToSocketAddrs + fmt::Display>(
     let port = port.map_err(|error| {
         let text = format!("cannot listen on {name}: {error}");
         match error.kind() {
-            // It is no address, and will not become one.
+            // The address is invalid, so a restart cannot help.
             io::ErrorKind::InvalidInput => Failure::permanent(text),
             _ => Failure::msg(text),
         }

@@ -2,17 +2,18 @@
 
 use super::Event;
 
-/// How far it is looked back.
+/// The maximum number of earlier events that are searched.
 const LOOKED_AT_MAX: usize = 64;
 
-/// `trouble`: what went wrong before, the latest first.
+/// Returns the number of the event that caused `event`. `trouble` has the earlier warnings and
+/// errors, the latest first.
 pub(super) fn cause_of<'e>(
     event: &Event,
     mut trouble: impl Iterator<Item = &'e Event>,
 ) -> Option<u64> {
     let path = &*event.path;
     let led_to_it = |earlier: &&Event| match event.kind {
-        // A supervisor that gave up: the child of which it had enough.
+        // If a supervisor escalated, the cause is the child that exceeded the restart intensity.
         "child.exited" | "child.start_failed" | "tree.ended" if event.reason == "escalated" => {
             earlier.kind == "child.escalated" && is_below(&earlier.path, path)
         }

@@ -17,9 +17,9 @@ use super::{
     shortened,
 };
 
-/// How many events are kept.
+/// The maximum number of retained events.
 const EVENTS_MAX: usize = 4096;
-/// How much memory they may take.
+/// The maximum memory of the retained events, in bytes.
 const BYTES_MAX: usize = 2 << 20;
 /// The number of slots that are reserved for warnings and errors.
 const TROUBLE_KEPT: usize = 1024;
@@ -27,9 +27,9 @@ const TROUBLE_KEPT: usize = 1024;
 /// A position in the event log. It converts to and from text with `Display` and `FromStr`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
-    /// The last number that was given out.
+    /// The number of the latest event.
     number: u64,
-    /// The last change that was.
+    /// The sequence number of the latest change, which is a new event or a repeat.
     change: u64,
 }
 
@@ -63,10 +63,10 @@ pub struct EventPage {
     pub next: Cursor,
 }
 
-/// See the [module](self).
+/// The bounded event buffer; see the [module](self).
 #[derive(Default)]
 pub(crate) struct EventLog {
-    /// By number, as all events are.
+    /// The events that are neither warnings nor errors. Both queues are ordered by number.
     calm: VecDeque<Kept>,
     trouble: VecDeque<Kept>,
     repeats: Repeats,
@@ -81,7 +81,7 @@ struct Kept {
 }
 
 impl EventLog {
-    /// Takes down what has happened. Returns its number.
+    /// Records an event, and returns its number.
     pub(crate) fn record(&mut self, occurrence: SystemEvent, at: SystemTime) -> u64 {
         self.last.change += 1;
         let seen = self.repeats.look(&occurrence, at);
@@ -111,7 +111,7 @@ impl EventLog {
         number
     }
 
-    /// False: it is not there any more.
+    /// Counts a repeat of an earlier event. Returns `false` if that event has been evicted.
     fn repeat(&mut self, number: u64, occurrence: &SystemEvent, at: SystemTime) -> bool {
         let change = self.last.change;
         let Some(kept) = self.find_mut(number) else {
@@ -156,7 +156,7 @@ impl EventLog {
 
     /// Returns the events after `cursor`.
     pub(crate) fn since(&self, cursor: Cursor) -> EventPage {
-        // A cursor of another process is ahead of this one, or of nothing: everything is new then.
+        // A cursor that is ahead of this log comes from another process, so all events are new.
         let cursor = match cursor.number > self.last.number || cursor.change > self.last.change {
             true => Cursor::default(),
             false => cursor,
@@ -174,18 +174,18 @@ impl EventLog {
         }
     }
 
-    /// How many were forgotten to make room.
+    /// Returns the number of evicted events.
     pub(crate) fn forgotten(&self) -> u64 {
         self.forgotten
     }
 
-    /// How many events there were.
+    /// Returns the total number of recorded events.
     pub(crate) fn count(&self) -> u64 {
         self.last.number
     }
 }
 
-/// How long ago; none for a clock that was set back.
+/// Returns the time since `earlier`, or zero if the clock was set back.
 pub(super) fn since(earlier: SystemTime, now: SystemTime) -> Duration {
     now.duration_since(earlier).unwrap_or_default()
 }

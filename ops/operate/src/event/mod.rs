@@ -13,7 +13,7 @@ use treewarden_runtime::{Severity, SystemEvent};
 pub(crate) use log::EventLog;
 pub use log::{Cursor, EventPage};
 
-/// How much of a text is kept, in bytes.
+/// The maximum length of an event's text, in bytes.
 const TEXT_BYTES_MAX: usize = 512;
 
 /// An event of a child, link, member or circuit breaker, or an operator's action.
@@ -77,14 +77,14 @@ impl Event {
         self.severity >= Severity::Warn
     }
 
-    /// How much memory it takes, roughly.
+    /// Returns the approximate memory use of the event, in bytes.
     fn bytes(&self) -> usize {
         let trace = self.trace_parent.as_ref().map_or(0, |trace| trace.len());
         size_of::<Self>() + self.path.len() + self.text.len() + trace + 64
     }
 }
 
-/// The beginning of a text, cut between two characters.
+/// Truncates a text to `TEXT_BYTES_MAX` bytes, at a character boundary.
 fn shortened(text: &str) -> &str {
     match text.len() <= TEXT_BYTES_MAX {
         true => text,

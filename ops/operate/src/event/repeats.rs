@@ -18,26 +18,27 @@ use treewarden_runtime::{Severity, SystemEvent};
 
 use super::log::since;
 
-/// How soon the same has to happen again to be one event.
+/// A repeat within this time is merged into the earlier event.
 const WINDOW: Duration = Duration::from_secs(10);
 /// How many children of one supervisor get their own event within the window.
 const BY_NAME_MAX: u32 = 8;
-/// How many are remembered. If more is new in ten seconds, some of it is written down twice.
+/// The maximum number of tracked keys. If more distinct events occur within the window, some
+/// repeats are recorded as separate events.
 const REMEMBERED_MAX: usize = 4096;
 
-/// What is known of an occurrence.
+/// How an event relates to the recent ones.
 pub(super) enum Seen {
-    /// It happened before: the number of the event.
+    /// It repeats the event with this number.
     Again(u64),
-    /// It is new.
+    /// It is new, and has this key.
     New(u64),
-    /// It is new, and stands for all below one supervisor.
+    /// It is new, and represents all further children of one supervisor.
     Many { path: Arc<str>, key: u64 },
 }
 
 #[derive(Default)]
 pub(super) struct Repeats {
-    /// By what happened to whom.
+    /// The latest occurrence of each event, by a hash of the event and its path.
     events: HashMap<u64, Last>,
     /// By supervisor: how many children got their own event, and since when.
     siblings: HashMap<u64, (u32, SystemTime)>,
@@ -92,7 +93,7 @@ impl Repeats {
         Some(last.number)
     }
 
-    /// It was written down under this number.
+    /// Remembers the number under which an event was recorded.
     pub(super) fn note(&mut self, seen: Seen, number: u64, at: SystemTime) {
         match seen {
             Seen::New(key) | Seen::Many { key, .. } => {

@@ -22,7 +22,7 @@ fn told(log: &EventLog) -> Vec<(u64, String, u64)> {
 }
 
 #[test]
-fn the_same_within_ten_seconds_is_one_event_with_a_count() {
+fn repeats_within_ten_seconds_are_merged_and_counted() {
     let mut log = EventLog::default();
     for second in [0, 9, 18] {
         log.record(crash("/app/a", "no route"), at(second));
@@ -36,7 +36,7 @@ fn the_same_within_ten_seconds_is_one_event_with_a_count() {
 }
 
 #[test]
-fn what_people_do_is_told_one_by_one_and_by_name() {
+fn operator_actions_are_recorded_individually_with_their_path() {
     let mut log = EventLog::default();
     let begun = |path: &str, text: &str| SystemEvent::new(path, "action.begun", text);
     log.record(begun("/app/a", "stop, by eve"), at(0));
@@ -54,7 +54,7 @@ fn what_people_do_is_told_one_by_one_and_by_name() {
 }
 
 #[test]
-fn of_a_hundred_thousand_crashes_the_first_are_told_by_name_and_all_are_counted() {
+fn mass_crash_names_the_first_children_and_counts_all() {
     let mut log = EventLog::default();
     log.record(crash("/db", "the cause of it all"), at(0));
     for number in 0..100_000 {
@@ -69,7 +69,7 @@ fn of_a_hundred_thousand_crashes_the_first_are_told_by_name_and_all_are_counted(
 }
 
 #[test]
-fn what_is_usual_does_not_push_out_trouble_and_a_reader_knows_what_it_missed() {
+fn routine_events_do_not_evict_errors_and_misses_are_counted() {
     let mut log = EventLog::default();
     log.record(crash("/app/a", "first"), at(0));
     let cursor = log.since(Cursor::default()).next;
@@ -82,7 +82,7 @@ fn what_is_usual_does_not_push_out_trouble_and_a_reader_knows_what_it_missed() {
     assert_eq!(&*log.since(Cursor::default()).events[0].path, "/app/a");
     let page = log.since(page.next);
     assert_eq!((page.events.len(), page.missed), (0, 0));
-    // Trouble without end does push out what is older.
+    // Enough new errors eventually evict older ones.
     for number in 0..10_000 {
         log.record(crash(&format!("y{number}"), ""), at(number));
     }
@@ -103,7 +103,7 @@ fn the_memory_of_long_texts_is_bounded() {
 }
 
 #[test]
-fn who_has_read_an_event_is_told_when_it_happens_again() {
+fn repeated_event_is_returned_to_a_reader_again() {
     let mut log = EventLog::default();
     log.record(crash("/app/a", ""), at(0));
     log.record(crash("/app/b", ""), at(0));
@@ -112,13 +112,13 @@ fn who_has_read_an_event_is_told_when_it_happens_again() {
     let page = log.since(cursor.to_string().parse().expect("it was written so"));
     let again: Vec<_> = page.events.iter().map(|e| (e.number, e.count)).collect();
     assert_eq!((again, page.missed), (vec![(1, 2)], 0));
-    // Somebody who read the events of an earlier process.
+    // A cursor from an earlier process.
     let ahead = "900.1200".parse().expect("it is one");
     assert_eq!(log.since(ahead).events.len(), 2);
 }
 
 #[test]
-fn a_supervisor_that_gives_up_points_at_the_crash_that_led_to_it() {
+fn escalation_links_to_the_crash_that_caused_it() {
     let mut log = EventLog::default();
     let first = log.record(crash("/app/db/pool", "connection refused"), at(0));
     log.record(crash("/mail", "another one"), at(0));

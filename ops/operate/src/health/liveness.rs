@@ -17,7 +17,7 @@ use super::{HealthReason, HealthReport};
 /// How long an empty task may wait until it is polled.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// The decisions.
+/// The sans-I/O state machine of the liveness check.
 #[derive(Debug, Default)]
 pub(crate) struct Liveness {
     waits: Option<Wait>,
@@ -57,7 +57,7 @@ impl Liveness {
         }
     }
 
-    /// The task was polled; or dropped without that.
+    /// Records that the task was polled, or that it was dropped without being polled.
     pub(crate) fn answered(&mut self, polled: bool) {
         self.waits = match polled {
             true => None,
@@ -66,7 +66,7 @@ impl Liveness {
     }
 }
 
-/// The shell: asks a runtime.
+/// The driver, which spawns the empty task on a runtime.
 #[derive(Debug, Default)]
 pub(crate) struct Pulse(Arc<Mutex<Liveness>>);
 
@@ -84,7 +84,7 @@ impl Pulse {
     }
 }
 
-/// Says what became of the task.
+/// Reports on drop whether the task was polled.
 struct Probe {
     liveness: Weak<Mutex<Liveness>>,
     polled: bool,
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_alive_until_an_empty_task_has_waited_for_ten_seconds() {
+    fn process_is_live_until_a_task_has_waited_ten_seconds() {
         let begin = Instant::now();
         let mut liveness = Liveness::default();
         let mut ask = |seconds| {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_runtime_that_has_ended_is_not_alive() {
+    fn stopped_runtime_is_not_live() {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         let runtime = runtime.expect("it can be made");
         let (pulse, handle) = (Pulse::default(), runtime.handle().clone());

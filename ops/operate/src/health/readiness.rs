@@ -18,13 +18,13 @@ use super::{HealthReason, HealthReport};
 /// How long a core child may be down, and how long all must run after a longer outage.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// What has changed.
+/// An input of the state machine.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Change {
     /// A tree is expected, or is being started.
     TreeStarts(Arc<str>),
     TreeStarted(Arc<str>),
-    /// The program says so itself: it has no trees, or does not wait for them.
+    /// The program has marked startup as complete: it has no trees, or does not wait for them.
     Started,
     /// `orderly` means that the tree was stopped or had finished.
     TreeEnded {
@@ -37,13 +37,13 @@ pub(crate) enum Change {
         runs: Option<bool>,
     },
     ChildStarted(Arc<str>),
-    /// Also if it was stopped, or failed to start.
+    /// A child has exited, was stopped or has failed to start.
     ChildEnded(Arc<str>),
-    /// Whether it was taken out of service.
+    /// Whether the node was taken out of service.
     Cordoned(bool),
-    /// It is about to end.
+    /// The process is about to exit.
     Retires,
-    /// A server of it takes no more requests soon, or one that had left is back.
+    /// `true` if a server has started to shut down, and `false` if that server is back.
     EdgeLeaves(bool),
 }
 
@@ -57,7 +57,7 @@ pub(crate) struct Readiness {
     edges_leaving: usize,
     /// A part was down for too long, and not all parts have run for long enough since.
     unwell: bool,
-    /// When the last one came back.
+    /// Since when all required parts have been running.
     complete_since: Option<Instant>,
 }
 
@@ -108,7 +108,7 @@ impl Readiness {
             }
             Change::CoreChild { path, runs } => {
                 let part = self.core.entry(path).or_insert(Part::Unknown);
-                // What was heard of it in between is newer.
+                // An event that arrived while the state was being read is newer, so it wins.
                 if let (Part::Unknown, Some(runs)) = (&part, runs) {
                     *part = match runs {
                         true => Part::Runs,
@@ -141,7 +141,7 @@ impl Readiness {
         others.all(|(_, part)| matches!(part, Part::AwaySince(_)))
     }
 
-    /// This child has ended, and with it all below it.
+    /// Marks the core children at or below `path` as down.
     fn leave(&mut self, path: &str, now: Instant) {
         for (core, part) in &mut self.core {
             let below = core.strip_prefix(path);
@@ -152,7 +152,7 @@ impl Readiness {
         }
     }
 
-    /// Those that have to run.
+    /// Returns the parts that must run: the core children, or all trees if there are none.
     fn parts(&self) -> &BTreeMap<Arc<str>, Part> {
         match self.core.is_empty() {
             true => &self.trees,
@@ -169,7 +169,7 @@ impl Readiness {
         };
     }
 
-    /// What has become of those that are away, up to now.
+    /// Updates `unwell` according to how long the parts have been down or running.
     fn judge(&mut self, now: Instant) {
         let past = |since: Instant| now.saturating_duration_since(since) >= PATIENCE;
         let is_gone = |part: &Part| matches!(part, Part::AwaySince(since) if past(*since));
@@ -180,7 +180,7 @@ impl Readiness {
         }
     }
 
-    /// Whether all trees have started once.
+    /// Reports whether all trees have started once.
     pub(crate) fn startup(&self, now: Instant) -> HealthReport {
         if self.has_started {
             return HealthReport::ok();
@@ -193,7 +193,7 @@ impl Readiness {
         HealthReport::down(why)
     }
 
-    /// Whether it wants new work.
+    /// Reports whether the node should receive new work.
     pub(crate) fn ready(&mut self, now: Instant) -> HealthReport {
         self.judge(now);
         let mut why = Vec::new();
@@ -264,7 +264,7 @@ mod tests {
             }
         }
 
-        /// At a tenth of a second.
+        /// Applies a change at the time `at`, in tenths of a second.
         fn tell(&mut self, at: u64, change: Change) {
             let at = self.begin + Duration::from_millis(100 * at);
             self.readiness.apply(change, at);
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn it_has_started_when_all_known_trees_have_and_that_stays_so() {
+    fn startup_completes_permanently_when_all_trees_have_started() {
         let mut scene = Scene::new();
         assert!(!scene.started());
         scene.tell(0, Change::TreeStarts("/a".into()));
@@ -302,12 +302,12 @@ mod tests {
     }
 
     #[test]
-    fn a_program_without_trees_says_itself_that_it_has_started() {
+    fn program_without_trees_must_mark_itself_started() {
         let mut scene = Scene::new();
         assert!(!scene.started() && !scene.ready(100));
         scene.tell(100, Change::Started);
         assert!(scene.started() && scene.ready(100));
-        // A tree that begins later is no reason to be out of service.
+        // A tree that starts later does not make the node unready.
         scene.tell(101, Change::TreeStarts("/import".into()));
         assert!(scene.started() && scene.ready(200));
         scene.tell(201, Change::Cordoned(true));
@@ -328,12 +328,12 @@ mod tests {
     }
 
     #[test]
-    fn a_core_child_may_be_away_for_less_than_three_seconds() {
+    fn core_outage_under_three_seconds_is_ignored() {
         let mut scene = with_core();
         scene.tell(100, Change::ChildEnded("/app/db/pool".into()));
         assert!(scene.ready(129) && !scene.ready(130));
         let mut scene = with_core();
-        // Its supervisor, and others that do not matter.
+        // The exit of an unrelated child has no effect, but the exit of its supervisor does.
         scene.tell(100, Change::ChildEnded("/app/d".into()));
         assert!(scene.ready(200));
         scene.tell(200, Change::ChildEnded("/app/db".into()));
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_long_absence_it_has_to_be_well_for_three_seconds_and_nobody_needs_to_have_asked() {
+    fn long_outage_needs_three_healthy_seconds_even_without_probes() {
         let mut scene = with_core();
         scene.tell(100, Change::ChildEnded("/app/db/pool".into()));
         scene.tell(140, Change::ChildStarted("/app/db/pool".into()));
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_cordoned_or_retires_wants_no_work_at_once() {
+    fn cordoned_or_retiring_node_is_unready_immediately() {
         let mut scene = with_core();
         scene.tell(1, Change::Cordoned(true));
         assert!(!scene.ready(1));
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn it_wants_no_work_while_one_of_its_servers_leaves_or_is_away() {
+    fn node_is_unready_while_a_server_is_stopping_or_stopped() {
         let mut scene = with_core();
         scene.tell(1, Change::EdgeLeaves(true));
         scene.tell(2, Change::EdgeLeaves(true));
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_core_child_that_never_ran_keeps_it_from_being_ready() {
+    fn core_child_that_never_ran_blocks_readiness() {
         let mut scene = with_core();
         for runs in [None, Some(false)] {
             let path = "/app/cache".into();
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_heard_of_a_core_child_while_somebody_looks_is_newer_than_what_was_seen() {
+    fn core_child_event_overrides_a_concurrent_state_read() {
         let mut scene = Scene::new();
         scene.tell(0, Change::TreeStarted("/app".into()));
         scene.tell(0, core(None));
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tree_that_was_shut_down_in_order_is_not_missed() {
+    fn orderly_tree_shutdown_does_not_affect_readiness() {
         let mut scene = Scene::new();
         scene.tell(0, Change::TreeStarted("/app".into()));
         scene.tell(0, Change::TreeStarted("/import".into()));

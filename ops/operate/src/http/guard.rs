@@ -14,17 +14,17 @@ use serde_json::json;
 
 use crate::actions::{Refusals, Token};
 
-/// Everything comes from here, and nothing is run that is written in a text.
+/// The Content Security Policy. It allows only resources from this server, and no inline scripts.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
     frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
 
-/// Names under which it may be asked for, in small letters.
+/// The additional host names under which the dashboard is served, in lower case.
 #[derive(Clone, Debug)]
 pub(super) struct Hosts(pub(super) std::sync::Arc<[String]>);
 
 impl Hosts {
     fn has(&self, host: &str) -> bool {
-        // The port may be that of a tunnel.
+        // The port is ignored, because it may belong to a tunnel.
         let name = match host.strip_prefix('[') {
             Some(rest) => rest.split(']').next().unwrap_or(""),
             None => host.split(':').next().unwrap_or(""),
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_names_of_this_machine_and_allowed_ones_are_served() {
+    fn only_loopback_and_allowed_host_names_are_served() {
         let hosts = Hosts(["ops.example.com".into()].into());
         for host in [
             "localhost",

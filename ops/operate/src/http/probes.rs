@@ -11,11 +11,11 @@ use serde_json::json;
 
 use crate::{HealthReport, Operate, metrics};
 
-/// The type of the text format.
+/// The content type of the Prometheus text format.
 const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 impl Operate {
-    /// The routes for machines: `/livez`, `/startupz`, `/readyz` and `/metrics`.
+    /// Returns the routes `/livez`, `/startupz`, `/readyz` and `/metrics`.
     pub(crate) fn probes(&self) -> Router {
         Router::new()
             .route(
@@ -35,7 +35,7 @@ impl Operate {
     }
 }
 
-/// 200, or 503 if it is down; and why.
+/// Returns the report with its reasons as JSON. The status is 503 if it is down, and otherwise 200.
 fn answer(report: &HealthReport) -> Response {
     let why = report.why.iter().map(|why| {
         json!({

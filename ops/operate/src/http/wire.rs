@@ -16,7 +16,7 @@ use tokio::{
 #[cfg(feature = "tls")]
 pub(super) use super::acceptor::Acceptor;
 
-/// Without the feature there is none.
+/// Without the feature `tls`, no acceptor can exist.
 #[cfg(not(feature = "tls"))]
 #[derive(Clone, Debug)]
 pub(super) enum Acceptor {}
@@ -27,12 +27,12 @@ pub(super) enum Wire {
     Greets(Box<tokio_rustls::Accept<TcpStream>>),
     #[cfg(feature = "tls")]
     Tls(Box<tokio_rustls::server::TlsStream<TcpStream>>),
-    /// They did not come to terms.
+    /// The TLS handshake has failed.
     #[cfg(feature = "tls")]
     Over,
 }
 
-/// What bytes go through.
+/// A plain or encrypted byte stream.
 trait Stream: AsyncRead + AsyncWrite + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Stream for S {}
@@ -48,7 +48,7 @@ impl Wire {
         }
     }
 
-    /// The stream, as soon as hands are shaken.
+    /// Returns the stream once the TLS handshake, if any, is complete.
     fn poll_stream(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Pin<&mut dyn Stream>>> {
         #[cfg(feature = "tls")]
         if let Self::Greets(greets) = self {

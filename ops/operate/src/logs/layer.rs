@@ -238,10 +238,10 @@ fn written(levels: &RwLock<Levels>) -> RwLockWriteGuard<'_, Levels> {
         .unwrap_or_else(|poisoned| poisoned.into_inner())
 }
 
-/// Spans are let through, because their fields belong to the events in them.
+/// Filters events by level. Spans pass, because their fields are added to the events inside them.
 struct ByLevel(Arc<Shared>);
 
-/// A span is seen up to this level.
+/// The most verbose level at which spans are always enabled.
 const SPANS: LevelFilter = LevelFilter::INFO;
 
 /// Returns whether this is a span that can add context to a log line. openraft creates dozens of
@@ -298,7 +298,7 @@ where
     }
 }
 
-/// The field `path` of an event.
+/// A visitor that extracts the field `path` of an event.
 struct Path(Option<String>);
 
 impl Visit for Path {
@@ -317,7 +317,7 @@ impl Visit for Path {
 
 struct Ecs(Arc<Shared>);
 
-/// Lies with each span.
+/// The fields of a span, which are stored in its extensions.
 struct SpanFields(Attributes);
 
 impl<S> Layer<S> for Ecs
@@ -328,7 +328,7 @@ where
         if let Some(span) = cx.span(id) {
             let mut fields = Attributes::default();
             attributes.record(&mut fields);
-            // A message's label has the name of an event's text.
+            // A span's field `message` is a message label, and would collide with an event's text.
             fields.take("message");
             span.extensions_mut().insert(SpanFields(fields));
         }

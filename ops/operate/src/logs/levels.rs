@@ -65,12 +65,12 @@ pub(super) struct Levels {
     changes: Vec<LevelChange>,
 }
 
-/// What is known before an event is there.
+/// Whether the events of a call site are written, as far as their metadata can tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Enabled {
     Written,
     Ignored,
-    /// It depends on the actor.
+    /// It depends on the path of the actor.
     Depends,
 }
 
@@ -100,7 +100,7 @@ impl Levels {
         if self.changes.len() >= CHANGES_MAX {
             return Err(ChangeError::TooMany);
         }
-        // As good as never, where a sum would be past the end of time.
+        // The duration is capped at a year, so that the addition cannot overflow.
         let year = Duration::from_secs(365 * 24 * 3600);
         let until = now + lasts.min(year);
         self.changes.push(LevelChange {
@@ -111,14 +111,14 @@ impl Levels {
         Ok(())
     }
 
-    /// Ends the change for `scope` before its time. False: there is none.
+    /// Ends the change for `scope` early. Returns `false` if there is none.
     pub(super) fn end(&mut self, scope: &Scope) -> bool {
         let before = self.changes.len();
         self.changes.retain(|change| change.scope != *scope);
         self.changes.len() < before
     }
 
-    /// Ends what is over. True: something was.
+    /// Removes the expired changes, and returns whether there were any.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
         let before = self.changes.len();
         self.changes.retain(|change| change.until > now);
@@ -133,7 +133,7 @@ impl Levels {
         &self.changes
     }
 
-    /// The most that is written of anything.
+    /// Returns the most verbose level that is enabled for any scope.
     pub(super) fn max(&self) -> LevelFilter {
         let settings = self.settings.iter().map(|(_, level)| level);
         let default = self.settings.default_level();
@@ -153,7 +153,7 @@ impl Levels {
         }
     }
 
-    /// Whether an event is written that is about the actor at `path`.
+    /// Returns whether an event about the actor at `path` is written.
     pub(super) fn is_written(&self, target: &str, level: Level, path: Option<&str>) -> bool {
         let subtree = path.and_then(|path| self.longest(|scope| subtree_holds(scope, path)));
         match subtree.filter(|_| target != AUDIT) {
@@ -184,7 +184,7 @@ impl LevelChange {
     }
 }
 
-/// Whether `whole` is `part`, or goes on behind it with a `border`.
+/// Returns whether `whole` equals `part`, or starts with `part` followed by `border`.
 fn is_below(whole: &str, part: &str, border: &str) -> bool {
     let rest = whole.strip_prefix(part);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(border))
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_holds_for_its_module_or_subtree_alone_and_ends_by_itself() {
+    fn level_change_applies_only_to_its_scope_and_expires() {
         let now = Instant::now();
         let mut levels = levels();
         let debug = LevelFilter::DEBUG;
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn the_narrower_of_two_changes_holds_and_can_also_silence() {
+    fn narrower_change_wins_and_can_reduce_verbosity() {
         let now = Instant::now();
         let mut levels = levels();
         let change = |levels: &mut Levels, scope, level| levels.change(now, scope, level, MINUTE);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scope_that_means_nothing_is_refused_and_changes_are_bounded() {
+    fn invalid_scope_is_rejected_and_changes_are_bounded() {
         let now = Instant::now();
         let mut levels = levels();
         for scope in [
@@ -275,7 +275,7 @@ mod tests {
         }
         let one_more = levels.change(now, target("more"), LevelFilter::DEBUG, Duration::MAX);
         assert_eq!(one_more, Err(ChangeError::TooMany));
-        // Another level for the same scope is no further change.
+        // A new level for the same scope does not count against the limit.
         assert!(
             levels
                 .change(now, target("m1"), LevelFilter::TRACE, Duration::MAX)

@@ -10,7 +10,7 @@ use crate::traces::{Attributes, TraceContext, Value};
 /// The version of the schema.
 const ECS: &str = "8.11.0";
 
-/// What each line says of the service.
+/// The service fields that every line has.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Service {
     pub(super) name: String,
@@ -18,18 +18,18 @@ pub(super) struct Service {
     pub(super) node: Option<String>,
 }
 
-/// What is written of one event.
+/// The data of one log line.
 pub(super) struct Entry<'a> {
     pub(super) at: SystemTime,
     pub(super) level: Level,
     pub(super) target: &'a str,
     pub(super) trace: Option<TraceContext>,
-    /// Of the event and of the spans around it, without the message.
+    /// The fields of the event and its enclosing spans, without the message.
     pub(super) fields: Attributes,
     pub(super) message: String,
 }
 
-/// Own fields of events and spans that have a place in the schema, or in our part of it.
+/// Maps field names to their names in the schema, or in its `treewarden` namespace.
 const PLACES: [(&str, &str); 9] = [
     ("error", "error.message"),
     ("failure", "error.message"),
@@ -42,11 +42,11 @@ const PLACES: [(&str, &str); 9] = [
     ("node", "treewarden.node"),
 ];
 
-/// Fields that only tie spans together; the trace has them.
+/// Fields that only serve tracing, and are omitted from log lines.
 const TIES: [&str; 4] = ["trace_parent", "otel.kind", "otel.name", "otel.status_code"];
 
 impl Service {
-    /// The line, with its end.
+    /// Formats an entry as one line, including the line feed.
     pub(super) fn line(&self, entry: &Entry<'_>) -> Vec<u8> {
         let mut line = Line(Vec::with_capacity(512));
         let at = humantime::format_rfc3339_millis(entry.at).to_string();
@@ -62,7 +62,7 @@ impl Service {
             line.add("trace.id", &format!("{:032x}", trace.trace_id));
             line.add("span.id", &format!("{:016x}", trace.span_id));
         }
-        // Two of ours may have the same place; a name appears once.
+        // `error` and `failure` map to the same key, which must appear only once.
         let mut has_error = false;
         for (name, value) in entry.fields.iter() {
             if TIES.contains(&name) {
@@ -75,7 +75,7 @@ impl Service {
                     has_error |= *place == "error.message";
                     line.add(place, value);
                 }
-                // With a dot it would be an object, which other lines may have as a text.
+                // A dot would create a nested object under a key that is a string in other lines.
                 None => line.add(&format!("labels.{}", name.replace('.', "_")), value),
             }
         }
@@ -88,7 +88,7 @@ struct Line(Vec<u8>);
 impl Line {
     fn add<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) {
         self.0.push(if self.0.is_empty() { b'{' } else { b',' });
-        // Neither can fail: the target is memory, and the values are texts and numbers.
+        // Neither write can fail: the target is in memory, and the values are strings and numbers.
         let _ = serde_json::to_writer(&mut self.0, name);
         self.0.push(b':');
         let _ = serde_json::to_writer(&mut self.0, value);

@@ -69,7 +69,7 @@ fn change(logs: &Logs, text: &str) -> Result<String, Failure> {
     Ok(format!("writes up to {level} for {lasts}"))
 }
 
-/// `SCOPE=LEVEL [TIME]`. No level: the change ends.
+/// Parses `SCOPE=LEVEL [TIME]`. The level `default` becomes `None`, which ends the change.
 fn parsed(text: &str) -> Option<(Scope, Option<LevelFilter>, Option<&str>)> {
     let (scope, rest) = text.trim().rsplit_once('=')?;
     let scope = match scope.trim() {

@@ -31,9 +31,9 @@ pub struct LogCounts {
 
 enum Order {
     Line(Vec<u8>),
-    /// Look at the time of the next change.
+    /// Recompute when the next level change expires.
     Look,
-    /// Say so when everything before has been written.
+    /// Reply once all earlier lines have been written.
     Flush(Sender<()>),
 }
 
@@ -49,7 +49,7 @@ struct Shared {
     dropped: AtomicU64,
 }
 
-/// What the thread does besides: ends changes that are over, and says when the next one is.
+/// A callback on the writer thread that removes expired level changes, and returns the next expiry.
 pub(super) type Expire = Box<dyn Fn(Instant) -> Option<Instant> + Send>;
 
 impl Writer {
@@ -83,7 +83,7 @@ impl Writer {
     }
 
     pub(super) fn look(&self) {
-        // Without the thread there is nothing to look at.
+        // The send fails only if the thread has exited, in which case there is nothing to wake.
         let _ = self.orders.send(Order::Look);
     }
 
@@ -141,7 +141,7 @@ impl Shared {
         counter.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Says in the log how many lines are missing there, once for each gap.
+    /// Logs the number of dropped lines, once for each gap.
     fn tell_dropped(&self, to: &mut dyn Write, service: &Service, told: u64) -> u64 {
         let dropped = self.dropped.load(Ordering::Relaxed);
         if dropped == told {

@@ -19,10 +19,10 @@ use self::text::Text;
 
 use crate::reading::Reading;
 
-/// How many series a scrape has at most.
+/// The maximum number of series in a scrape.
 pub(crate) const SERIES_MAX: usize = 1000;
 
-/// How many of these are our own, and written last.
+/// The number of series that describe the scrape itself. They are written last.
 const OWN: usize = 3;
 
 /// Returns the metrics of a reading, with their names in `/metrics` without the prefix

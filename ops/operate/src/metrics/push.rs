@@ -25,7 +25,7 @@ use crate::{
 
 /// How long a push may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Sums count from the start.
+/// The OTLP aggregation temporality for sums that count from the start of the process.
 const CUMULATIVE: u8 = 2;
 
 /// The configuration of [`Operate::push_metrics`].
@@ -148,7 +148,7 @@ fn send(exporter: &Exporter, request: &Value) -> Result<(), String> {
 
 fn nanoseconds(at: SystemTime) -> String {
     let since = at.duration_since(UNIX_EPOCH).unwrap_or_default();
-    // As text, because numbers of JSON are too short for it.
+    // This is a string, because a JSON number lacks the precision.
     since.as_nanos().to_string()
 }
 

@@ -224,7 +224,7 @@ fn workers(workers: &WorkersReading) -> Vec<MetricFamily> {
     ]
 }
 
-/// With the names that all programs have for them, and so without our prefix.
+/// Returns the process metrics. They have the standard Prometheus names, without our prefix.
 fn process(process: &ProcessReading) -> Vec<MetricFamily> {
     vec![
         single(

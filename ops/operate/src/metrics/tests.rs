@@ -9,7 +9,7 @@ use super::*;
 use crate::{Outcome, Requests, reading::nothing};
 
 #[test]
-fn names_of_users_stay_one_label_whatever_is_in_them() {
+fn special_characters_in_names_stay_within_one_label() {
     let mut reading = nothing();
     let name = "a\"} 1\nevil{x=\"\\";
     let seen = ProtectionSnapshot::new(name, "breaker", "open", Passage::Blocked);
@@ -28,7 +28,7 @@ fn names_of_users_stay_one_label_whatever_is_in_them() {
 }
 
 #[test]
-fn two_guards_of_one_name_are_one_series_with_the_worse_state() {
+fn guards_with_one_name_share_a_series_with_the_worst_state() {
     let mut reading = nothing();
     let seen = |passage| ProtectionSnapshot::new("db", "breaker", "", passage);
     reading.protections = vec![seen(Passage::Blocked), seen(Passage::Free)];
@@ -84,7 +84,7 @@ fn duplicate_series_are_summed_unless_a_sum_hides_the_problem() {
 }
 
 #[test]
-fn what_is_beyond_the_limit_is_left_out_and_counted() {
+fn series_beyond_the_limit_are_omitted_and_counted() {
     let mut reading = nothing();
     let mut many = MetricFamily::gauge("many", "Too many.");
     for number in 0..5000 {
@@ -114,7 +114,7 @@ fn series_without(reading: &Reading) -> usize {
 }
 
 #[test]
-fn a_histogram_adds_up_from_bound_to_bound() {
+fn histogram_buckets_are_cumulative() {
     let requests = Requests::new("shop".into());
     for (outcome, millis) in [
         (Outcome::Ok, 3),

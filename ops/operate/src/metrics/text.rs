@@ -12,7 +12,7 @@ use crate::{
 
 const PREFIX: &str = "treewarden_";
 
-/// Series of one service: its outcomes; its bounds with that without end; sum and count.
+/// The number of series per service: four outcomes, the buckets including `+Inf`, sum and count.
 const PER_SERVICE: usize = 4 + BOUNDS.len() + 1 + 2;
 
 pub(super) fn series_of_requests(reading: &Reading) -> usize {
@@ -28,7 +28,7 @@ impl Text {
             MetricKind::Counter => "counter",
             MetricKind::Gauge => "gauge",
         };
-        // What all programs have is called the same everywhere.
+        // The standard process metrics have no prefix.
         let prefix = match family.name.starts_with("process_") {
             true => "",
             false => PREFIX,

@@ -15,7 +15,8 @@ pub(crate) fn time(at: SystemTime) -> u64 {
     since.as_millis() as u64
 }
 
-/// To five seconds: it is worked out from an age, and would be another one each time.
+/// Rounds a time down to five seconds. It is derived from an age, and would otherwise differ in
+/// each update.
 fn about(at: SystemTime) -> u64 {
     time(at) / 5000 * 5000
 }
@@ -84,7 +85,8 @@ pub(super) fn audit(system: &str, audit: &Audit) -> Value {
     })
 }
 
-/// Numbers in the order: at, handled, crashes, requests, errors, busy milliseconds, buckets.
+/// Encodes a point as an array: time, handled, crashes, requests, errors, busy milliseconds,
+/// buckets.
 pub(super) fn point(point: &Point) -> Value {
     let busy = point.busy.as_millis() as u64;
     json!([
@@ -148,7 +150,8 @@ fn row(row: &Row) -> Value {
     })
 }
 
-/// How long to wait until the next look, so that all looks together take this part of a core.
+/// Returns the delay until the next poll, so that polling uses about `1 / part` of a core. The
+/// delay is between `at_least` and 20 times that.
 pub(super) fn pause(took: Duration, part: u32, at_least: Duration) -> Duration {
     (took * part).clamp(at_least, 20 * at_least)
 }

@@ -23,10 +23,10 @@ use treewarden_runtime::{Setup, Severity};
 pub(crate) use self::json::time as unix_millis;
 use crate::{Cursor, Operate, rows::Wanted, service};
 
-/// How many events are sent at a time.
+/// The maximum number of events in one response.
 const EVENTS_MAX: usize = 200;
 
-/// The longest text that is looked for.
+/// The maximum length of a search text.
 const TEXT_MAX: usize = 200;
 
 const FILES: [(&str, &str, &str); 8] = [
@@ -100,7 +100,7 @@ pub(crate) fn assets() -> Router {
     router
 }
 
-/// What a reader wants to see of the tree.
+/// The query parameters that select rows of the tree.
 #[derive(Debug, Default, Deserialize)]
 struct View {
     #[serde(default)]
@@ -215,13 +215,13 @@ async fn audit(
     answer(&json::audit(operate.system().name(), &audit))
 }
 
-/// Which events are asked for.
+/// The query parameters that filter events.
 #[derive(Debug, Deserialize)]
 struct Filter {
-    /// In the path, kind or text; small letters stand for both.
+    /// Matches the path, kind or text. Lower-case letters match both cases.
     #[serde(default)]
     text: String,
-    /// `debug`, `info`, `warn` or `error`: these and worse ones.
+    /// The minimum severity: `debug`, `info`, `warn` or `error`.
     #[serde(default)]
     severity: String,
     /// Only events before this number.

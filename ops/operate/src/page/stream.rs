@@ -30,13 +30,13 @@ use crate::{
     service::Service,
 };
 
-/// How many may look at a time.
+/// The maximum number of concurrent viewers.
 const VIEWERS_MAX: usize = 32;
-/// How often events are looked at.
+/// The interval at which events are polled.
 const TICK: Duration = Duration::from_secs(1);
 /// The minimum interval between readings.
 const FIGURES_EVERY: Duration = Duration::from_secs(1);
-/// The tree is read at most as often.
+/// The minimum interval between reads of the tree.
 const ROWS_EVERY: Duration = Duration::from_secs(2);
 /// The maximum interval between verdicts.
 const VERDICT_EVERY: Duration = Duration::from_secs(5);
@@ -45,7 +45,7 @@ const COMMENT_EVERY: Duration = Duration::from_secs(15);
 
 static VIEWERS: AtomicUsize = AtomicUsize::new(0);
 
-/// A place among those who look.
+/// A permit for one viewer, which is released on drop.
 struct ViewerPermit;
 
 impl ViewerPermit {
@@ -75,7 +75,7 @@ pub(super) async fn stream(
         let text = "32 dashboards are already open; close one\n";
         return (StatusCode::SERVICE_UNAVAILABLE, text).into_response();
     };
-    // A browser that was cut off goes on from there.
+    // A browser that reconnects resumes from its last event.
     let last = head.get("last-event-id").and_then(|id| id.to_str().ok());
     let cursor = last.and_then(|id| id.parse().ok());
     let viewer = Viewer::new(operate, wanted, cursor);
@@ -132,7 +132,7 @@ impl Viewer {
         }
     }
 
-    /// What has changed. The first time everything.
+    /// Returns the sections that have changed. The first call returns all sections.
     pub(super) async fn next(&mut self) -> Map<String, Value> {
         let mut sections = Map::new();
         if std::mem::take(&mut self.is_first) {
@@ -154,7 +154,7 @@ impl Viewer {
         sections
     }
 
-    /// Puts it in if it is another than before.
+    /// Adds a section if its value differs from the last one that was sent.
     fn tell(&mut self, sections: &mut Map<String, Value>, name: &str, value: Value) {
         if self.told.get(name) != Some(&value) {
             sections.insert(name.into(), value.clone());
@@ -175,7 +175,7 @@ impl Viewer {
             (before.handled, before.crashes, before.requests)
                 != (point.handled, point.crashes, point.requests)
         });
-        // That it has become quiet is news, once.
+        // One more point is sent after the activity stops, so that the chart drops to zero.
         if std::mem::replace(&mut self.has_changed, has_changed) || has_changed {
             sections.insert("point".into(), json::point(&point));
         }

@@ -13,7 +13,7 @@ use super::{
     groups::{Found, Groups},
 };
 
-/// How the path of a node begins.
+/// The prefix of a cluster node's path.
 const NODE: &str = "/node:";
 
 /// The name and the state of a node or member.
@@ -22,14 +22,15 @@ fn seen(node: &NodeReading) -> (String, String) {
     (name.into(), node.state.clone().into_owned())
 }
 
-/// What is remembered from reading to reading.
+/// The state that is kept between readings.
 #[derive(Default)]
 pub(crate) struct Collector {
     groups: Groups,
 }
 
 impl Collector {
-    /// Blocks for some milliseconds if there are many actors; none of them waits for it.
+    /// Takes a reading. With many actors this blocks for some milliseconds, but delays none of
+    /// them.
     pub(crate) fn read(&mut self, system: &System, runtime: &Handle, lag: Duration) -> Reading {
         let (at, instant) = (SystemTime::now(), Instant::now());
         let mut found = Found::default();

@@ -10,10 +10,10 @@ use treewarden_runtime::{NodeReading, Slice, Totals, group_of};
 
 use super::GroupReading;
 
-/// How many have a name of their own. With the rest there are 30.
+/// The maximum number of named groups. With `other`, there are 30 groups.
 const NAMED_MAX: usize = 29;
 
-/// The rest.
+/// The name of the group that combines all remaining groups.
 const OTHER: &str = "other";
 
 /// The groups of one reading, without a limit.
@@ -61,10 +61,10 @@ fn add_node(group: &mut GroupReading, node: &NodeReading) {
     group.totals += node.totals;
 }
 
-/// The groups that are shown, from reading to reading.
+/// The groups that have their own series. They are kept between readings.
 #[derive(Default)]
 pub(super) struct Groups {
-    /// In the order in which they came; the rest, if there is any, is behind them.
+    /// The groups in the order in which they appeared, followed by `other` if it exists.
     shown: Vec<GroupReading>,
 }
 
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_groups_have_a_name_keep_it_and_no_count_is_lost_or_falls() {
+    fn largest_groups_keep_their_names_and_counters_never_decrease() {
         let mut groups = Groups::default();
         let all = (0..1000).map(|number| (format!("/app/{number}"), number, 1));
         let shown = groups.update(found(all));
@@ -143,7 +143,7 @@ mod tests {
         assert!(shown.iter().any(|group| &*group.name == "/app/999"));
         let sum: u64 = shown.iter().map(|group| group.totals.handled).sum();
         assert_eq!(sum, 1000);
-        // Another is larger now, one has no children left, and one is gone.
+        // Now a different group is the largest, one group is empty, and one has been removed.
         let all = (0..999).map(|number| (format!("/app/{number}"), 1000 - number, 2));
         let later = groups.update(found(all));
         let names = |groups: &[GroupReading]| -> Vec<_> {

@@ -26,7 +26,7 @@ pub use process::ProcessReading;
 pub use workers::WorkersReading;
 pub(crate) use workers::lag_of;
 
-/// Who asks within this time is given what others were.
+/// How long a reading is cached and shared between callers.
 pub(crate) const SHARED_FOR: Duration = Duration::from_secs(1);
 
 /// A snapshot of a system's metrics. Its values are read one after the other, not atomically.
@@ -146,7 +146,7 @@ impl Reading {
     }
 }
 
-/// Of a system with nothing in it.
+/// Returns the reading of an empty system.
 #[cfg(test)]
 pub(crate) fn nothing() -> Reading {
     Reading {

@@ -2,7 +2,7 @@
 
 use std::{fs, time::Duration};
 
-/// Ticks of a second in `/proc`: 100 on every Linux that Rust runs on.
+/// Clock ticks per second in `/proc`. The value is 100 on every Linux platform that Rust supports.
 const TICKS_PER_SECOND: f64 = 100.0;
 
 /// The operating system's metrics for this process.
@@ -22,7 +22,7 @@ pub struct ProcessReading {
 }
 
 impl ProcessReading {
-    /// `None`: the files are not there, or say something else than expected.
+    /// Reads the metrics. Returns `None` if the files are missing or have an unexpected format.
     pub(super) fn take() -> Option<Self> {
         let read = |file| fs::read_to_string(file).ok();
         let mut process = Self::parse(
@@ -36,7 +36,7 @@ impl ProcessReading {
     }
 
     fn parse(stat: &str, status: &str, limits: &str, machine: &str) -> Option<Self> {
-        // The name of the program is in brackets, and may hold spaces and brackets.
+        // The program name is in parentheses, and may itself contain spaces and parentheses.
         let fields: Vec<_> = stat.rsplit_once(')')?.1.split_whitespace().collect();
         let ticks = |index: usize| fields.get(index)?.parse::<f64>().ok();
         let after = |text: &str, name: &str| {
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_files_of_linux_are_understood_whatever_the_program_is_called() {
+    fn proc_files_are_parsed_for_any_program_name() {
         let stat = "7 (a ) b) S 1 7 7 0 -1 4194560 1 0 0 0 250 50 0 0 20 0 3 0 500 1 2";
         let limits = "Limit  Soft  Hard  Units\nMax open files            1024   4096   files\n";
         let process = ProcessReading::parse(

@@ -22,7 +22,7 @@ pub struct TraceContext {
 )]
 pub struct NoTraceParent;
 
-/// Where a process begins to count its traces, so that no two processes walk through the same ones.
+/// The ID generator. It has random seeds, so that processes do not generate the same sequence.
 struct Ids {
     process: u64,
     next: SharedRandom,
@@ -33,7 +33,7 @@ static IDS: LazyLock<Ids> = LazyLock::new(|| Ids {
     next: SharedRandom::new(fresh_seed()),
 });
 
-/// As many bits of a number that is not 0.
+/// Returns a random non-zero ID.
 fn id() -> u64 {
     IDS.next.next_u64().max(1)
 }
@@ -83,7 +83,7 @@ impl FromStr for TraceContext {
                 .ok_or(NoTraceParent)
         };
         let (version, trace_id, span_id, flags) = (next(2)?, next(32)?, next(16)?, next(2)?);
-        // Later versions may have more parts; this one has none.
+        // Later versions may have more fields, but version 0 must not.
         let has_more = parts.next().is_some();
         if version == 0xff || version == 0 && has_more || trace_id == 0 || span_id == 0 {
             return Err(NoTraceParent);
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_traceparent_is_read_as_the_standard_says() {
+    fn traceparent_is_parsed_according_to_the_standard() {
         let trace = "4bf92f3577b34da6a3ce929d0e0e4736";
         let good = |text: &str| text.parse::<TraceContext>().is_ok();
         for (text, is_good) in [
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_context_is_written_as_it_is_read() {
+    fn context_round_trips_through_its_header() {
         let text = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
         let context: TraceContext = text.parse().expect("it is one");
         assert_eq!(context.to_string(), text);

@@ -95,10 +95,10 @@ impl fmt::Debug for Traces {
     }
 }
 
-/// Lies with each span that belongs to a trace.
+/// The extension of each span that belongs to a trace.
 pub(crate) struct Traced {
     pub(crate) context: TraceContext,
-    /// Of those that are kept.
+    /// The recorded data, if the span will be exported.
     recording: Option<Box<Recording>>,
 }
 
@@ -113,7 +113,7 @@ struct Recording {
     is_error: bool,
 }
 
-/// What decides where a span belongs.
+/// The fields that decide which trace a span belongs to.
 #[derive(Default)]
 struct Origin {
     kind: SpanKind,
@@ -143,7 +143,7 @@ where
     }
 }
 
-/// The trace that the innermost of `span` and those around it belongs to.
+/// Returns the trace context of `span`, or else of its nearest ancestor that has one.
 pub(crate) fn trace_of<'a, S: LookupSpan<'a>>(span: &SpanRef<'a, S>) -> Option<TraceContext> {
     span.scope().find_map(|span| {
         let extensions = span.extensions();

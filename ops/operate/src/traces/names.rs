@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::{Attributes, SpanKind};
 
-/// Own names of attributes, and what they are called in a trace.
+/// Maps field names to their attribute names in a trace.
 const RENAMED: [(&str, &str); 4] = [
     ("path", "treewarden.path"),
     ("incarnation", "treewarden.incarnation"),
@@ -12,7 +12,7 @@ const RENAMED: [(&str, &str); 4] = [
     ("attempt", "treewarden.attempt"),
 ];
 
-/// The name and kind of a span, whose attributes become those of the conventions.
+/// Returns the name and kind of a span, and adapts its attributes to the conventions.
 pub(super) fn describe(
     target: &str,
     name: &'static str,
@@ -50,7 +50,7 @@ pub(super) fn describe(
     (name.into(), kind)
 }
 
-/// `shop::carts::Carts<shop::Line>` is `Carts<Line>`.
+/// Removes module paths, so that `shop::carts::Carts<shop::Line>` becomes `Carts<Line>`.
 fn without_modules(path: &str) -> String {
     let mut short = String::new();
     let mut word = 0;
@@ -71,7 +71,7 @@ mod tests {
     use super::without_modules;
 
     #[test]
-    fn the_name_of_a_type_is_without_its_modules() {
+    fn type_name_omits_module_paths() {
         for (path, short) in [
             ("shop::carts::Carts", "Carts"),
             ("Carts", "Carts"),

@@ -143,7 +143,7 @@ impl Attributes {
         }
     }
 
-    /// Sets what the others say, too.
+    /// Copies all attributes from `others`, replacing those with the same name.
     pub(crate) fn extend(&mut self, others: &Self) {
         for (name, value) in &others.pairs {
             self.set(name.clone(), value.clone());
@@ -187,7 +187,7 @@ impl Visit for Attributes {
     fn record_u64(&mut self, field: &Field, value: u64) {
         match i64::try_from(value) {
             Ok(value) => self.set(field.name(), value),
-            // The protocol has no such number.
+            // OTLP has only signed 64-bit integers.
             Err(_) => self.set(field.name(), Value::Text(value.to_string())),
         }
     }

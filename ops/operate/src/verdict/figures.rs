@@ -9,7 +9,7 @@ use crate::Reading;
 
 /// An empty task waits longer only if the worker threads are blocked, or far too busy.
 const LAG_MAX: Duration = Duration::from_millis(500);
-/// A mailbox that is fuller is about to hold up or lose messages.
+/// Above this fill ratio, a mailbox is about to block its senders or drop messages.
 const FULLNESS_MAX: f64 = 0.9;
 /// The maximum number of full mailboxes that are listed.
 const GROUPS_TOLD: usize = 3;

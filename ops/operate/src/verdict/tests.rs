@@ -5,7 +5,7 @@ use treewarden_runtime::{NodeReading, Severity, Slice, SystemEvent};
 use super::*;
 use crate::{Cursor, event::EventLog, health::HealthReport as Report};
 
-/// Events at seconds since the beginning.
+/// A builder of events, whose times are given in seconds since the start.
 #[derive(Default)]
 struct Scene(EventLog);
 
@@ -58,7 +58,7 @@ impl Scene {
 }
 
 #[test]
-fn one_crash_that_is_mended_is_no_trouble_any_more_but_is_remembered() {
+fn recovered_crash_is_no_finding_but_is_remembered() {
     let mut scene = Scene::default();
     assert!(scene.verdict(0).is_well());
     scene.tell(1, "/app/a", "child.exited", "failed");
@@ -74,7 +74,7 @@ fn one_crash_that_is_mended_is_no_trouble_any_more_but_is_remembered() {
 }
 
 #[test]
-fn who_crashes_again_and_again_is_told_though_it_runs_and_for_five_minutes() {
+fn crash_loop_is_reported_for_five_minutes_even_while_running() {
     let mut scene = Scene::default();
     for round in 0..31 {
         scene.tell(20 * round, "/app/a", "child.exited", "failed");
@@ -87,7 +87,7 @@ fn who_crashes_again_and_again_is_told_though_it_runs_and_for_five_minutes() {
 }
 
 #[test]
-fn what_broke_first_is_told_with_whom_it_dragged_along_and_what_changed_before() {
+fn root_cause_lists_its_effects_and_the_preceding_change() {
     let mut scene = Scene::default();
     scene.tell(0, "deploy", "deploy.done", "");
     scene.tell(5, "/app/db/pool", "child.exited", "failed");
@@ -103,7 +103,7 @@ fn what_broke_first_is_told_with_whom_it_dragged_along_and_what_changed_before()
 }
 
 #[test]
-fn who_was_stopped_by_hand_or_is_done_is_no_trouble() {
+fn stopped_or_finished_child_is_no_finding() {
     let mut scene = Scene::default();
     scene.tell(0, "/app/a", "child.exited", "failed");
     scene.tell(1, "/app/a", "child.stopped", "");
@@ -112,7 +112,7 @@ fn who_was_stopped_by_hand_or_is_done_is_no_trouble() {
 }
 
 #[test]
-fn a_node_that_wants_no_work_is_told_unless_it_is_known_why() {
+fn unready_node_is_reported_unless_a_finding_explains_it() {
     let scene = Scene::default();
     let report = Report::down(vec![crate::HealthReason::new(
         "node",

@@ -14,17 +14,17 @@ use treewarden_runtime::Severity;
 use super::Finding;
 use crate::{Event, Reading};
 
-/// Crashes that are longer ago do not matter for whether something fails again and again.
+/// Only crashes within this time count toward a crash loop.
 const RECENT: Duration = Duration::from_secs(5 * 60);
 /// This many recent crashes are a finding, even if the child restarts each time.
 const CRASHES_MIN: u64 = 3;
 /// A change within this time before a failure may have caused it.
 const SHORTLY_BEFORE: Duration = Duration::from_secs(5 * 60);
 
-/// What has happened to one path since it was last well for longer.
+/// The history of one path since its last long healthy period.
 #[derive(Clone, Copy, Default)]
 struct Course<'e> {
-    /// The first and the latest trouble.
+    /// The first and the latest failure.
     trouble: Option<(&'e Event, &'e Event)>,
     crashes: u64,
     is_down: bool,
@@ -135,10 +135,10 @@ fn is_recovery(kind: &str) -> bool {
     )
 }
 
-/// By the time at which each began.
+/// Returns the findings, ordered by their start time.
 pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> Vec<Finding> {
     let mut courses: BTreeMap<&Arc<str>, Course<'_>> = BTreeMap::new();
-    // What happens again and again is one event, so the last time decides what was later.
+    // Repeats are merged into one event, so events are ordered by their last occurrence.
     let mut in_time: Vec<_> = events.iter().collect();
     in_time.sort_by_key(|event| (event.last_at, event.number));
     for event in in_time {
@@ -183,10 +183,10 @@ fn gap(earlier: &Event, later: &Event) -> Duration {
     gap.unwrap_or_default()
 }
 
-/// The event that all this began with.
+/// Returns the root cause of an event.
 fn root_of<'e>(event: &'e Event, by_number: &HashMap<u64, &'e Event>) -> &'e Event {
     let mut root = event;
-    // A cause is always earlier, so this ends.
+    // A cause always precedes its effect, so this loop terminates.
     while let Some(cause) = root.cause.and_then(|cause| by_number.get(&cause)) {
         root = cause;
     }
@@ -213,7 +213,7 @@ fn finding(
     finding
 }
 
-/// What people or other nodes change.
+/// Returns whether an event of this kind is a change by an operator or by the cluster.
 fn is_change(kind: &str) -> bool {
     let subject = kind.split('.').next().unwrap_or(kind);
     matches!(subject, "deploy" | "action" | "fault" | "member" | "node")

@@ -1,4 +1,4 @@
-//! What the tests share: a service to look at, and a client that says what it sends.
+//! Shared test helpers: a service to observe, and a minimal HTTP client.
 
 pub(crate) mod app;
 pub(crate) use treewarden_test_support::{browser, program};
@@ -29,7 +29,7 @@ use treewarden_test_support::{TempDir, free_port, soon, this_test};
 /// Held by each test with a real-time app cluster. Two of them at once starve a small machine.
 pub(crate) static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
-/// An answer of a server.
+/// An HTTP response.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: u16,
@@ -37,7 +37,7 @@ pub(crate) struct Answer {
     pub(crate) body: String,
 }
 
-/// Asks with the usual `Host`.
+/// Sends a GET request with the server's address as its `Host`.
 pub(crate) async fn get(addr: SocketAddr, path: &str) -> Answer {
     ask(
         addr,
@@ -46,7 +46,7 @@ pub(crate) async fn get(addr: SocketAddr, path: &str) -> Answer {
     .await
 }
 
-/// Sends a request as it is, and reads until the end.
+/// Sends a raw request, and reads until the server closes the connection.
 pub(crate) async fn ask(addr: SocketAddr, request: &str) -> Answer {
     let mut stream = TcpStream::connect(addr).await.expect("somebody listens");
     stream
@@ -76,7 +76,7 @@ pub(crate) async fn ask(addr: SocketAddr, request: &str) -> Answer {
     }
 }
 
-/// A body without the lengths of its chunks.
+/// Decodes a chunked body.
 fn joined(mut body: &str) -> String {
     let mut all = String::new();
     while let Some((length, rest)) = body.split_once("\r\n") {
@@ -98,7 +98,7 @@ pub(crate) fn node_config(name: &str) -> NodeConfig {
         .plaintext_links_on_loopback()
 }
 
-/// Any free ports of loopback.
+/// Returns a configuration that listens on free loopback ports.
 pub(crate) fn anywhere() -> Listen {
     SocketAddr::from(([127, 0, 0, 1], 0)).into()
 }
@@ -130,13 +130,13 @@ pub(crate) fn samples(text: &str) -> BTreeMap<String, f64> {
     lines.map(sample).collect()
 }
 
-/// An actor that does what it is told.
+/// An actor that works, fails or blocks on command.
 pub(crate) struct Worker;
 
 #[derive(Debug)]
 pub(crate) enum Order {
     Work,
-    /// Ends with this error.
+    /// Exits with this error.
     Fail(String),
     Panic,
     /// Blocks its thread.
@@ -164,7 +164,7 @@ pub(crate) fn worker(id: &str) -> Child {
     Child::actor(id, |_| async { Ok(Worker) })
 }
 
-/// A tree `app` with a few workers, which may fail often.
+/// Starts a tree `app` with a few workers and a high restart intensity.
 pub(crate) async fn shop(system: &System) -> Tree {
     let carts = Supervisor::one_for_one("carts")
         .intensity(1000, Duration::from_secs(1))

@@ -1,4 +1,4 @@
-//! Alerts: what sets them off is made, and they are over when what the runbook says was done.
+//! Drills that trigger each alert, and check that it resolves after the steps in the runbook.
 
 use std::{
     net::SocketAddr,
@@ -43,7 +43,7 @@ async fn start(system: &System, app: Supervisor) -> Tree {
     app.start(system).await.expect("it starts")
 }
 
-/// Takes a message when the database answers.
+/// An actor whose handler waits until the database responds.
 struct Clerk(Arc<Semaphore>);
 
 impl Actor for Clerk {
@@ -66,7 +66,7 @@ fn clerk(database: &Arc<Semaphore>, overflow: Overflow) -> Child {
 }
 
 #[tokio::test]
-async fn requests_that_fail_or_take_long_wake_somebody_until_the_release_is_taken_back() {
+async fn error_and_latency_alerts_fire_until_the_rollback() {
     let operate = Operate::attach(&System::new("shop"));
     let requests = operate.requests("shop");
     let reading = operate.reading().await;
@@ -91,14 +91,14 @@ async fn requests_that_fail_or_take_long_wake_somebody_until_the_release_is_take
     assert_eq!(pass(5, SECOND * 15, false), [false; 5]);
     assert_eq!(pass(20, SECOND * 15, true), [true, true, true, false, true]);
     assert!(pass(60, SECOND * 60, true)[3], "BurnLong");
-    // The release is taken back.
+    // The release is rolled back.
     pass(30, SECOND * 15, false);
     let after = pass(6 * 60 + 5, SECOND * 60, false);
     assert_eq!(after, [false; 5]);
 }
 
 #[tokio::test]
-async fn messages_that_wait_for_a_database_are_handled_when_it_answers() {
+async fn queue_alerts_resolve_when_the_database_responds() {
     let system = system("shop");
     let database = Arc::new(Semaphore::new(0));
     let tree = start(&system, app().child(clerk(&database, Overflow::Wait))).await;
@@ -113,7 +113,7 @@ async fn messages_that_wait_for_a_database_are_handled_when_it_answers() {
     let mut watch = Watch::new();
     watch.pass(12, &full);
     assert!(watch.fires("Stuck") && watch.fires("QueueFull"));
-    // The dependency is helped.
+    // The database recovers.
     database.add_permits(100);
     let empty = figures_when(&system, queued, |queued| queued == 0.0).await;
     watch.pass(2, &empty);
@@ -121,7 +121,7 @@ async fn messages_that_wait_for_a_database_are_handled_when_it_answers() {
 }
 
 #[tokio::test]
-async fn critical_messages_are_no_longer_lost_when_there_is_room_again() {
+async fn critical_message_loss_stops_when_the_mailbox_has_capacity() {
     let system = system("shop");
     let database = Arc::new(Semaphore::new(0));
     let tree = start(&system, app().child(clerk(&database, Overflow::DropNewest))).await;
@@ -147,7 +147,7 @@ async fn critical_messages_are_no_longer_lost_when_there_is_room_again() {
 }
 
 #[tokio::test]
-async fn a_supervisor_that_gave_up_and_children_that_crash_again_and_again_are_told() {
+async fn escalation_and_crash_loop_raise_alerts() {
     let system = system("shop");
     let fragile = Supervisor::one_for_one("fragile").intensity(0, SECOND);
     let app = app()
@@ -161,7 +161,7 @@ async fn a_supervisor_that_gave_up_and_children_that_crash_again_and_again_are_t
     let once = figures_when(&system, gave_up, |count| count == 1.0).await;
     watch.pass(1, &once);
     assert!(watch.fires("GaveUp") && !watch.fires("CrashLoop"));
-    // It runs again, so the restart has helped. Another child does not stay up.
+    // The tree runs again, so the alert resolves. Then another child enters a crash loop.
     watch.pass(5, &once);
     assert!(!watch.fires("GaveUp"));
     for _ in 0..8 {
@@ -171,13 +171,13 @@ async fn a_supervisor_that_gave_up_and_children_that_crash_again_and_again_are_t
     let often = figures_when(&system, restarts, |count| count >= 8.0).await;
     watch.pass(7, &often);
     assert!(watch.fires("CrashLoop"));
-    // The input that did it is gone.
+    // The input that caused the crashes has stopped.
     watch.pass(10, &often);
     assert!(!watch.fires("CrashLoop"));
 }
 
 #[tokio::test]
-async fn a_pool_without_workers_works_again_when_they_are_started() {
+async fn empty_pool_recovers_when_its_workers_are_started() {
     let system = system("shop");
     let pool = Pool::new("mail", 2, |number| worker(&number.to_string()));
     let tree = start(&system, app().child(pool.child())).await;
@@ -200,7 +200,7 @@ async fn a_pool_without_workers_works_again_when_they_are_started() {
     assert!(!watch.fires("RouterEmpty"));
 }
 
-/// Blocks its thread until it is let go.
+/// An actor that blocks its thread until it is released.
 struct Blocker(Option<mpsc::Receiver<()>>);
 
 impl Actor for Blocker {
@@ -216,7 +216,7 @@ impl Actor for Blocker {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 8)]
-async fn handlers_that_hold_threads_are_told_until_they_are_gone() {
+async fn hung_handlers_raise_an_alert_until_they_return() {
     let system = system("shop");
     let mut blockers = Vec::new();
     for number in 0..4 {
@@ -240,14 +240,14 @@ async fn handlers_that_hold_threads_are_told_until_they_are_gone() {
     let mut watch = Watch::new();
     watch.pass(2, &figures_when(&system, hung, |hung| hung == 4.0).await);
     assert!(watch.fires("ThreadsHeld"));
-    // As the end of the process does.
+    // Releases the thread, as a restart of the process would.
     drop(held);
     watch.pass(1, &figures_when(&system, hung, |hung| hung == 0.0).await);
     assert!(!watch.fires("ThreadsHeld"));
 }
 
 #[tokio::test]
-async fn a_runtime_whose_threads_are_blocked_is_told_until_they_are_free() {
+async fn blocked_runtime_raises_an_alert_until_it_is_unblocked() {
     let system = system("shop");
     let busy = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
@@ -285,7 +285,7 @@ async fn a_runtime_whose_threads_are_blocked_is_told_until_they_are_free() {
 }
 
 #[tokio::test]
-async fn an_open_breaker_is_told_until_the_dependency_answers() {
+async fn open_breaker_raises_an_alert_until_the_dependency_recovers() {
     let system = system("shop");
     let is_away = Arc::new(AtomicBool::new(true));
     let seen = is_away.clone();
@@ -305,7 +305,7 @@ async fn an_open_breaker_is_told_until_the_dependency_answers() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_back() {
+async fn missing_and_unready_nodes_raise_alerts_until_they_return() {
     let systems = ["a", "b", "c"].map(System::new);
     let operates = systems.each_ref().map(Operate::attach);
     let mut trees = Vec::new();
@@ -313,7 +313,7 @@ async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_
         trees.push(shop(system).await);
     }
     let mut watch = Watch::new();
-    // Figures are shared for a second.
+    // Readings are cached for a second, so this polls.
     let texts = async |ready: f64| {
         let mut texts = Vec::new();
         until_async("all have noticed", async || {
@@ -340,7 +340,7 @@ async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_
     watch.pass_for_all(1, &[("a", &seen[0]), ("b", &seen[1]), ("c", &seen[2])]);
     assert!(!watch.fires("FewReady"));
 
-    // What Prometheus itself notes of its scrapes.
+    // Emulates the metric `up`, which Prometheus records for each scrape.
     let up = async |addr: SocketAddr| match tokio::net::TcpStream::connect(addr).await {
         Ok(_) => format!(
             "up{{job=\"treewarden\"}} {}\n",
@@ -361,7 +361,7 @@ async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_
     assert!(!watch.fires("NodeGone"));
 }
 
-/// A node that declares nobody down by itself for long.
+/// Returns the configuration of a node that waits ten minutes before it declares a member down.
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
         .preset(Preset::Local)
@@ -371,7 +371,7 @@ fn config(name: &str) -> NodeConfig {
 }
 
 #[tokio::test]
-async fn a_member_that_is_cut_off_is_told_until_the_network_is_mended() {
+async fn partitioned_member_raises_an_alert_until_the_network_heals() {
     let gates = [Gate::new(), Gate::new()];
     let (a, b) = (system("a"), system("b"));
     let first = Node::start(&a, config("a").gate(gates[0].clone())).await;
@@ -386,7 +386,7 @@ async fn a_member_that_is_cut_off_is_told_until_the_network_is_mended() {
     let all = |alive: f64| alive == 2.0;
     figures_when(&a, &members("alive"), all).await;
     figures_when(&b, &members("alive"), all).await;
-    // The second is alone, and the two others still see each other.
+    // Isolates the second node. The other two can still reach each other.
     gates[0].cut(second.local_addr());
     for other in [&first, &third] {
         gates[1].cut(other.local_addr());
@@ -413,7 +413,7 @@ async fn a_member_that_is_cut_off_is_told_until_the_network_is_mended() {
 }
 
 #[tokio::test]
-async fn work_of_a_singleton_that_nobody_does_is_begun_by_a_member_with_its_role() {
+async fn vacant_singleton_starts_on_a_member_with_its_role() {
     let system = system("a");
     let node = Node::start(&system, config("a")).await;
     let node = Arc::new(node.expect("there are ports"));

@@ -1,4 +1,4 @@
-//! What is written down when links, singletons and breakers come and go.
+//! The events that links, singletons and circuit breakers emit when their state changes.
 
 use std::{
     sync::{
@@ -30,7 +30,7 @@ fn config(name: &str) -> NodeConfig {
         .plaintext_links_on_loopback()
 }
 
-/// The first event of this kind, as soon as there is one.
+/// Waits for the first event of this kind, and returns it.
 async fn event(operate: &Operate, kind: &str) -> Event {
     let mut found = None;
     until_async(kind, async || {
@@ -43,13 +43,13 @@ async fn event(operate: &Operate, kind: &str) -> Event {
 }
 
 #[tokio::test]
-async fn a_link_is_told_when_it_is_there_and_as_trouble_when_it_is_lost() {
+async fn link_emits_an_event_when_up_and_a_warning_when_lost() {
     let system = System::new("a");
     let operate = Operate::attach(&system);
     let first = Node::start(&system, config("a")).await;
     let first = first.expect("there are ports");
     let second = config("b").seeds([first.local_addr()]);
-    // A runtime of its own, which ends as a process does when it is killed.
+    // Shutting down this separate runtime is like killing a process.
     let elsewhere = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         .enable_all()
@@ -67,7 +67,7 @@ async fn a_link_is_told_when_it_is_there_and_as_trouble_when_it_is_lost() {
 }
 
 #[tokio::test]
-async fn the_work_of_a_singleton_is_told_where_it_begins_and_where_it_ends() {
+async fn singleton_emits_events_where_it_starts_and_stops() {
     let system = System::new("a");
     let operate = Operate::attach(&system);
     let node = Node::start(&system, config("a")).await;
@@ -93,7 +93,7 @@ async fn the_work_of_a_singleton_is_told_where_it_begins_and_where_it_ends() {
 }
 
 #[tokio::test]
-async fn a_breaker_is_told_once_when_it_opens_and_once_when_it_closes() {
+async fn breaker_emits_one_event_on_open_and_one_on_close() {
     let system = System::new("a");
     let operate = Operate::attach(&system);
     let is_open = Arc::new(AtomicBool::new(false));
@@ -109,7 +109,7 @@ async fn a_breaker_is_told_once_when_it_opens_and_once_when_it_closes() {
     is_open.store(true, Ordering::Relaxed);
     let told = async |kind: &str| {
         until_async(kind, async || {
-            // Whoever looks notices it.
+            // A reading detects the change and records the event.
             operate.reading().await;
             let events = operate.events(Cursor::default()).events;
             events.iter().any(|event| event.kind == kind)

@@ -1,4 +1,4 @@
-//! Findings of the audit: planted, found, and gone when what the runbook says was done.
+//! Drills that cause each audit finding, and check that it clears after the steps in the runbook.
 
 use std::{
     net::SocketAddr,
@@ -26,7 +26,7 @@ use crate::common::{serve, worker};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What is found, each as `Name path`.
+/// Runs the audit, and returns each finding as `Name path`.
 async fn audit(system: &System) -> Vec<String> {
     let findings = Operate::attach(system).audit().await.findings.into_iter();
     findings
@@ -42,7 +42,7 @@ async fn expect_nothing(system: &System) {
     assert_eq!(audit(system).await, [""; 0]);
 }
 
-/// Above children that may fail often.
+/// Returns a supervisor with a high restart intensity.
 fn app() -> Supervisor {
     Supervisor::one_for_one("app").intensity(100, SECOND)
 }
@@ -51,7 +51,7 @@ async fn start(system: &System, app: Supervisor) -> Tree {
     app.start(system).await.expect("it starts")
 }
 
-/// As the next release would have it.
+/// Replaces a child, as a new release would.
 async fn replace(tree: &Tree, id: &str, child: Child) {
     tree.terminate_child(id).await.expect("it is there");
     tree.delete_child(id).await.expect("it has stopped");
@@ -59,7 +59,7 @@ async fn replace(tree: &Tree, id: &str, child: Child) {
 }
 
 #[tokio::test]
-async fn a_tree_that_two_crashes_end_endures_more_with_another_intensity() {
+async fn fragile_tree_is_a_finding_until_the_intensity_is_raised() {
     let system = System::new("shop");
     let tree = start(
         &system,
@@ -101,7 +101,7 @@ async fn open_dashboard_is_a_finding_until_it_is_moved_to_loopback() {
 }
 
 #[tokio::test]
-async fn a_mailbox_without_bound_is_given_one() {
+async fn unbounded_mailbox_is_a_finding_until_it_is_bounded() {
     let system = System::new("shop");
     let wide = worker("mail").mailbox(Mailbox::unbounded());
     let tree = start(&system, app().child(wide)).await;
@@ -111,7 +111,7 @@ async fn a_mailbox_without_bound_is_given_one() {
 }
 
 #[tokio::test]
-async fn what_a_node_cannot_work_without_gets_limits_for_its_start_and_its_handlers() {
+async fn core_child_needs_a_start_timeout_and_a_handler_budget() {
     let system = System::new("shop");
     let tree = start(&system, app().child(worker("mail")).child(worker("carts"))).await;
     expect_nothing(&system).await;
@@ -126,7 +126,7 @@ async fn what_a_node_cannot_work_without_gets_limits_for_its_start_and_its_handl
 }
 
 #[tokio::test]
-async fn a_pool_of_one_is_given_a_second_worker_by_hand() {
+async fn pool_of_one_is_a_finding_until_it_is_resized() {
     let system = System::new("shop");
     let pool = Pool::new("mail", 1, |number| worker(&number.to_string()))
         .with(|pool| pool.intensity(100, SECOND));
@@ -142,7 +142,7 @@ async fn a_pool_of_one_is_given_a_second_worker_by_hand() {
 }
 
 #[tokio::test]
-async fn calls_get_deadlines_that_fit_and_retries_in_one_place() {
+async fn calls_need_nested_deadlines_and_retries_in_one_layer() {
     let system = System::new("shop");
     let calls: Arc<Mutex<Vec<Setup>>> = Arc::default();
     let told = calls.clone();
@@ -184,7 +184,7 @@ impl Actor for Clerk {
     }
 }
 
-/// A node with a system of its own, in this zone.
+/// Returns the configuration of a node in this zone.
 fn config(name: &str, zone: &str) -> NodeConfig {
     let metadata = Metadata {
         zone: zone.into(),
@@ -218,7 +218,7 @@ fn works(node: &Node) {
     joined.expect("there is room");
 }
 
-/// Others hear of it a little later.
+/// Waits until the audit has these findings, because changes take time to reach other nodes.
 async fn becomes(node: &Node, expected: &[&str]) {
     until_async(&expected.join(", "), async || {
         audit(node.system()).await == expected
@@ -227,10 +227,10 @@ async fn becomes(node: &Node, expected: &[&str]) {
 }
 
 #[tokio::test]
-async fn work_of_one_node_is_run_on_a_second_one_and_then_in_a_second_zone() {
+async fn group_is_a_finding_until_it_spans_nodes_and_zones() {
     let a = join(config("a", "x"), &[]).await;
     works(&a);
-    // Nobody else is there yet.
+    // A cluster of one node has no finding.
     expect_nothing(a.system()).await;
     let b = join(config("b", "x"), &[&a]).await;
     let c = join(config("c", "y"), &[&a, &b]).await;
@@ -243,10 +243,11 @@ async fn work_of_one_node_is_run_on_a_second_one_and_then_in_a_second_zone() {
 }
 
 #[tokio::test]
-async fn a_cluster_that_is_too_busy_to_lose_a_node_gets_one_more() {
+async fn missing_headroom_is_a_finding_until_a_node_joins() {
     let a = join(config("a", ""), &[]).await;
     let b = join(config("b", ""), &[&a]).await;
-    // What the threads of a node have shown after five minutes, a part with a limit of its own can say at once.
+    // The load of the worker threads is known only after five minutes, but a component can report
+    // its own load immediately.
     let payments = || Setup::new("load", "/app/payments").with("percent", 50_u64);
     a.system().setups().add(move || Some(vec![payments()]));
     all_see_all(&[&a, &b]).await;
@@ -256,7 +257,7 @@ async fn a_cluster_that_is_too_busy_to_lose_a_node_gets_one_more() {
 }
 
 #[tokio::test]
-async fn a_singleton_gets_a_second_member_that_may_do_its_work() {
+async fn singleton_is_a_finding_until_it_has_a_second_candidate() {
     let with_role = |name: &str| {
         let metadata = Metadata {
             roles: vec!["jobs".into()],
@@ -276,7 +277,7 @@ async fn a_singleton_gets_a_second_member_that_may_do_its_work() {
 }
 
 #[tokio::test]
-async fn a_node_that_knows_one_seed_is_started_again_with_two() {
+async fn single_seed_is_a_finding_until_a_second_is_configured() {
     let a = join(config("a", ""), &[]).await;
     let b = join(config("b", ""), &[&a]).await;
     let c = join(config("c", ""), &[&a]).await;
@@ -288,10 +289,10 @@ async fn a_node_that_knows_one_seed_is_started_again_with_two() {
     becomes(&c, &[]).await;
 }
 
-/// All of 127.0.0.0/8 is this machine on Linux alone.
+/// Only Linux routes all of 127.0.0.0/8 to loopback.
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn one_voter_becomes_three_and_they_are_put_on_hosts_of_their_own() {
+async fn voters_are_a_finding_until_three_run_on_separate_hosts() {
     let voting = |config: NodeConfig, voters: &[&str]| {
         let settings = ConsensusSettings::new(voters.iter().copied(), "unused");
         config.consensus(settings.expect("they are right"))

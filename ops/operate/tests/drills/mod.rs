@@ -1,4 +1,5 @@
-//! Drills: the situation of each section of `docs/RUNBOOK.md` is made in a small real service, its steps are followed, and it is well again.
+//! Drills for `docs/RUNBOOK.md`. Each one creates the situation of a section in a small real
+//! service, follows the documented steps, and checks that the service recovers.
 
 mod alerts;
 mod commands;
@@ -14,7 +15,8 @@ mod watch;
 
 use crate::common::read;
 
-/// Where drills are. Those that need certificates, stores or faults are beside what makes them.
+/// The files that contain drills. Drills that need certificates, stores or faults are next to the
+/// code that sets those up.
 const FILES: [&str; 10] = [
     "ops/operate/tests/drills/commands.rs",
     "ops/operate/tests/drills/database.rs",

@@ -1,4 +1,4 @@
-//! Alerts for what several nodes or regions keep.
+//! Alerts for data that is replicated across nodes or regions.
 
 use std::path::{Path, PathBuf};
 use std::{fs, net::SocketAddr, sync::Arc, time::Duration};
@@ -121,7 +121,7 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_again() {
+async fn stopped_voter_and_replica_raise_alerts_until_restarted() {
     let (folder, systems) = (temp_dir(), NODES.map(system));
     let (trees, _) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 2]| {
@@ -203,7 +203,7 @@ impl Replicated for Likes {
 }
 
 #[tokio::test]
-async fn a_region_that_gets_no_changes_wakes_somebody_until_it_is_back() {
+async fn lagging_region_raises_an_alert_until_it_is_back() {
     let start = async |name, seed| {
         let (system, config) = (system(name), RegionsConfig::new(name, ["eu", "us"]));
         let regions = Regions::join(&system, node(name, seed), config)

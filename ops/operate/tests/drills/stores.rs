@@ -31,7 +31,7 @@ async fn fires(system: &System, alert: &str) -> bool {
 }
 
 #[tokio::test]
-async fn a_store_that_does_not_write_is_told_of_until_it_has_room_or_is_opened_again() {
+async fn failing_store_raises_an_alert_until_it_can_write_again() {
     let (disk, system) = (SimulatedDisk::seeded(1), system("shop"));
     let store = open(&disk, &system);
     assert!(is_written(&store, 1).await && !fires(&system, "StoreNotWriting").await);
@@ -52,7 +52,7 @@ async fn a_store_that_does_not_write_is_told_of_until_it_has_room_or_is_opened_a
 }
 
 #[tokio::test]
-async fn damage_that_was_found_is_told_of_until_the_store_is_whole_again() {
+async fn damaged_store_raises_an_alert_until_it_is_restored() {
     let (disk, system) = (
         SimulatedDisk::seeded(1).file_length(16 << 10),
         system("shop"),
@@ -70,7 +70,7 @@ async fn damage_that_was_found_is_told_of_until_the_store_is_whole_again() {
     while let Ok(Some(_)) = replay.next().await {}
     assert!(fires(&system, "StoreDamaged").await);
 
-    // As a restored backup has it.
+    // Undoes the damage, as restoring a backup would.
     drop((replay, store));
     disk.flip(&file, at, 1);
     let _store = open(&disk, &system);

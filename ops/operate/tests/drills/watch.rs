@@ -1,4 +1,5 @@
-//! What the figures of a real service would set off, if they stayed as they are for minutes or days: [`Watch`] has a time of its own.
+//! [`Watch`] evaluates the metrics of a real service on a simulated clock. It shows which alerts
+//! would fire if the metrics stayed the same for minutes or days.
 
 use std::{
     sync::Arc,
@@ -15,7 +16,7 @@ use treewarden_test_support::until_async;
 
 use crate::common::samples;
 
-/// As often as Prometheus reads.
+/// The scrape interval.
 const STEP: Duration = Duration::from_secs(15);
 
 pub(super) struct Watch {
@@ -31,19 +32,19 @@ impl Watch {
         }
     }
 
-    /// Time passes, and the figures stay.
+    /// Advances the clock by `minutes`, with the same metrics in every scrape.
     pub(super) fn pass(&mut self, minutes: u32, text: &str) {
         self.pass_for_all(minutes, &[("", text)]);
     }
 
-    /// The same with the figures of several nodes.
+    /// Like `pass`, with the metrics of several nodes.
     pub(super) fn pass_for_all(&mut self, minutes: u32, texts: &[(&str, &str)]) {
         for _ in 0..4 * minutes {
             self.read(STEP, texts);
         }
     }
 
-    /// One look at all nodes, so much later than the last one.
+    /// Advances the clock by `later`, adds one scrape of each node, and evaluates the rules.
     pub(super) fn read(&mut self, later: Duration, texts: &[(&str, &str)]) {
         self.now += later;
         for (node, text) in texts {
@@ -64,19 +65,20 @@ impl EventSink for Nobody {
     fn record(&self, _: SystemEvent) {}
 }
 
-/// A system whose figures can be read at any time: without events, each look is one of its own.
+/// Returns a system whose readings are never cached. Another sink takes its events, so each
+/// `Operate::attach` creates new state.
 pub(super) fn system(name: &str) -> System {
     let system = System::new(name);
     system.event_sink_or(|| Arc::new(Nobody));
     system
 }
 
-/// What `/metrics` says now.
+/// Returns the current text of `/metrics`.
 pub(super) async fn figures(system: &System) -> String {
     metrics::text(&*Operate::attach(system).reading().await)
 }
 
-/// What `/metrics` says as soon as this sample is so.
+/// Waits until `sample` satisfies `is_so`, and returns the text of `/metrics`.
 pub(super) async fn figures_when(
     system: &System,
     sample: &str,

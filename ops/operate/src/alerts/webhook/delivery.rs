@@ -9,7 +9,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// How long an alert is retried before it gives way to newer ones.
 const PATIENCE: Duration = Duration::from_secs(10 * 60);
 
-/// What came of an attempt.
+/// The outcome of a delivery attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Answer {
     /// An HTTP status.
@@ -21,7 +21,7 @@ pub(super) enum Answer {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Next {
     Done,
-    /// Once more, after a pause.
+    /// Retry after this delay.
     Again(Duration),
     GiveUp,
 }
@@ -30,7 +30,7 @@ pub(super) enum Next {
 pub(super) fn next(answer: Answer, attempt: u32, tried_for: Duration) -> Next {
     match answer {
         Answer::Status(200..=299) => return Next::Done,
-        // It says that the same will be refused again.
+        // These statuses mean that a retry would also be rejected.
         Answer::Status(status) if status < 500 && !matches!(status, 408 | 429) => {
             return Next::GiveUp;
         }
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_pass_is_tried_again_for_ten_minutes_and_a_refusal_is_not() {
+    fn only_transient_failures_are_retried_for_ten_minutes() {
         let s = Duration::from_secs;
         for (answer, attempt, tried_for, expected) in [
             (Answer::Status(204), 1, s(0), Next::Done),

@@ -35,10 +35,10 @@ struct Alert<'a> {
     fingerprint: String,
 }
 
-/// Of an alert that is not over.
+/// The end time of an alert that is still firing.
 const NO_END: &str = "0001-01-01T00:00:00Z";
 
-/// One alert of this service, as JSON.
+/// Encodes one alert of this service as JSON.
 pub(super) fn payload(service: &str, notice: &Notice) -> Vec<u8> {
     let own = [("alertname", notice.rule), ("service_name", service)];
     let of_series = notice
@@ -77,11 +77,12 @@ pub(super) fn payload(service: &str, notice: &Notice) -> Vec<u8> {
             fingerprint,
         }],
     };
-    // It has nothing that JSON does not have.
+    // Serialization cannot fail, because JSON can represent every field.
     serde_json::to_vec(&payload).unwrap_or_default()
 }
 
-/// The same for the beginning and the end of an alert: FNV-1a, as Prometheus has it.
+/// Hashes the labels with FNV-1a, as Prometheus does. The firing and the resolved notification of
+/// an alert have the same fingerprint.
 fn fingerprint(labels: &BTreeMap<&str, &str>) -> String {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     for (name, value) in labels {

@@ -42,7 +42,7 @@ pub(super) fn one_zone(picture: &Picture) -> Found {
     groups.collect()
 }
 
-/// What all these nodes have in common, if all of it is known.
+/// Returns the value of `of` if it is known and equal for all these nodes.
 fn one_of<'p>(
     picture: &'p Picture,
     nodes: &[String],
@@ -80,7 +80,7 @@ pub(super) fn one_seed(picture: &Picture) -> Found {
     let has_one = picture
         .seeds
         .is_some_and(|seeds| seeds.fixed == 1 && !seeds.looks_up);
-    // Of two nodes, each has only the other.
+    // In a cluster of two nodes, the other node is the only possible seed.
     let reason = "it has only one seed address";
     match has_one && picture.members.len() > 2 {
         true => vec![("node".into(), reason.into())],
@@ -110,7 +110,7 @@ pub(super) fn certificates_together(picture: &Picture) -> Found {
     let mut ends: Vec<_> = picture.members.iter().filter_map(of_member).collect();
     ends.sort_unstable();
     let all = picture.members.len();
-    // Fewer leave more than half of the nodes to go on.
+    // If fewer certificates expire together, a majority of the nodes keeps running.
     let at_once = all.div_ceil(2).max(2);
     let is_near = |group: &&[SystemTime]| {
         let span = group[group.len() - 1].duration_since(group[0]);
@@ -133,7 +133,7 @@ pub(super) fn certificates_together(picture: &Picture) -> Found {
     vec![("certificates".into(), reason)]
 }
 
-/// Above this, whatever comes waits noticeably.
+/// Above this utilization, queueing delays become noticeable.
 const BUSY_PERCENT: u64 = 80;
 
 pub(super) fn no_headroom(picture: &Picture) -> Found {
@@ -142,7 +142,7 @@ pub(super) fn no_headroom(picture: &Picture) -> Found {
         return Found::new();
     }
     let full = picture.loads.iter().filter_map(|load| {
-        // The others take over what the lost one did, each the same part of it.
+        // This assumes that the remaining nodes share the lost node's load equally.
         let then = load.percent * all / (all - 1);
         let reason = format!(
             "it is up to {} % busy; without one of the {all} nodes it would be {then} %",

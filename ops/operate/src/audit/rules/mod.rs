@@ -15,7 +15,7 @@ use std::{
 use super::{Picture, Risk};
 use crate::alerts::runbook_url;
 
-/// Whom it is about, and why.
+/// The violations of a rule, each as the component's path and the reason.
 pub(super) type Found = Vec<(String, String)>;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -225,13 +225,13 @@ const RULES: &[Rule] = &[
     },
 ];
 
-/// How long ago it was, if it ever was.
+/// Returns the time since `at`, or `None` if `at` is `None`.
 fn age(picture: &Picture, at: Option<SystemTime>) -> Option<Duration> {
-    // What is of the future is new.
+    // A time in the future has an age of zero.
     at.map(|at| picture.now.duration_since(at).unwrap_or_default())
 }
 
-/// For people: `90 s`, `5 min`, `3 days`.
+/// Formats a duration for display, such as `90 s`, `5 min` or `3 days`.
 fn in_words(time: Duration) -> String {
     match time.as_secs() {
         0 => format!("{} ms", time.as_millis()),

@@ -61,7 +61,7 @@ pub(super) fn one_worker(picture: &Picture) -> Found {
         .collect()
 }
 
-/// Only what the node cannot work without: elsewhere it is a matter of taste.
+/// Returns the core children and their descendants. For other children, the limits are optional.
 fn core(picture: &Picture) -> impl Iterator<Item = &Child> {
     let is_core = |child: &&Child| {
         let mut core = picture.core.iter();

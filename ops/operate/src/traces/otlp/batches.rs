@@ -6,15 +6,15 @@ use treewarden_base::backoff::grown;
 
 /// The maximum number of spans in a batch.
 pub(super) const BATCH_MAX: usize = 512;
-/// The first span of a batch waits no longer for others.
+/// The longest time that the first span of a batch waits for more spans.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 const PAUSE_FIRST: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
-/// What the sending thread is to do.
+/// The next step of the export thread.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Nothing, until there is a span.
+    /// Sleep until a span arrives.
     Sleep,
     /// Wait for this long, or until a flush.
     Wait(Duration),
@@ -22,17 +22,17 @@ pub(super) enum Next {
     Send,
 }
 
-/// When spans came, and how the last batches fared.
+/// The state of batching and backoff.
 #[derive(Debug, Default)]
 pub(super) struct Batches {
-    /// When the first span came that waits.
+    /// When the oldest queued span arrived.
     since: Option<Instant>,
     paused_until: Option<Instant>,
     failures: u32,
 }
 
 impl Batches {
-    /// There is a span.
+    /// Records that a span was queued.
     pub(super) fn came(&mut self, now: Instant) {
         self.since.get_or_insert(now);
     }
@@ -54,12 +54,12 @@ impl Batches {
         }
     }
 
-    /// A batch was taken out, and `left` are left.
+    /// Records that a batch was taken from the queue, and that `left` spans remain.
     pub(super) fn taken(&mut self, now: Instant, left: usize) {
         self.since = (left > 0).then_some(now);
     }
 
-    /// The collector has the batch, or does not.
+    /// Records whether the collector accepted a batch, and updates the backoff.
     pub(super) fn sent(&mut self, now: Instant, has_it: bool) {
         self.failures = if has_it { 0 } else { self.failures + 1 };
         let pause = || now + grown(PAUSE_FIRST, PAUSE_MAX, 2.0, self.failures);
@@ -74,7 +74,7 @@ mod tests {
     const S: Duration = Duration::from_secs(1);
 
     #[test]
-    fn a_span_waits_for_others_for_a_second_and_a_full_batch_does_not_wait() {
+    fn partial_batch_waits_one_second_and_full_batch_does_not() {
         let now = Instant::now();
         let mut batches = Batches::default();
         assert_eq!(batches.next(now, 0, false), Next::Sleep);
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn after_each_failure_the_pause_is_longer_up_to_half_a_minute_and_a_success_ends_it() {
+    fn backoff_grows_to_30_seconds_and_resets_on_success() {
         let now = Instant::now();
         let mut batches = Batches::default();
         let pauses: Vec<_> = (0..7)

@@ -80,7 +80,7 @@ pub struct OtlpCounts {
 #[error("cannot export traces: {0}")]
 pub struct OtlpError(String);
 
-/// Ends the thread with its last owner.
+/// Stops the export thread when the last owner drops it.
 struct Handle(Arc<Shared>);
 
 impl Drop for Handle {
@@ -93,7 +93,7 @@ impl Drop for Handle {
 struct Shared {
     queue_max: usize,
     state: Mutex<State>,
-    /// For the thread and for those who wait for it.
+    /// Wakes the export thread, and the callers that wait for a flush.
     changed: Condvar,
 }
 
@@ -103,7 +103,7 @@ struct State {
     batches: Batches,
     counts: OtlpCounts,
     is_sending: bool,
-    /// How many wait until the queue is empty.
+    /// The number of callers that wait for a flush.
     hurries: usize,
     is_over: bool,
 }
@@ -238,7 +238,7 @@ impl Shared {
         }
         state.queue.push_back(span);
         state.batches.came(Instant::now());
-        // In between the thread knows when to look.
+        // The thread needs a wake-up only for the first span and for a full batch.
         if state.queue.len() == 1 || state.queue.len() == BATCH_MAX {
             drop(state);
             self.changed.notify_all();
@@ -273,7 +273,7 @@ impl Shared {
         }
     }
 
-    /// Blocks until there is something to be sent. `None`: there never will be.
+    /// Blocks until a batch is due. Returns `None` once the exporter has stopped and has no spans.
     fn next_batch(&self) -> Option<Vec<FinishedSpan>> {
         let mut state = self.state.locked();
         loop {
