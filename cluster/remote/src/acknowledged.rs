@@ -1,9 +1,11 @@
-//! Acknowledged messages: sent again until the other side says that the handler has returned `Ok`, or until the deadline.
+//! Acknowledged messages, which are resent until the receiver reports that the handler returned
+//! `Ok`, or until the deadline.
 //!
-//! An acknowledged message is an ask without an answer: asks have a number, a deadline, an end when the link is lost, and an error that says whether
-//! the request was certainly not handled. Two things are added: a number that all attempts share, and a receipt that the run loop signals when the
-//! handler has returned. A numbered stream that resumes after a reconnect would keep the order, but one message that cannot be handled would block
-//! all behind it.
+//! An acknowledged message is an ask with an empty reply. An ask already has a number and a
+//! deadline, fails when the link is lost, and reports whether the request was certainly not
+//! handled. A delivery adds a number that all attempts share, and a receipt that the run loop
+//! signals when the handler has returned. A numbered stream that resumes after a reconnect would
+//! keep the order, but one message that cannot be handled would block all later messages.
 
 use std::{
     fmt,
@@ -30,7 +32,7 @@ use super::{
     ticket::{Ticket, Unsent},
 };
 
-/// How long a delivery is tried if nothing else was said.
+/// The default timeout of a delivery.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
 
 /// A message that is resent until it is acknowledged, created by
@@ -72,7 +74,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
     /// Stops retrying after `timeout` from now.
     pub fn timeout(self, timeout: Duration) -> Self {
         let now = Instant::now();
-        // A sum past the end of time is no deadline; a year is as good.
+        // If the sum overflows, one year stands in for no deadline.
         let year = Duration::from_secs(365 * 24 * 3600);
         self.deadline(now.checked_add(timeout).unwrap_or(now + year))
     }
@@ -100,7 +102,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         let encoded = encode(&message, None, None, peer.payload_bytes_max());
         let payload = match encoded {
             Ok(outgoing) if outgoing.replies().is_empty() => {
-                // It is bytes from now on.
+                // Only the encoded bytes are needed from here on.
                 hand_over(message);
                 outgoing.payload.into_vec()
             }
@@ -154,7 +156,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
     }
 }
 
-/// Sends once, and waits until it is known what became of it.
+/// Sends the message once, and waits for the outcome.
 async fn attempt(
     target: &Arc<Target>,
     payload: &[u8],
@@ -168,7 +170,7 @@ async fn attempt(
     let number = next_number();
     let sink = Sink::new(
         Box::new(move |outcome| {
-            // Nobody listens any more if the delivery was dropped.
+            // The receiver is gone if the delivery was dropped.
             let _ = answered.send(outcome);
         }),
         note.clone(),
@@ -211,7 +213,7 @@ async fn attempt(
     }
 }
 
-/// Forgets an attempt that nobody waits for any more.
+/// A guard that unregisters an attempt when its caller stops waiting.
 struct InFlight<'a> {
     target: &'a Target,
     number: u64,
@@ -223,7 +225,7 @@ impl Drop for InFlight<'_> {
     }
 }
 
-/// A place in the line, which is left when it is dropped.
+/// A position in the channel's wait queue. Dropping it leaves the queue.
 struct Waiting<'a> {
     target: &'a Target,
     place: Arc<Ticket>,
@@ -237,7 +239,7 @@ impl Waiting<'_> {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        // Not there any more if it was sent, or failed.
+        // This has no effect if the message was already sent or has failed.
         self.target.cancel(&self.place);
     }
 }

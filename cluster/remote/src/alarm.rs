@@ -1,7 +1,8 @@
-//! A time limit for each read or write of a link, with one timer for all of them.
+//! Timeouts for the reads or writes of a link, implemented with one reusable timer.
 //!
-//! A timer for each would be entered into the runtime's wheel and taken out again for each message. This one stays where it is while its limit moves on, and is set
-//! anew when it rings too early.
+//! A timer per operation would be inserted into and removed from the runtime's timer wheel for each
+//! message. This timer is left unchanged when the deadline moves later, and is reset if it fires
+//! too early.
 
 use std::{
     future::poll_fn,
@@ -15,7 +16,8 @@ use tokio::time::{Instant, Sleep, sleep_until};
 pub(crate) struct Alarm(Option<Pin<Box<Sleep>>>);
 
 impl Alarm {
-    /// The outcome, if it comes before the limit. That is asked for once, and only if there is something to wait for.
+    /// Returns the output of `future`, or `None` if the deadline passes first. `limit` returns the
+    /// deadline. It is called at most once, and only if `future` is pending.
     pub(crate) async fn before<F: Future>(
         &mut self,
         limit: impl Fn() -> Instant,
@@ -43,7 +45,7 @@ impl Alarm {
     }
 }
 
-/// So long from now. What would lie past the end of time lies some decades ahead.
+/// Returns the instant `time` from now, capped at some decades to avoid overflow.
 pub(crate) fn after(time: std::time::Duration) -> Instant {
     const FAR: std::time::Duration = std::time::Duration::from_secs(1 << 30);
     Instant::now() + time.min(FAR)
@@ -58,7 +60,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn each_wait_ends_at_its_own_limit_whether_that_is_sooner_or_later_than_the_last() {
+    async fn each_wait_times_out_at_its_own_deadline() {
         let (mut alarm, seconds) = (Alarm::default(), Duration::from_secs);
         for (limit, takes) in [(10, 1), (10, 12), (20, 1), (2, 5), (3, 2), (3, 2), (0, 1)] {
             let begun = Instant::now();

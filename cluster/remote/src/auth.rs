@@ -1,16 +1,22 @@
-//! Proofs that a node has the key of the cluster, without the key going over the wire. Pure.
+//! Sans-I/O challenge-response proofs that a node has the cluster key, which is never sent.
 //!
-//! Each side sends 32 random bytes; each answers with a tag over everything that both have said, made with the key. The
-//! tag is that of XChaCha20-Poly1305 over an empty text, with the transcript as associated data and a random nonce: the
-//! cipher of the datagrams, so that one dependency and one kind of key serve both. The two sides prove under different
-//! labels, so that a proof cannot be sent back to its maker; the transcript has both challenges, so that no proof can be
-//! used twice, and the limits and the protocol, so that nobody can talk the two sides down.
+//! Each side sends 32 random bytes, and responds with a keyed tag over the transcript of both
+//! sides' handshake data. The tag is that of XChaCha20-Poly1305 over an empty plaintext, with a
+//! random nonce and the transcript as associated data. Gossip datagrams use the same cipher, so one
+//! dependency and one type of key serve both.
 //!
-//! What this does not do: encrypt or authenticate the frames that follow. That is the [transport](crate::transport)'s work; in the clear,
-//! who can change packets on their way can take over a link after its handshake.
+//! The two sides use different labels, which prevents reflection of a proof. The transcript
+//! contains both challenges, which prevents replay. It also contains the limits and the protocol
+//! version, which prevents a downgrade.
 //!
-//! The key is asked for under TLS as well. The certificate proves who a node is, the key that it belongs to the gossip: an old certificate without
-//! the key, or a stolen key without a certificate, is of no use. On loopback in the clear the key still keeps two clusters on one machine apart.
+//! This module does not encrypt or authenticate the frames that follow. That is the job of the
+//! [transport](crate::transport). Without TLS, an attacker who can modify packets can take over a
+//! link after its handshake.
+//!
+//! The key is required under TLS as well. The certificate proves the identity of a node, and the
+//! key proves that the node takes part in the gossip. An old certificate without the key is
+//! therefore useless, and so is a stolen key without a certificate. On loopback without TLS, the
+//! key still separates two clusters on one machine.
 
 use std::fmt;
 
@@ -24,7 +30,7 @@ pub const KEY_BYTES: usize = 32;
 const NONCE_BYTES: usize = 24;
 const TAG_BYTES: usize = 16;
 
-/// Under this fixed nonce, which no datagram has but by a chance of 2^-192, the key of links is derived.
+/// The fixed nonce for deriving the link key. A datagram has this nonce with probability 2^-192.
 const DERIVATION: &[u8; NONCE_BYTES] = b"treewarden link key, v1.";
 
 /// The end of a link that makes a proof.
@@ -112,11 +118,11 @@ fn said(side: Side, transcript: &[u8]) -> Vec<u8> {
     [side.label(), transcript].concat()
 }
 
-/// Random bytes from the operating system.
+/// Returns random bytes from the operating system.
 ///
 /// # Errors
 ///
-/// That it has none to give.
+/// Fails if the operating system cannot provide them.
 pub(crate) fn random<const N: usize>() -> std::io::Result<[u8; N]> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|error| std::io::Error::other(error.to_string()))?;
@@ -132,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proof_holds_for_its_key_its_side_and_its_transcript_alone() {
+    fn proof_is_bound_to_its_key_side_and_transcript() {
         let proof = keys(&[1]).prove(Side::Dialer, b"said", [9; NONCE_BYTES]);
         assert_eq!(proof.len(), NONCE_BYTES + TAG_BYTES);
         let check = |secrets: &[u8], side, transcript: &[u8], holds| {
@@ -151,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_proof_does_not_hold() {
+    fn damaged_proof_is_rejected() {
         let proof = keys(&[1]).prove(Side::Acceptor, b"said", [9; NONCE_BYTES]);
         for bit in 0..proof.len() * 8 {
             let mut damaged = proof.clone();

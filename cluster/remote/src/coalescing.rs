@@ -1,22 +1,24 @@
-//! Whether the writer of a link lets other tasks go first, so that what they send shares a write.
+//! Write coalescing: decides whether a link's writer yields, so that more messages share a write.
 //!
-//! tokio runs a task that was just woken before all others. Where many tasks ask or answer, the writer would thus run after each of them, and make a
-//! system call for each message. Yielding mends that, but a single conversation would only be slower for it. So the writer yields for as long as that
-//! brings more to write, and tries ever more rarely while it does not.
+//! tokio runs a newly woken task before all others. With many sending tasks, the writer would run
+//! after each of them and make one system call per message. Yielding fixes that, but slows down a
+//! single request-reply exchange. The writer therefore yields as long as yielding produces more
+//! data, and backs off exponentially otherwise.
 
-/// The most writes between two tries. Rare enough not to show in the 99th percentile of a single conversation.
+/// The maximum number of writes between two yields. Yields are then too rare to affect the 99th
+/// percentile latency of a single request-reply exchange.
 const PAUSE_MAX: u16 = 255;
 
 #[derive(Debug, Default)]
 pub(crate) struct Coalescing {
-    /// How many writes the last pause was long.
+    /// The length of the current backoff, in writes.
     pause: u16,
-    /// How many of them are left.
+    /// The number of writes until the next yield.
     left: u16,
 }
 
 impl Coalescing {
-    /// The writer was woken. If true, [`yielded`](Self::yielded) follows.
+    /// Called when the writer wakes. After `true`, the caller must call [`yielded`](Self::yielded).
     pub(crate) fn should_yield(&mut self) -> bool {
         let is_due = self.left == 0;
         self.left = self.left.saturating_sub(1);
@@ -49,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_conversation_rarely_waits_and_many_share_writes_soon_after_they_begin() {
+    fn writer_yields_rarely_until_yielding_batches_writes() {
         let mut writer = Coalescing::default();
         assert!(yields_in(10_000, &mut writer, false) < 50);
         assert!(yields_in(usize::from(PAUSE_MAX) + 1, &mut writer, true) > 0);

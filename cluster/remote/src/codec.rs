@@ -1,4 +1,4 @@
-//! How a message becomes bytes and bytes a message: postcard, unless its type says otherwise.
+//! Message encoding and decoding. The default format is postcard.
 
 use std::{cell::Cell, io};
 
@@ -8,11 +8,11 @@ use treewarden_runtime::wire::codec;
 
 use super::shared_bytes::{UNCOPIED_BYTES, leaving};
 
-/// A message as bytes. What of it is long and lies elsewhere stays there.
+/// An encoded message. Large shared buffers are referenced instead of copied.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Encoded {
     bytes: Vec<u8>,
-    /// Before which of the `bytes` each belongs, in order.
+    /// The shared buffers in order, each with the offset in `bytes` at which it is inserted.
     pieces: Vec<(usize, Bytes)>,
 }
 
@@ -22,12 +22,12 @@ impl Encoded {
         self.bytes.len() + pieces.sum::<usize>()
     }
 
-    /// The bytes, and what has to be put in between.
+    /// Returns the inline bytes and the shared buffers with their offsets.
     pub(crate) fn into_parts(self) -> (Vec<u8>, Vec<(usize, Bytes)>) {
         (self.bytes, self.pieces)
     }
 
-    /// All in one place.
+    /// Returns the message as one contiguous buffer.
     pub(crate) fn into_vec(self) -> Vec<u8> {
         if self.pieces.is_empty() {
             return self.bytes;
@@ -57,17 +57,18 @@ impl From<Vec<u8>> for Encoded {
 #[derive(Debug)]
 pub struct Payload {
     encoded: Encoded,
-    /// How many more fit.
+    /// The remaining capacity in bytes.
     left: usize,
     bytes_max: usize,
     is_full: bool,
 }
 
 impl Payload {
-    /// An empty one: the last that this thread has [given back](Self::give_back), as a rule.
+    /// Returns an empty buffer, usually the last one that this thread has
+    /// [recycled](Self::give_back).
     #[inline(always)]
     pub(crate) fn new(bytes_max: usize) -> Box<Self> {
-        // A thread that ends has none.
+        // The thread-local is unavailable while the thread exits.
         let spare = SPARE.try_with(Cell::take).unwrap_or_default();
         let mut payload = spare.unwrap_or_else(Self::fresh);
         (payload.left, payload.bytes_max) = (bytes_max, bytes_max);
@@ -113,7 +114,7 @@ impl Payload {
         Ok(())
     }
 
-    /// Appends bytes which may lie where they can stay.
+    /// Appends a large slice, without a copy if it belongs to a `SharedBytes`.
     #[inline(never)]
     fn extend_long(&mut self, bytes: &[u8]) -> Result<(), CodecError> {
         match leaving(bytes) {
@@ -157,7 +158,7 @@ impl Payload {
         })
     }
 
-    /// Its bytes, if there are few, and all of them are here.
+    /// Returns the bytes if the message is small and has no shared buffers.
     #[inline]
     pub(crate) fn as_short(&self) -> Option<&[u8]> {
         let Encoded { bytes, pieces } = &self.encoded;
@@ -165,7 +166,7 @@ impl Payload {
         is_short.then_some(bytes)
     }
 
-    /// Its bytes were copied or taken, if they are needed: the next message can have its memory.
+    /// Keeps the buffer for the next message. The caller must have copied or taken the bytes.
     #[inline(always)]
     pub(crate) fn give_back(mut self: Box<Self>) {
         let Encoded { bytes, pieces } = &mut self.encoded;
@@ -176,7 +177,7 @@ impl Payload {
     }
 
     pub(crate) fn take_encoded(&mut self) -> Result<Encoded, CodecError> {
-        // Whatever its encoder made of the refusal.
+        // Report an overflow even if the encoder ignored or replaced the error.
         match self.is_full {
             true => Err(CodecError::TooLarge {
                 bytes_max: self.bytes_max,
@@ -186,7 +187,7 @@ impl Payload {
     }
 }
 
-/// For encoders that want a writer.
+/// Supports encoders that write to an `io::Write`.
 impl io::Write for Payload {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self.extend(bytes) {
@@ -200,15 +201,15 @@ impl io::Write for Payload {
     }
 }
 
-/// A longer buffer is not kept for the next message, in bytes.
+/// The largest buffer that is kept for the next message, in bytes.
 const SPARE_BYTES_MAX: usize = 16 * 1024;
 
 thread_local! {
-    /// That of the last message that was sent from this thread, empty: most messages need no memory of their own.
+    /// The emptied buffer of this thread's last message. It saves most messages an allocation.
     static SPARE: Cell<Option<Box<Payload>>> = const { Cell::new(None) };
 }
 
-/// Keeps the buffer of a message that was copied to where it is written from.
+/// Recycles the buffer of a message that was copied into the outbox.
 pub(crate) fn recycle(bytes: Vec<u8>) {
     let mut payload = Payload::new(0);
     payload.encoded.bytes = bytes;
@@ -266,7 +267,7 @@ impl postcard::ser_flavors::Flavor for Appending<'_> {
     #[inline(always)]
     fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
         let extended = match *bytes {
-            // Most numbers and lengths, without a call to copy them.
+            // Most numbers and lengths are one byte. This case avoids a `memcpy` call.
             [byte] => self.0.extend(&[byte]),
             _ if bytes.len() < UNCOPIED_BYTES => self.0.extend(bytes),
             _ => self.0.extend_long(bytes),

@@ -1,4 +1,4 @@
-//! Settings of links.
+//! The configuration of links.
 
 use std::time::Duration;
 
@@ -117,7 +117,7 @@ impl LinkConfig {
         Ok(())
     }
 
-    /// How long to wait after so many failures in a row.
+    /// Returns the delay after this many consecutive failures.
     pub(crate) fn backoff(&self, failures: u32) -> Duration {
         match failures {
             0 => Duration::ZERO,
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_is_valid_and_settings_that_make_no_sense_are_named() {
+    fn default_is_valid_and_invalid_values_are_reported() {
         let check = |change: fn(&mut LinkConfig), expected| {
             let mut config = LinkConfig::default();
             change(&mut config);

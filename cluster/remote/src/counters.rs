@@ -1,4 +1,4 @@
-//! Counters: nothing is lost or refused in silence.
+//! Counters of link activity, including every lost message and refused link.
 
 use std::{
     fmt,
@@ -112,25 +112,27 @@ pub struct LinkCounters {
 type Listener = dyn Fn(LinkCount, u64) + Send + Sync;
 type RefusalListener = dyn Fn(&NodeId, Refused) + Send + Sync;
 
-/// Who did not want a link that this node has dialed, and why.
+/// Which node refused an outgoing link, and why.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_enums, reason = "a link has two ends")]
 pub enum Refused {
-    /// This node: it does not like what the other one has shown.
+    /// This node refused the link.
     ByUs(Refusal),
-    /// The other one.
+    /// The peer refused the link.
     ByThem(Refusal),
 }
 
 impl LinkCounters {
-    /// Tells somebody of all that is counted from now on, and how much. The first listener stays. It must not block.
+    /// Registers a listener for every later increment of a counter. Only the first listener is
+    /// kept. It must not block.
     #[doc(hidden)]
     pub fn listen(&self, listener: impl Fn(LinkCount, u64) + Send + Sync + 'static) {
         let _ = self.listener.set(Box::new(listener));
     }
 
-    /// Tells somebody of each link that this node has dialed and that was refused. The first listener stays. It must not block.
+    /// Registers a listener for refused outgoing links. Only the first listener is kept. It must
+    /// not block.
     #[doc(hidden)]
     pub fn listen_to_refusals(&self, listener: impl Fn(&NodeId, Refused) + Send + Sync + 'static) {
         let _ = self.refusal_listener.set(Box::new(listener));
@@ -164,7 +166,7 @@ impl LinkCounters {
         }
     }
 
-    /// A link that was dialed to this node did not come about.
+    /// Counts the refusal of an outgoing link to `to`, and notifies the listener.
     pub(crate) fn note_refusal(&self, to: &NodeId, refused: Refused) {
         match refused {
             Refused::ByUs(why) => self.note_refused(why),
@@ -184,7 +186,7 @@ impl LinkCounters {
     }
 }
 
-/// An ask of another node that is not answered yet. Dropping it says that it is, or never will be.
+/// A guard that counts an ask from another node as pending, until it is replied to or abandoned.
 pub(crate) struct InHand(Arc<LinkCounters>);
 
 impl InHand {

@@ -1,15 +1,18 @@
-//! Credit: how much may be on its way to one remote mailbox. Pure.
+//! Sans-I/O credit-based flow control, which limits the data in flight to one remote mailbox.
 //!
-//! Both sides begin with [`Window::INITIAL`], so that nothing has to be asked before the first message. The receiver adds
-//! to it what its window is larger. The sender spends; the receiver gives back what the mailbox has taken, in portions of
-//! a quarter of a window or 256 messages. A message may be sent while at least one message *and* at least one byte of credit is left: the last
-//! one may bring the bytes below zero, so that a message longer than the window is not stuck.
+//! Both sides start with [`Window::INITIAL`], so the first message needs no round trip. If the
+//! receiver's window is larger, it grants the difference. The sender spends credit, and the
+//! receiver returns it as the mailbox accepts messages, in portions of a quarter of the window or
+//! 256 messages. A message may be sent while at least one message *and* one byte of credit remain.
+//! The byte credit may become negative, so that a message larger than the window can still be sent.
 //!
-//! Two give back at the receiver, the reader and the forwarder, each with an account of its own, so that they need no lock for
-//! each message. What lies in both and was not given back is less than half a window, so that a sender is never stuck for it.
+//! At the receiver, the reader and the forwarder return credit through separate accounts, so they
+//! need no lock per message. Together they hold back less than half a window, which cannot stall
+//! the sender.
 //!
-//! The receiver's count is never behind the sender's: it has granted before the sender can have heard of it. So a sender
-//! that keeps the rule is never accused, and one that breaks it is always found.
+//! The receiver records a grant before the sender can receive it, so its count is never behind the
+//! sender's. A sender that respects its credit is therefore never rejected, and one that exceeds
+//! the granted credit is always detected.
 
 /// The flow control window: how much one node may have in flight to one mailbox of this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,14 +31,15 @@ impl Window {
     };
 }
 
-/// Credit that is held back is missing from the window, and a fast sender of short messages uses all of that.
+/// The most messages in one portion of returned credit. Credit that is held back shrinks the
+/// window, and a fast sender of small messages needs the whole window.
 const PORTION_MESSAGES_MAX: u32 = 256;
 
-/// More arrived than was granted: the other side does not keep the rules.
+/// A protocol violation: the sender has exceeded its credit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Overrun;
 
-/// What may still be sent.
+/// The sender's remaining credit.
 #[derive(Debug)]
 pub(crate) struct SendCredit {
     messages: u32,
@@ -54,7 +58,7 @@ impl SendCredit {
         self.messages > 0 && self.bytes > 0
     }
 
-    /// To be called if some [is left](Self::is_left).
+    /// Spends credit for one message. Call this only if credit [is left](Self::is_left).
     pub(crate) fn spend(&mut self, bytes: usize) {
         self.messages = self.messages.saturating_sub(1);
         self.bytes = self.bytes.saturating_sub(bytes as i64);
@@ -68,12 +72,12 @@ impl SendCredit {
     }
 }
 
-/// The receiver's side of the account: what the sender may still send, if it has heard of everything.
+/// The receiver's view of the sender's credit, including grants that are still in transit.
 #[derive(Debug)]
 pub(crate) struct ReceiveCredit(SendCredit);
 
 impl ReceiveCredit {
-    /// The account, what becomes of what is taken, and what to grant at once.
+    /// Returns the account, an accumulator for returned credit, and the initial extra grant.
     pub(crate) fn new(window: Window) -> (Self, Returns, Option<Window>) {
         let window = Window {
             messages: window.messages.max(Window::INITIAL.messages),
@@ -101,8 +105,9 @@ impl ReceiveCredit {
         (Self(granted), returns, is_any.then_some(extra))
     }
 
-    /// Messages came, `last` bytes the last and `before_last` the others: the same as one after the other. An overrun is none if there are
-    /// grants that this has not [heard](Self::granted) of.
+    /// Charges a batch as if its messages had arrived one by one. `last` is the size of the last
+    /// message in bytes, and `before_last` is the total size of the others. An overrun is spurious
+    /// if some grants have not been [recorded](Self::granted) yet.
     pub(crate) fn receive(
         &mut self,
         messages: u32,
@@ -118,13 +123,13 @@ impl ReceiveCredit {
         Ok(())
     }
 
-    /// More was granted.
+    /// Records a grant.
     pub(crate) fn granted(&mut self, grant: Window) {
         self.0.add(grant.messages, grant.bytes);
     }
 }
 
-/// What has left the receiver's hands, until it is enough to be worth a frame.
+/// Accumulates credit to return until it is worth a frame.
 #[derive(Clone, Debug)]
 pub(crate) struct Returns {
     portion: Window,
@@ -132,7 +137,7 @@ pub(crate) struct Returns {
 }
 
 impl Returns {
-    /// Messages that came have left this side's hands. Returns what to grant now.
+    /// Records that messages were delivered or rejected. Returns the credit to grant now, if any.
     pub(crate) fn take(&mut self, messages: u32, bytes: usize) -> Option<Window> {
         self.taken.messages += messages;
         self.taken.bytes += bytes as u64;
@@ -153,8 +158,9 @@ mod tests {
 
     use super::*;
 
-    /// Sends `sizes` through an account whose receiver takes a message whenever the sender is stuck, reader and forwarder in turns, and
-    /// returns the most that was held by the receiver.
+    /// Sends messages of `sizes`, and returns the peak messages and bytes held by the receiver. The
+    /// receiver consumes a message whenever the sender stalls, alternating between the reader's and
+    /// the forwarder's account.
     fn check(window: Window, sizes: impl IntoIterator<Item = usize>) -> (u32, u64) {
         let mut sender = SendCredit::new();
         let (mut receiver, returns, extra) = ReceiveCredit::new(window);
@@ -188,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_is_never_stuck_for_ever_and_never_above_the_window() {
+    fn sender_never_deadlocks_or_exceeds_the_window() {
         let window = Window {
             messages: 100,
             bytes: 100_000,
@@ -203,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn credit_comes_back_by_quarters_and_no_later_than_after_256_messages() {
+    fn credit_returns_per_quarter_window_or_256_messages() {
         for (messages, portion) in [(100, 25), (1024, 256), (4096, 256)] {
             let bytes = 1 << 20;
             let (_, mut returns, _) = ReceiveCredit::new(Window { messages, bytes });
@@ -214,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_window_below_the_initial_one_is_the_initial_one() {
+    fn small_window_is_raised_to_the_initial_window() {
         let (_, _, extra) = ReceiveCredit::new(Window {
             messages: 1,
             bytes: 1,
@@ -223,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_that_breaks_the_rule_is_found() {
+    fn credit_overrun_is_detected() {
         let (mut receiver, ..) = ReceiveCredit::new(Window::INITIAL);
         for _ in 0..Window::INITIAL.messages {
             receiver.receive(1, 0, 1).unwrap();

@@ -1,11 +1,15 @@
-//! What this boot of this node remembers of acknowledged messages, so that one that comes again is not handled again. Pure: `now` comes in.
+//! Sans-I/O deduplication of acknowledged messages within one boot of the receiving node.
 //!
-//! A delivery has a number that its sender uses for all its attempts, beside the boot under which it began: a process that was taken for dead
-//! goes on as another boot, and its attempts go on with it. It is *in hands* from its arrival until its receipt says what became of it. Handled: it is remembered until no further attempt can come, and each that comes is acknowledged at once.
-//! Not handled: it is forgotten, and the next attempt is a fresh one.
+//! All attempts of a delivery have the same number and the sender's boot at the first attempt. The
+//! ID therefore stays the same if the sender is declared down and rejoins under a new boot.
 //!
-//! Bounds: so many deliveries for each sending node, whatever boots it names; more are refused until some expire. A sender that never
-//! comes again is forgotten when its deliveries have expired and another one comes.
+//! A delivery is *pending* from its arrival until its receipt reports the outcome. If it was
+//! handled, it is remembered until no further attempt can arrive, and duplicates are acknowledged
+//! immediately. Otherwise it is forgotten, and the next attempt is treated as the first.
+//!
+//! The number of deliveries is limited per sending node, across all its boots. Further deliveries
+//! are refused until some expire. An inactive sender is removed when its deliveries have expired
+//! and a new sender appears.
 
 use std::{
     cmp::Reverse,
@@ -18,16 +22,17 @@ use treewarden_base::env::HashMap;
 
 use treewarden_membership::swim::{BootUid, NodeName};
 
-/// Deliveries of one sending node that are remembered at once.
+/// The maximum number of remembered deliveries per sending node.
 const REMEMBERED_MAX: usize = 65_536;
 
-/// How long after its deadline a delivery is remembered: the last attempt may have been on its way for as long as a link may be silent.
+/// How long a delivery is remembered after its deadline. The last attempt can be in transit for as
+/// long as a link may be silent.
 const REMEMBERED_AFTER: Duration = Duration::from_secs(60);
 
-/// Which delivery of its sender.
+/// Identifies a delivery among those of its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct DeliveryId {
-    /// The boot under which it began.
+    /// The sender's boot at the first attempt.
     pub(crate) boot: BootUid,
     pub(crate) number: u64,
 }
@@ -37,15 +42,15 @@ pub(crate) struct DeliveryId {
 pub(crate) enum Attempt {
     /// Hand it to the mailbox.
     Fresh,
-    /// An earlier attempt is in the mailbox or in the handler; this one will be told what becomes of that.
+    /// An earlier attempt is in the mailbox or in the handler. This attempt receives its outcome.
     InHands,
     /// An earlier attempt was handled: acknowledge.
     Handled,
-    /// Too many are remembered of this sender.
+    /// The sender has reached its limit of remembered deliveries.
     Refused,
 }
 
-/// Deliveries of all senders. `W` is where the newest attempt waits to be told.
+/// The deliveries of all senders. `W` is the destination for the outcome of the newest attempt.
 #[derive(Debug)]
 pub(crate) struct Deliveries<W> {
     of_senders: HashMap<NodeName, OfSender<W>>,
@@ -53,9 +58,9 @@ pub(crate) struct Deliveries<W> {
 
 #[derive(Debug)]
 struct OfSender<W> {
-    /// `Some`: in hands; `None`: handled.
+    /// The value is `Some` while a delivery is pending, and `None` once it is handled.
     deliveries: HashMap<DeliveryId, Option<W>>,
-    /// When to forget which.
+    /// The deliveries by expiry time.
     expiry: BinaryHeap<Reverse<(Instant, DeliveryId)>>,
 }
 
@@ -68,7 +73,7 @@ impl<W> Default for Deliveries<W> {
 }
 
 impl<W> Deliveries<W> {
-    /// An attempt arrived, of which none can follow after `deadline`.
+    /// Records an attempt. The sender makes no further attempts after `deadline`.
     pub(crate) fn arrive(
         &mut self,
         now: Instant,
@@ -78,7 +83,7 @@ impl<W> Deliveries<W> {
         waits: W,
     ) -> Attempt {
         if !self.of_senders.contains_key(sender) {
-            // Those that have gone for good do not come to be looked at. They make room for the new ones.
+            // A sender that has left never triggers its own expiry, so clean up here.
             self.of_senders.retain(|_, other| {
                 other.expire(now);
                 !other.is_empty()
@@ -111,7 +116,7 @@ impl<W> Deliveries<W> {
         }
     }
 
-    /// What became of a delivery that was in hands. Returns who waits to be told.
+    /// Records the outcome of a pending delivery. Returns the destination of the newest attempt.
     pub(crate) fn settle(
         &mut self,
         now: Instant,
@@ -137,7 +142,8 @@ impl<W> OfSender<W> {
         self.deliveries.is_empty() && self.expiry.is_empty()
     }
 
-    /// Forgets what is past. What is in hands then cannot come again, but stays until it is settled: it is looked at later.
+    /// Removes expired deliveries. A pending one cannot be resent any more, but stays until it is
+    /// settled, so its expiry is postponed.
     fn expire(&mut self, now: Instant) {
         while let Some(Reverse((at, id))) = self.expiry.peek().copied() {
             if at > now {
@@ -169,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_delivery_is_handed_over_once_until_it_is_known_not_to_have_been_handled() {
+    fn duplicate_is_dropped_unless_the_earlier_attempt_failed() {
         let (mut deliveries, now) = (Deliveries::default(), Instant::now());
         let deadline = now + Duration::from_secs(10);
         let me = sender("a");
@@ -198,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_remembered_until_no_attempt_can_come_and_then_forgotten() {
+    fn delivery_is_remembered_until_no_attempt_can_arrive() {
         let (mut deliveries, now) = (Deliveries::default(), Instant::now());
         let deadline = now + Duration::from_secs(10);
         deliveries.arrive(now, &sender("a"), id(7), deadline, ());
@@ -227,11 +233,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_handled_long_after_its_deadline_is_forgotten_as_well() {
+    fn delivery_handled_after_its_expiry_is_still_removed() {
         let (mut deliveries, now) = (Deliveries::default(), Instant::now());
         let minutes = |minutes| now + REMEMBERED_AFTER * minutes;
         deliveries.arrive(now, &sender("a"), id(7), now, ());
-        // It is looked at while it is still in hands.
+        // This runs the expiry while delivery 7 is still pending.
         deliveries.arrive(minutes(2), &sender("a"), id(8), minutes(2), ());
         deliveries.settle(minutes(3), &sender("a"), id(7), true);
         deliveries.settle(minutes(5), &sender("a"), id(8), false);
@@ -239,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_that_never_comes_again_is_forgotten_when_another_one_comes() {
+    fn inactive_sender_is_removed_when_a_new_sender_appears() {
         let (mut deliveries, now) = (Deliveries::default(), Instant::now());
         deliveries.arrive(now, &sender("a"), id(7), now, ());
         deliveries.settle(now, &sender("a"), id(7), true);
@@ -249,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_has_so_many_at_once_and_no_more() {
+    fn remembered_deliveries_are_limited_per_sender() {
         let (mut deliveries, now) = (Deliveries::default(), Instant::now());
         for number in 0..REMEMBERED_MAX as u64 {
             let arrived = deliveries.arrive(now, &sender("a"), id(number), now, ());

@@ -1,4 +1,4 @@
-//! A link that this node dials: from the wish to the end.
+//! The lifecycle of an outgoing link: connecting, the handshake, reading, and closing.
 
 use std::{sync::Arc, time::Duration};
 
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::transport::Reader;
 
-/// Dials after `pause`, and serves the link until it ends. The peer then knows that it has none.
+/// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) {
     let mut stop = peer.stop_receiver();
     let dialed = tokio::select! {
@@ -92,7 +92,7 @@ async fn dial(peer: &Peer, links: &Shared, pause: Duration) -> Result<Greeted, L
     handshake::dial(connection, &links.local(), &peer.id, call).await
 }
 
-/// Reads answers. Nothing here waits for anything but the socket.
+/// Reads and handles the acceptor's frames. It waits only for the socket.
 async fn receive(
     peer: &Peer,
     half: &mut Reader,
@@ -124,7 +124,7 @@ async fn receive(
     }
 }
 
-/// Counts a link that ended otherwise than in order.
+/// Counts a link that did not end gracefully.
 pub(crate) fn note_end(counters: &LinkCounters, why: &LinkError) {
     match why {
         LinkError::Goodbye | LinkError::ShutDown | LinkError::NodeDown | LinkError::Replaced => {}

@@ -1,4 +1,4 @@
-//! The seam to membership: where a node is, and whether it still is.
+//! The interface to membership, which provides a node's address and whether the node is down.
 
 use std::net::SocketAddr;
 

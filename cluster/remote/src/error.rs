@@ -1,4 +1,4 @@
-//! What can go wrong for those who send, ask and expose.
+//! The errors of sending, asking and exposing, and of links.
 
 use std::{fmt, io, sync::Arc};
 
@@ -62,13 +62,13 @@ impl<M> RemoteTellError<M> {
         }
     }
 
-    /// The error of the runtime that says the same.
+    /// Converts this to the equivalent error of a local tell.
     #[doc(hidden)]
     pub fn into_local(self) -> TellError<()> {
         match self {
             Self::Full(_) => TellError::Full(()),
             Self::TooLarge { .. } | Self::Unencodable { .. } => TellError::TooHeavy(()),
-            // It may be there again later.
+            // The link may be restored later.
             Self::Disconnected(_) => TellError::Stopped(()),
             Self::NodeDown(_) | Self::ShutDown(_) => TellError::Gone(()),
         }
@@ -165,12 +165,13 @@ impl RemoteAskError {
         }
     }
 
-    /// Whether the actor, its node or the way there is to blame, and not this node, the request, or an actor that refuses work in good order.
+    /// Returns whether the failure is attributable to the actor, its node or the network. It is not
+    /// if this node or the request is at fault, or if the actor deliberately rejects work.
     #[doc(hidden)]
     pub fn blames_target(&self) -> bool {
         match self {
             Self::Ask(error) => Outcome::of(error) == Outcome::Failed,
-            // It is there and takes nothing, at once: whoever goes on asking it gets ever more of these.
+            // These fail immediately, so a caller that keeps asking fails at a high rate.
             Self::NotOpened(_) | Self::Undecodable | Self::NodeDown => true,
             Self::TooLarge { .. }
             | Self::Unencodable { .. }
@@ -196,7 +197,7 @@ impl From<AskError> for RemoteAskError {
 }
 
 impl From<RemoteAskError> for AskError {
-    /// The runtime's error that says the same about whether the request was handled.
+    /// Converts to a local error that agrees on whether the request may have been handled.
     fn from(error: RemoteAskError) -> Self {
         match error {
             RemoteAskError::Ask(error) => error,
@@ -239,34 +240,34 @@ pub enum ExposeError {
     },
 }
 
-/// Why a link did not come about, or ended.
+/// The reason why a link failed to connect or ended.
 #[derive(Clone, Debug)]
 pub(crate) enum LinkError {
-    /// Membership does not know where the node is.
+    /// Membership has no address for the node.
     Unlocated,
-    /// Membership says that it is down.
+    /// Membership reports that the node is down.
     NodeDown,
     /// This node is shutting down.
     ShutDown,
-    /// The operating system said no.
+    /// An I/O operation failed.
     Io(Arc<io::Error>),
-    /// Nothing was heard, or nothing could be written, for too long.
+    /// Nothing was received, or nothing could be written, for too long.
     Silent,
-    /// A frame that had begun was not whole in time.
+    /// A partly received frame was not completed in time.
     FrameTooSlow,
     /// This side refused.
     Refused(Refusal),
     /// The other side refused.
     WasRefused(Refusal),
-    /// What came is not a frame.
+    /// The peer sent an invalid frame.
     Frame(FrameError),
-    /// A frame that has no place here, or more than was granted.
+    /// The peer violated the protocol, for example with an unexpected frame or a credit overrun.
     Rules(&'static str),
-    /// What is queued has a longer frame than the other side reads.
+    /// A queued message exceeds the peer's size limit.
     QueuedTooLong,
-    /// The other side has closed in order.
+    /// The peer closed the link gracefully.
     Goodbye,
-    /// It made room for a newer link, or for a newer boot of this node.
+    /// The link was replaced by a newer link, or by a newer boot of this node.
     Replaced,
 }
 

@@ -1,4 +1,4 @@
-//! What this node exposes: names under which actors can be reached from other nodes.
+//! The registry of names under which other nodes can reach local actors and endpoints.
 
 use std::{
     collections::hash_map::Entry,
@@ -25,24 +25,24 @@ use treewarden_base::sync::MutexExt;
 #[derive(Default)]
 pub(crate) struct Exposures {
     actors: Mutex<HashMap<Arc<str>, Named>>,
-    /// By the names of the endpoints without their last segment.
+    /// The resolvers by prefix, which is an endpoint's name without its last segment.
     endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
 }
 
-/// Who has a name.
+/// The actor that is exposed under a name.
 struct Named {
     target: Arc<dyn Exposed>,
     /// The same actor for messages of other versions, or types.
     also: Vec<Arc<dyn Exposed>>,
 }
 
-/// An actor that can be reached, whatever its messages.
+/// A type-erased exposed actor.
 pub(crate) trait Exposed: Send + Sync {
     fn id(&self) -> ActorId;
     fn is_gone(&self) -> bool;
-    /// Name and version of its messages.
+    /// Returns the name and version of the message type.
     fn message(&self) -> (&'static str, u32);
-    /// A channel through which another node sends to it.
+    /// Opens a channel through which another node sends to the actor.
     fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound>;
     fn monitor(&self) -> Monitor;
 }
@@ -74,7 +74,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
 }
 
 impl Exposures {
-    /// Gives `target` a name; one that belongs to an actor that is gone is free.
+    /// Exposes `target` as `name`. A name is free again once its actor is gone.
     pub(crate) fn insert<M: RemoteMessage>(
         &self,
         name: &str,
@@ -106,7 +106,7 @@ impl Exposures {
         Ok(())
     }
 
-    /// Lets the actor of a name take messages of another version, or type, as well.
+    /// Lets the actor that is exposed as `name` also accept another message version or type.
     pub(crate) fn also<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,
         name: &str,
@@ -125,7 +125,7 @@ impl Exposures {
         Ok(())
     }
 
-    /// Takes a name back, if it is `id`'s, or whoever's it is.
+    /// Removes a name. If `id` is given, the name is removed only if it belongs to that actor.
     pub(crate) fn remove(&self, name: &str, id: Option<ActorId>) -> bool {
         let mut names = self.actors.locked();
         let is_meant = names
@@ -161,7 +161,7 @@ impl Exposures {
         if let Some(target) = all.clone().find(|target| target.message() == wanted) {
             return Ok(target.clone());
         }
-        // Of the versions that it takes, the newest is named.
+        // Report the newest version that the actor accepts.
         let versions = all.map(|target| target.message());
         let takes = versions.filter(|(taken, _)| *taken == message);
         match takes.map(|(_, version)| version).max() {

@@ -49,7 +49,7 @@ pub const FRAGMENT_BYTES: usize = 128 * 1024;
 /// fragment and its header.
 pub const FRAME_BYTES_MAX: usize = FRAGMENT_BYTES + 1024;
 
-/// Number of kinds: the first byte of a body is below it.
+/// The number of frame kinds. Every valid kind is below it.
 const KINDS: u8 = 24;
 
 /// A frame of the link protocol. The order of the variants is the wire format.
@@ -288,7 +288,7 @@ pub enum Refusal {
 }
 
 impl OpenRefusal {
-    /// Whether it can be otherwise a moment later.
+    /// Returns whether the refusal may be temporary.
     pub(crate) fn may_pass(self) -> bool {
         match self {
             Self::UnknownTarget => true,

@@ -1,4 +1,5 @@
-//! The handshake: two nodes find out that they want each other, and that both have the key.
+//! The link handshake, in which two nodes check each other's identity and prove that they have the
+//! cluster key.
 //!
 //! ```text
 //! dialer                                  acceptor
@@ -10,13 +11,15 @@
 //!                                       <-  nothing, or Refuse
 //! ```
 //!
-//! The frames are bounded to [`HANDSHAKE_FRAME_BYTES_MAX`], the whole takes at most the
-//! [`connect_timeout`](super::LinkConfig::connect_timeout). Each refusal is sent to the other side as far as that is
-//! possible, and is counted by both. Refusals are not authenticated: who can forge them could cut the connection as well.
+//! Its frames are limited to [`HANDSHAKE_FRAME_BYTES_MAX`], and the whole handshake to the
+//! [`connect_timeout`](super::LinkConfig::connect_timeout). A refusal is sent to the peer if
+//! possible, and both nodes count it. Refusals are not authenticated, because an attacker who can
+//! forge one could also cut the connection.
 //!
-//! Under TLS each side's certificate has to speak for the node that the side says to be, and the proofs cover the TLS session, so that they
-//! hold for this connection alone. In the clear a stranger who listens or calls learns the names of cluster and nodes from `Hello` and
-//! `Welcome`, and no more. See [`auth`](super::auth) for what the proofs are worth.
+//! Under TLS, each certificate must name the node that its side claims to be. The proofs cover the
+//! TLS session, so they are valid only for this connection. Without TLS, an attacker who eavesdrops
+//! or connects learns only the cluster and node names from `Hello` and `Welcome`. See
+//! [`auth`](super::auth) for the guarantees of the proofs.
 
 use std::time::Duration;
 
@@ -38,7 +41,7 @@ pub const PROTOCOL: u8 = 2;
 /// messages in one frame.
 pub const PROTOCOL_MIN: u8 = 2;
 
-/// What a node says of itself.
+/// This node's identity, keys and limits for a handshake.
 #[derive(Clone, Debug)]
 pub(crate) struct Local {
     pub(crate) id: NodeId,
@@ -48,30 +51,30 @@ pub(crate) struct Local {
     pub(crate) timeout: Duration,
 }
 
-/// A connection whose two ends know each other.
+/// A connection that has completed the handshake.
 pub(crate) struct Greeted {
     pub(crate) reader: Reader,
     pub(crate) writer: Writer,
-    /// May have bytes that came behind the handshake.
+    /// May already contain bytes that arrived after the handshake.
     pub(crate) decoder: Decoder,
-    /// The longest message or answer that the other side takes, in bytes.
+    /// The largest message or reply that the peer accepts, in bytes.
     pub(crate) message_bytes_max: usize,
 }
 
-/// The caller, as it has proven itself.
+/// The dialer of an incoming link.
 pub(crate) struct Caller {
     pub(crate) id: NodeId,
     pub(crate) call: Call,
 }
 
 impl Caller {
-    /// By what its link is known.
+    /// Returns the key that identifies the dialer's link.
     pub(crate) fn key(&self) -> (NodeId, Lane) {
         (self.id.clone(), self.call.lane)
     }
 }
 
-/// Which link between two boots it is to be.
+/// Identifies a link among those between two boots.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
     pub(crate) lane: Lane,
@@ -79,7 +82,7 @@ pub(crate) struct Call {
     pub(crate) link: u64,
 }
 
-/// The dialer's side.
+/// Runs the dialer's side of the handshake.
 pub(crate) async fn dial(
     connection: Connection,
     local: &Local,
@@ -89,7 +92,8 @@ pub(crate) async fn dial(
     within(local.timeout, dial_untimed(connection, local, to, call)).await
 }
 
-/// The acceptor's side. `judge` says whether a caller with the right key is welcome.
+/// Runs the acceptor's side of the handshake. `judge` decides whether to admit a dialer that has
+/// proven the key.
 pub(crate) async fn accept(
     connection: Connection,
     local: &Local,
@@ -225,7 +229,7 @@ async fn accept_untimed(
     Ok((greeted, caller))
 }
 
-/// What can be said of a caller before it has proven anything.
+/// Checks the claims of a `Hello`, before the dialer has proven the key.
 fn judge_hello(
     hello: &Hello<'_>,
     local: &Local,
@@ -254,14 +258,14 @@ fn judge_hello(
     })
 }
 
-/// The connection, and everything that both sides have said on it. The first part that can be long has its length in front, so that the
-/// seam cannot be moved.
+/// Concatenates the channel binding and the handshake data of both sides. `hello` has a length
+/// prefix, so that its boundary with `welcome` is unambiguous.
 fn transcript(binding: &[u8; BINDING_BYTES], hello: &[u8], welcome: &[u8]) -> Vec<u8> {
     let length = (hello.len() as u64).to_le_bytes();
     [binding.as_slice(), &length, hello, welcome].concat()
 }
 
-/// Whether the certificate of the other end, if there are certificates, speaks for the node that it says to be.
+/// Checks that the peer's certificate, if there is one, names this cluster and node.
 fn speaks_for(identity: Option<&Identity>, cluster: &str, node: &str) -> Result<(), Refusal> {
     match identity {
         Some(identity) if identity.cluster != cluster || identity.node != node => {
@@ -275,9 +279,9 @@ fn encoded(value: &impl serde::Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("handshakes are plain data")
 }
 
-/// Tells the other side, if it listens, and is the error to return.
+/// Sends a refusal on a best-effort basis, and returns the corresponding error.
 pub(crate) async fn refuse(mut writer: Writer, reason: Refusal) -> LinkError {
-    // The outcome is known already: whether the other side can be told changes nothing.
+    // The link is refused whether or not the frame can be sent.
     if send(&mut writer, &Frame::Refuse { reason }).await.is_ok() {
         let _ = writer.shutdown().await;
     }

@@ -1,7 +1,8 @@
-//! Lanes: connections of their own for messages that must not wait for each other.
+//! Lanes: separate connections for messages that must not wait for each other.
 //!
-//! What was handed to the operating system goes first, whatever the frames do: megabytes of a long message may be in its buffers. Only a connection
-//! of its own avoids that.
+//! Bytes in the socket buffers are sent first, however the frames are scheduled, and those buffers
+//! can hold megabytes of a large message. Only a separate connection avoids that head-of-line
+//! blocking.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,8 @@
-//! Messages and answers that are longer than a fragment: cut up by the sender, put together by the receiver.
+//! Fragmentation and reassembly of messages and replies that are larger than one fragment.
 //!
-//! Fragments of several such messages, and whole small frames between them, take turns on the line, so that a long message delays the others
-//! by the time of one fragment each. Within a channel nothing overtakes: its next message waits until the last fragment has gone.
+//! Fragments of different messages are interleaved with each other and with small frames, so a
+//! large message delays others by only one fragment at a time. A channel stays in order, because
+//! its next message waits until the last fragment has been sent.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -11,24 +12,24 @@ use treewarden_base::env::HashMap;
 
 use super::{frame::FRAGMENT_BYTES, outbox::Batch};
 
-/// Capacity that is taken before anything has arrived, at most, in bytes.
+/// The maximum capacity that is allocated before any fragment has arrived, in bytes.
 const TAKEN_AT_ONCE: usize = 1024 * 1024;
 
-/// What a long payload is.
+/// Identifies a fragmented payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum LargeKey {
     /// A message on this channel.
     Message(u32),
-    /// The answer of this number.
+    /// The reply with this number.
     Answer(u64),
 }
 
-/// Long payloads that are being written, in turn.
+/// Large payloads that are being written round-robin.
 #[derive(Debug, Default)]
 pub(crate) struct LargeOut {
-    /// Each with what of it is still to be written.
+    /// Each payload with its unwritten bytes.
     waiting: VecDeque<(LargeKey, Bytes)>,
-    /// Channels whose long message has been taken to its end since this was last looked at.
+    /// Channels whose last fragment was taken since the last call of `take_finished`.
     finished: Vec<u32>,
     bytes: usize,
 }
@@ -48,7 +49,7 @@ impl LargeOut {
         self.bytes
     }
 
-    /// Appends the next fragment to `batch`. True: it was the last of a message.
+    /// Appends the next fragment to `batch`. Returns whether it was the last one of a message.
     pub(crate) fn take_fragment(&mut self, batch: &mut Batch) -> bool {
         let Some((key, mut rest)) = self.waiting.pop_front() else {
             return false;
@@ -73,7 +74,7 @@ impl LargeOut {
         std::mem::take(&mut self.finished)
     }
 
-    /// Takes back what is not written of a channel's message. False: there is nothing.
+    /// Discards the unwritten part of a channel's message. Returns `false` if there is none.
     pub(crate) fn cancel(&mut self, channel: u32) -> bool {
         let key = LargeKey::Message(channel);
         let position = self.waiting.iter().position(|(other, ..)| *other == key);
@@ -84,7 +85,7 @@ impl LargeOut {
         true
     }
 
-    /// Throws everything away, and returns how many messages it had.
+    /// Discards all payloads, and returns how many of them were messages.
     pub(crate) fn clear(&mut self) -> u64 {
         self.bytes = 0;
         let messages = self
@@ -95,7 +96,7 @@ impl LargeOut {
     }
 }
 
-/// Long payloads that are arriving, each under the number of its channel or answer, with what else is to be remembered of it.
+/// Payloads that are being reassembled, by channel or reply number, each with metadata `T`.
 #[derive(Debug)]
 pub(crate) struct LargeIn<K, T> {
     arriving: HashMap<K, Arriving<T>>,
@@ -104,12 +105,12 @@ pub(crate) struct LargeIn<K, T> {
 #[derive(Debug)]
 struct Arriving<T> {
     payload: Vec<u8>,
-    /// How many bytes are still to come.
+    /// The number of missing bytes.
     left: usize,
     with: T,
 }
 
-/// A sender that does not keep the rules.
+/// A protocol violation: an invalid announcement, or a fragment that does not match it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NotAsAnnounced;
 
@@ -120,7 +121,7 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         }
     }
 
-    /// A payload of `bytes` was announced, which has to be longer than a fragment and at most `bytes_max`.
+    /// Starts a payload of `bytes`, which must be larger than a fragment and at most `bytes_max`.
     pub(crate) fn begin(
         &mut self,
         key: K,
@@ -132,7 +133,7 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         if bytes <= FRAGMENT_BYTES || bytes > bytes_max {
             return Err(NotAsAnnounced);
         }
-        // Memory follows what has come, not what was said.
+        // Memory grows with the received bytes, and not with the announced size.
         let payload = Vec::with_capacity(bytes.min(TAKEN_AT_ONCE));
         let arriving = Arriving {
             payload,
@@ -145,7 +146,7 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         }
     }
 
-    /// The next part of a payload. Returns the whole when this was the last.
+    /// Adds the next fragment. Returns the payload if it is complete.
     pub(crate) fn add(
         &mut self,
         key: &K,
@@ -153,7 +154,7 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
     ) -> Result<Option<(Vec<u8>, T)>, NotAsAnnounced> {
         let arriving = self.arriving.get_mut(key).ok_or(NotAsAnnounced)?;
         let left = arriving.left;
-        // A fragment is full unless it is the last: otherwise a sender could occupy the receiver with next to nothing.
+        // Only the last fragment may be short, or a sender could tie up the receiver cheaply.
         if fragment.len() != left.min(FRAGMENT_BYTES) {
             return Err(NotAsAnnounced);
         }
@@ -172,7 +173,7 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         self.arriving.contains_key(key)
     }
 
-    /// Forgets one that will not be completed. False: there is none.
+    /// Discards an incomplete payload. Returns `false` if there is none.
     pub(crate) fn forget(&mut self, key: &K) -> bool {
         self.arriving.remove(key).is_some()
     }
@@ -192,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn fragments_take_turns_and_come_together_again() {
+    fn fragments_are_interleaved_and_reassembled() {
         let sizes = [
             FRAGMENT_BYTES + 1,
             3 * FRAGMENT_BYTES,
@@ -233,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sender_that_does_not_do_as_it_announced_is_found() {
+    fn invalid_announcements_and_fragments_are_rejected() {
         let full = vec![0; FRAGMENT_BYTES];
         let mut arriving: LargeIn<u32, ()> = LargeIn::new();
         let bytes_max = 4 * FRAGMENT_BYTES;

@@ -1,9 +1,10 @@
-//! [`Links`]: everything that one node has to do with actors on other nodes.
+//! [`Links`], which manages one node's connections to other nodes and the actors that it exposes.
 //!
-//! A link is one TCP connection, dialed by the node whose references are used: its messages go out on it, and credit,
-//! answers and ends of actors come back. So two nodes that use each other's actors have two links, which know nothing of
-//! each other; and each [lane](Lane) is a link of its own. Of the links from one boot of one node on one lane only the newest is served: an
-//! older one ends, wholly, before the newer one is read.
+//! A link is one TCP connection, dialed by the node that uses the references. Messages go out on
+//! it, and credit, replies and actor exits come back. Two nodes that use each other's actors
+//! therefore have two independent links, and each [lane](Lane) is a separate link. Only the newest
+//! link from one boot on one lane is served. An older link ends completely before the newer one is
+//! read.
 
 use std::{
     fmt, io,
@@ -51,7 +52,7 @@ use treewarden_membership::swim::NodeId;
 
 use crate::transport::{Arriving, Transport};
 
-/// How long to wait after the operating system could not give a connection, for want of descriptors for example.
+/// The delay after `accept` fails, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// The incoming and outgoing links of one node.
@@ -74,13 +75,13 @@ pub struct LinkIdentity {
     pub keys: LinkKeys,
 }
 
-/// What the handles and tasks of links share, for names and groups.
+/// The state that link handles and tasks share. Cluster-wide names and groups also use it.
 #[doc(hidden)]
 pub struct Shared {
     local: Mutex<Local>,
     pub(crate) config: LinkConfig,
     pub(crate) directory: Arc<dyn Directory>,
-    /// Let go when the links close, so that its address can be used again.
+    /// Dropped when the links close, so that the address can be bound again.
     transport: Mutex<Option<Arc<dyn Transport>>>,
     pub(crate) counters: Arc<LinkCounters>,
     exposures: Exposures,
@@ -100,7 +101,7 @@ pub struct Shared {
 struct Served {
     link: u64,
     stop: StopSender,
-    /// Closed when nothing of it is at work any more.
+    /// Closed when all tasks of the link have stopped.
     ended: watch::Receiver<()>,
 }
 
@@ -248,7 +249,7 @@ impl Links {
         RemoteRef::new(peer.target(key), name.into())
     }
 
-    /// What names and groups work with; it keeps no link open.
+    /// Returns a weak handle for names and groups. It keeps no link open.
     #[doc(hidden)]
     pub fn weak(&self) -> Weak<Shared> {
         Arc::downgrade(&self.shared)
@@ -342,7 +343,7 @@ impl Links {
         self.shared.close();
         let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
         let all_ended = async { while tasks.join_next().await.is_some() {} };
-        // Twice the time: once for the goodbye of a link, and as much again for whatever the machine is busy with.
+        // Allow one `close_timeout` for the goodbye, and another for a busy machine.
         if timeout(
             self.shared.config.close_timeout.saturating_mul(2),
             all_ended,
@@ -385,7 +386,7 @@ impl Shared {
         RemoteRef::new(self.peer(node, Lane::default()).target(key), name.into())
     }
 
-    /// Where tasks of the links run.
+    /// Returns the runtime on which the link tasks run.
     pub fn runtime(&self) -> &Handle {
         &self.runtime
     }
@@ -410,7 +411,7 @@ impl Shared {
         peer
     }
 
-    /// The links to a node that were ever wanted.
+    /// Returns the node's peers on all lanes that have been used.
     fn peers_of(&self, node: &NodeId) -> Vec<Arc<Peer>> {
         let peers = self.peers.locked();
         let of_lane = |lane| peers.get(&(node.clone(), lane)).cloned();
@@ -428,7 +429,7 @@ impl Shared {
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
         self.exposures.insert(name, target)?;
-        // The name is taken back when the address ends; until then this costs one parked task.
+        // One parked task removes the name when the address is gone.
         let (links, target, name) = (Arc::downgrade(self), target.clone(), Arc::<str>::from(name));
         let mut stop = self.stop.subscribe();
         self.spawn(async move {
@@ -443,17 +444,17 @@ impl Shared {
         Ok(())
     }
 
-    /// Which process of which node this is.
+    /// Returns the name and boot of this node.
     pub fn id(&self) -> NodeId {
         self.local.locked().id.clone()
     }
 
-    /// What this node says of itself.
+    /// Returns this node's handshake parameters.
     pub(crate) fn local(&self) -> Local {
         self.local.locked().clone()
     }
 
-    /// `None`: the links are closed.
+    /// Returns the transport, or `None` after the links were closed.
     pub(crate) fn transport(&self) -> Option<Arc<dyn Transport>> {
         self.transport.locked().clone()
     }
@@ -479,7 +480,7 @@ impl Shared {
         tasks.spawn_on(erased(task), &self.runtime);
     }
 
-    /// Tells everything to end.
+    /// Signals all links and tasks to stop.
     fn close(&self) {
         if self.closed.swap(true, Ordering::SeqCst) {
             return;
@@ -499,7 +500,7 @@ impl Shared {
         self.exposures.clear();
     }
 
-    /// Whether a caller that has the key is welcome.
+    /// Decides whether to admit a dialer that has proven the key.
     fn judge(&self, caller: &Caller) -> Result<(), Refusal> {
         if self.closed.load(Ordering::SeqCst) {
             return Err(Refusal::Busy);
@@ -513,7 +514,8 @@ impl Shared {
         }
     }
 
-    /// Makes a link the one that is served for its caller, and says which one has to end first.
+    /// Registers a link as the current one of its dialer. Stops the previous link, if any, and
+    /// returns a receiver that is closed when that link has ended.
     fn take_over(
         &self,
         caller: &Caller,
@@ -522,7 +524,7 @@ impl Shared {
     ) -> Result<Option<watch::Receiver<()>>, Refusal> {
         self.judge(caller)?;
         let mut callers = self.callers.locked();
-        // Under the lock that `close` takes: a link that is entered here is told to end there.
+        // `close` takes the same lock, so it stops every link that is registered here.
         if self.closed.load(Ordering::SeqCst) {
             return Err(Refusal::Busy);
         }
@@ -543,7 +545,7 @@ impl Shared {
     }
 }
 
-/// Takes calls until the node shuts down.
+/// Accepts connections until the node shuts down.
 async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
     let mut stop = shared.stop.subscribe();
     loop {
@@ -584,7 +586,7 @@ async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
     }
 }
 
-/// Lets somebody in, and finds out who it is.
+/// Establishes an incoming connection and runs the handshake.
 async fn greet(
     links: &Shared,
     arriving: Box<dyn Arriving>,
@@ -596,7 +598,7 @@ async fn greet(
     handshake::accept(connection, local, |caller| links.judge(caller)).await
 }
 
-/// Refuses a call without waiting for it.
+/// Refuses a connection as `Busy`, without waiting.
 fn turn_away(shared: &Shared, arriving: Box<dyn Arriving>) {
     shared.counters.note_refused(Refusal::Busy);
     let mut bytes = Vec::new();
@@ -609,7 +611,7 @@ fn turn_away(shared: &Shared, arriving: Box<dyn Arriving>) {
     arriving.turn_away(&bytes);
 }
 
-/// Serves a link that came about.
+/// Serves an incoming link after its handshake.
 async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
     let stop = StopSender::new(None);
     let mut told_to_stop = stop.subscribe();
@@ -623,7 +625,7 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
         }
     };
     if let Some(mut older) = older {
-        // It is closed when the older link has wholly ended; that is an error to the receiver.
+        // This returns an error once the older link has ended and dropped the sender.
         let _ = older.changed().await;
     }
     shared.counters.add(LinkCount::LinksAccepted, 1);

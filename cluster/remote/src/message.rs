@@ -1,4 +1,4 @@
-//! What can be sent to other nodes: [`RemoteMessage`], and how it becomes bytes.
+//! The [`RemoteMessage`] trait, and the wire encoding of messages, replies, contexts and errors.
 
 use std::{
     cell::{Cell, RefCell},
@@ -101,10 +101,10 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     }
 }
 
-/// A message as bytes, with what is to be known when it is sent.
+/// An encoded message with the metadata for sending it.
 pub(crate) struct Outgoing {
     pub(crate) payload: Encoded,
-    /// What few messages have.
+    /// Metadata that most messages do not have.
     pub(crate) cold: Option<Box<Cold>>,
 }
 
@@ -112,7 +112,7 @@ pub(crate) struct Outgoing {
 pub(crate) struct Cold {
     pub(crate) context: Option<MessageContext>,
     pub(crate) replies: Vec<Exported>,
-    /// It is to be acknowledged.
+    /// Present if the message must be acknowledged.
     pub(crate) delivery: Option<WireDelivery>,
 }
 
@@ -140,14 +140,15 @@ pub(crate) struct Exported {
     pub(crate) sink: Sink,
 }
 
-/// Takes an answer; as long as it is armed, dropping it says that the link was lost.
+/// The destination of a reply. Dropping it fails the ask with `Disconnected`, unless it was
+/// disarmed.
 pub(crate) struct Sink {
     sink: Option<ReplySink>,
-    /// What the asker is told beside the runtime's error.
+    /// The slot for a more specific error than the runtime's.
     note: Option<Note>,
 }
 
-/// Says to a [`RemoteAsk`](super::RemoteAsk) what the runtime's errors have no words for.
+/// Passes a [`RemoteAsk`](super::RemoteAsk) an error that `AskError` cannot express.
 pub(crate) type Note = Arc<OnceLock<RemoteAskError>>;
 
 impl Sink {
@@ -164,10 +165,10 @@ impl Sink {
         sink.is_none_or(|sink| wire::deliver_answer(sink, answer))
     }
 
-    /// There will be no answer: `error` for everybody, `note` for those who can hear it.
+    /// Fails the ask with `error`. An asker that has a note slot also receives `note`.
     pub(crate) fn fail(mut self, error: AskError, note: Option<RemoteAskError>) {
         if let (Some(place), Some(note)) = (&self.note, note) {
-            // Only the first word counts.
+            // Only the first error is kept.
             let _ = place.set(note);
         }
         if let Some(sink) = self.sink.take() {
@@ -175,7 +176,8 @@ impl Sink {
         }
     }
 
-    /// Somebody else answers: the message was handed back, or its asker has gone.
+    /// Drops the sink without failing the ask, because the message was returned to its sender or
+    /// the asker has stopped waiting.
     pub(crate) fn disarm(mut self) {
         self.sink = None;
     }
@@ -189,16 +191,17 @@ impl Drop for Sink {
     }
 }
 
-/// A number for a reply, or for whatever else is answered by its number: none of this process is used twice.
+/// Returns a number for a reply or a monitor that is unique within this process.
 pub(crate) fn next_number() -> u64 {
     static NUMBERS: PerProcess<AtomicU64> = PerProcess::new(|| AtomicU64::new(1));
     NUMBERS.get().fetch_add(1, Ordering::Relaxed)
 }
 
 thread_local! {
-    /// The replies of the message that is being encoded on this thread, behind those of the one whose `Serialize` sends it.
+    /// The replies of the message that this thread is encoding. If a `Serialize` implementation
+    /// sends a message itself, the inner message's replies follow those of the outer one.
     static EXPORTED: RefCell<Vec<Exported>> = const { RefCell::new(Vec::new()) };
-    /// How many there are: most messages have none, and look at no more than this.
+    /// The length of `EXPORTED`. Most messages have no replies, and read only this.
     static EXPORTED_COUNT: Cell<usize> = const { Cell::new(0) };
 }
 
@@ -213,7 +216,7 @@ fn export(sink: ReplySink) -> u64 {
     number
 }
 
-/// Takes the replies that have left since there were `count`.
+/// Takes the exported replies after the first `count`.
 #[cold]
 fn exported_since(count: usize) -> Vec<Exported> {
     EXPORTED_COUNT.store(count);
@@ -226,9 +229,10 @@ struct Encoding {
     replies: Leaving,
 }
 
-/// The replies that have left a message wait on this thread. If this is dropped with them, after a panic, their askers hear that there will be no answer.
+/// Tracks a message's replies in `EXPORTED`. If it is dropped with replies left, as after a panic,
+/// their asks fail.
 struct Leaving {
-    /// How many replies of other messages waited before.
+    /// The number of replies in `EXPORTED` that belong to outer messages.
     before: usize,
 }
 
@@ -294,8 +298,8 @@ impl Drop for Leaving {
     }
 }
 
-/// Encodes `message`, which its sender keeps: it can be handed back as long as it has not been sent. Once it has been, it is
-/// to be dropped with [`hand_over`].
+/// Encodes `message` by reference, so that it can be returned if it is not sent. Once it is sent,
+/// the caller must drop it with [`hand_over`].
 pub(crate) fn encode<M: RemoteMessage>(
     message: &M,
     context: Option<MessageContext>,
@@ -307,8 +311,9 @@ pub(crate) fn encode<M: RemoteMessage>(
     encoding.finish(written, context, note)
 }
 
-/// The same without a context, for the most of all messages: those that are short and have no replies. `send` gets their bytes where they lie, and may take them.
-/// Whatever it has not taken goes to `otherwise`.
+/// Encodes a message without a context, with a fast path for small messages without replies. `send`
+/// borrows the bytes of such a message, and may decline by returning `None`. All other cases go to
+/// `otherwise`.
 #[inline(always)]
 pub(crate) fn encode_plain<M: RemoteMessage, R>(
     message: M,
@@ -323,7 +328,7 @@ pub(crate) fn encode_plain<M: RemoteMessage, R>(
         && let Some(sent) = encoding.payload.as_short().and_then(send)
     {
         encoding.payload.give_back();
-        // There are none to drop.
+        // There are no replies, so skip the destructor.
         std::mem::forget(encoding.replies);
         hand_over(message);
         return sent;
@@ -332,28 +337,30 @@ pub(crate) fn encode_plain<M: RemoteMessage, R>(
     otherwise(message, outgoing)
 }
 
-/// Drops a message that has been sent as bytes. Its replies were taken out of it when it was encoded: the other side answers them.
+/// Drops a message whose bytes were sent. Encoding has taken out its replies, which the remote
+/// actor now answers.
 pub(crate) fn hand_over<M>(message: M) {
     drop(message);
 }
 
 impl Outgoing {
-    /// Forgets it: the message is handed back, with its replies.
+    /// Discards the encoding without failing its asks, because the message is returned to its
+    /// sender.
     pub(crate) fn disarm(self) {
         let replies = self.cold.map_or_else(Vec::new, |cold| cold.replies);
         replies.into_iter().for_each(|reply| reply.sink.disarm());
     }
 
-    /// The replies that are in it.
+    /// Returns the replies that the message contains.
     pub(crate) fn replies(&self) -> &[Exported] {
         self.cold.as_ref().map_or(&[], |cold| &cold.replies)
     }
 }
 
-/// A longer trace parent does not travel. W3C's have 55 bytes.
+/// A longer trace parent is omitted. A W3C `traceparent` has 55 bytes.
 const TRACE_PARENT_BYTES_MAX: usize = 64;
 
-/// A context as it travels: the deadline becomes the time that is left.
+/// Converts a context to its wire form. The deadline becomes the remaining time.
 pub(crate) fn context_to_wire(context: &MessageContext, now: Instant) -> WireContext<'_> {
     let remaining = context
         .deadline()
@@ -374,7 +381,7 @@ pub(crate) fn context_to_wire(context: &MessageContext, now: Instant) -> WireCon
     }
 }
 
-/// A context that arrived: the time that is left becomes a deadline.
+/// Converts a received context. The remaining time becomes a deadline.
 pub(crate) fn context_from_wire(wire: &WireContext<'_>, now: Instant) -> MessageContext {
     let mut context = MessageContext::new()
         .with_criticality(match wire.criticality {
@@ -411,7 +418,7 @@ fn rejection(tag: u64, limit: u32) -> NoAnswer {
     NoAnswer::TooLarge { bytes }
 }
 
-/// What the runtime is told of an answer that will not come.
+/// Converts the error of an ask to its wire form.
 pub(crate) fn error_to_wire(error: AskError) -> NoAnswer {
     match error {
         AskError::Refused | AskError::Shed => NoAnswer::Refused,
@@ -427,12 +434,12 @@ pub(crate) fn error_to_wire(error: AskError) -> NoAnswer {
         AskError::TooMany { count_max } => rejection(REJECTED_TOO_MANY, count_max),
         AskError::NotEncoded => rejection(REJECTED_NOT_ENCODED, 0),
         AskError::Incompatible => rejection(REJECTED_INCOMPATIBLE, 0),
-        // An error that this version has no number for: that there is no answer is still true.
+        // An error without a wire form. `NoReply` is still accurate.
         _ => NoAnswer::NoReply,
     }
 }
 
-/// The reverse, with what the runtime has no word for.
+/// Converts a received error to an `AskError`, and to a more specific error if there is one.
 pub(crate) fn error_from_wire(error: NoAnswer) -> (AskError, Option<RemoteAskError>) {
     let plain = match error {
         NoAnswer::Refused => AskError::Refused,
@@ -463,7 +470,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_context_arrives_as_it_left_but_for_the_time_on_the_way() {
+    fn context_round_trips_with_a_relative_deadline() {
         let now = Instant::now();
         let context = MessageContext::new()
             .with_deadline(now + Duration::from_millis(1500))
@@ -494,7 +501,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_a_message_is_left_for_the_next_however_it_ended() {
+    fn reused_buffer_keeps_no_state_of_the_previous_message() {
         let text = |length| Text("x".repeat(length));
         let sent = |length, bytes_max, is_taken: bool| {
             let send = |short: &[u8]| is_taken.then_some(Ok(short.len()));

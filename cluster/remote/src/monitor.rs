@@ -36,11 +36,11 @@ use treewarden_base::sync::MutexExt;
 pub struct RemoteMonitor {
     target: Arc<Target>,
     inbox: Arc<MonitorInbox>,
-    /// On the present link.
+    /// The number of the monitor on the current link.
     number: Option<u64>,
 }
 
-/// Where the link leaves what it hears.
+/// The slot in which the link stores the events of one monitor.
 pub(crate) struct MonitorInbox {
     target: Arc<str>,
     node: treewarden_membership::swim::NodeId,
@@ -51,11 +51,11 @@ pub(crate) struct MonitorInbox {
 struct State {
     event: Option<MonitorEvent>,
     waker: Option<Waker>,
-    /// The link knows of this monitor, or the next one will.
+    /// Whether the monitor is registered with the current link, or with the one being dialed.
     is_armed: bool,
     is_told_unreachable: bool,
     has_ended: bool,
-    /// The newest incarnation that was heard of.
+    /// The newest known incarnation.
     incarnation: u64,
 }
 
@@ -127,7 +127,7 @@ impl Drop for RemoteMonitor {
 }
 
 impl MonitorInbox {
-    /// What the actor's node says.
+    /// Records an exit that the actor's node has reported.
     pub(crate) fn exit(&self, exit: &WireExit<'_>) {
         let reason = self.reason(exit);
         let missed = exit.missed;
@@ -157,17 +157,17 @@ impl MonitorInbox {
                 node: self.node.clone(),
                 target: self.target.clone(),
             })),
-            // A reason of a newer version.
+            // An exit kind that a newer version has added.
             other => ExitReason::Failed(Failure::msg(format!("{other}: {}", exit.text))),
         }
     }
 
-    /// The link is gone, and with it the monitoring on the other side.
+    /// Reports the loss of the link, which also ends the monitoring on the other node.
     pub(crate) fn link_lost(&self) {
         self.tell_unreachable(true);
     }
 
-    /// Membership cannot reach the node; the link stays.
+    /// Reports that membership cannot reach the node. The link stays open.
     pub(crate) fn unreachable(&self) {
         self.tell_unreachable(false);
     }
@@ -189,7 +189,7 @@ impl MonitorInbox {
                 missed: 0,
             });
         }
-        // Also without an event: whoever waits has to ask for a new link.
+        // Wake the waiter even without an event, because it may have to request a new link.
         let waker = state.waker.take();
         drop(state);
         if let Some(waker) = waker {
@@ -197,12 +197,12 @@ impl MonitorInbox {
         }
     }
 
-    /// There is a sign of life: the next loss is worth an event again.
+    /// Reports that the node is reachable again, so that the next loss produces an event.
     pub(crate) fn reachable(&self) {
         self.state.locked().is_told_unreachable = false;
     }
 
-    /// The peer has ended for ever.
+    /// Reports that the peer has permanently ended.
     pub(crate) fn ended(&self, cause: Unsent) {
         self.tell(MonitorEvent::Gone {
             reason: match cause {
@@ -232,7 +232,7 @@ impl MonitorInbox {
 }
 
 impl State {
-    /// Takes an event in; one that was not taken is merged into it.
+    /// Stores an event. An unread earlier event is added to its `missed` count.
     fn add(&mut self, mut event: MonitorEvent) {
         if let Some(
             MonitorEvent::Down { missed: before, .. } | MonitorEvent::Gone { missed: before, .. },

@@ -1,4 +1,5 @@
-//! A map for keys that a member of the cluster has counted up, and so has not chosen to collide.
+//! A hash map with a fast hasher, for sequential keys. They come from cluster members, so it needs
+//! no protection against deliberate collisions.
 
 use std::{
     collections::HashMap,
@@ -17,7 +18,7 @@ impl Hasher for Fibonacci {
 
     #[inline]
     fn write_u64(&mut self, number: u64) {
-        // The upper bits are the mixed ones, and the map goes by the lower ones.
+        // The multiplication mixes the upper bits, but the map indexes by the lower bits.
         self.0 = number.wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(26);
     }
 

@@ -1,9 +1,10 @@
-//! The outbox of a link: frames that wait to be written, already as bytes.
+//! The outbox of a link, which holds encoded frames until they are written.
 //!
-//! Whoever has something to send appends it; the writer takes everything that is there and writes it at once. So frames
-//! are batched as far as they come faster than they are written, and an idle link adds no delay.
+//! Senders append frames, and the writer takes and writes all of them at once. Frames are therefore
+//! batched when they arrive faster than they are written, and an idle link adds no delay.
 //!
-//! Short frames are bytes one behind the other. What is long keeps its own memory and is written from there, so that it is not copied here.
+//! Small frames are copied into one buffer. Large payloads are written directly from their own
+//! buffers.
 
 use std::io::IoSlice;
 
@@ -16,18 +17,18 @@ use super::{
     shared_bytes::UNCOPIED_BYTES,
 };
 
-/// Capacity that is kept when less is needed, in bytes.
+/// The capacity to which an underused buffer shrinks, in bytes.
 const KEPT_BYTES: usize = 256 * 1024;
 
-/// Frames, one behind the other.
+/// A sequence of encoded frames.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     bytes: Vec<u8>,
-    /// The last frame, if it is one of short messages.
+    /// The last frame, if it is a batch of small messages.
     run: Option<Run>,
-    /// What has memory of its own: before which of the `bytes` each belongs, in order.
+    /// The uncopied buffers in order, each with the offset in `bytes` at which it is inserted.
     pieces: Vec<(usize, Bytes)>,
-    /// Bytes of the pieces.
+    /// The total size of `pieces` in bytes.
     piece_bytes: usize,
 }
 
@@ -37,7 +38,8 @@ impl Batch {
         frame::encode(&mut self.bytes, frame);
     }
 
-    /// A message of less than [`UNCOPIED_BYTES`]. What comes after one for the same channel shares its frame.
+    /// Appends a message smaller than [`UNCOPIED_BYTES`]. Consecutive messages for one channel
+    /// share a frame.
     #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) {
         let run = match &mut self.run {
@@ -79,7 +81,7 @@ impl Batch {
         codec::recycle(bytes);
     }
 
-    /// The next part of a long message or answer.
+    /// Appends the next fragment of a large message or reply.
     pub(crate) fn push_fragment(&mut self, of: LargeKey, fragment: Bytes) {
         self.run = None;
         match of {
@@ -112,12 +114,12 @@ impl Batch {
         self.piece_bytes = 0;
     }
 
-    /// All of it, if it lies in one place.
+    /// Returns the batch as one slice, if it is contiguous.
     pub(crate) fn as_slice(&self) -> Option<&[u8]> {
         self.pieces.is_empty().then_some(&self.bytes)
     }
 
-    /// Everything in the order in which it is to be written.
+    /// Returns all slices in write order.
     pub(crate) fn slices(&self) -> Vec<IoSlice<'_>> {
         let mut slices = Vec::with_capacity(2 * self.pieces.len() + 1);
         let mut begin = 0;
@@ -132,11 +134,11 @@ impl Batch {
     }
 }
 
-/// What is to be written next.
+/// The frames for the next write.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     batch: Batch,
-    /// How many messages of users are among it.
+    /// The number of user messages in `batch`.
     messages: u64,
 }
 
@@ -148,21 +150,21 @@ impl Outbox {
         }
     }
 
-    /// A short message without a context: most are.
+    /// Appends a small message without a context, which is the common case.
     #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) {
         self.batch.push_short(channel, message);
         self.messages += 1;
     }
 
-    /// A short message without a context, in a frame that all channels can share.
+    /// Appends a small message without a context to a frame that all channels can share.
     #[inline(always)]
     pub(crate) fn push_shared(&mut self, channel: u32, message: &[u8]) {
         self.batch.push_shared(channel, message);
         self.messages += 1;
     }
 
-    /// A message without a context.
+    /// Appends a message without a context.
     pub(crate) fn push_tell(&mut self, channel: u32, payload: Encoded) {
         self.batch.push_tell(channel, payload);
         self.messages += 1;
@@ -172,14 +174,14 @@ impl Outbox {
         self.batch.len()
     }
 
-    /// Moves everything into `batch`, which has to be empty and whose memory is used for what comes next. Returns how
-    /// many messages it has.
+    /// Swaps the contents with `batch`, which must be empty and whose memory is reused. Returns the
+    /// number of messages taken.
     pub(crate) fn take(&mut self, batch: &mut Batch) -> u64 {
         std::mem::swap(&mut self.batch, batch);
         std::mem::take(&mut self.messages)
     }
 
-    /// Throws everything away, and returns how many messages it had.
+    /// Discards all frames, and returns the number of messages among them.
     pub(crate) fn clear(&mut self) -> u64 {
         self.batch = Batch::default();
         std::mem::take(&mut self.messages)
@@ -196,7 +198,7 @@ mod tests {
     };
 
     #[test]
-    fn short_frames_and_pieces_are_written_in_the_order_in_which_they_were_pushed() {
+    fn frames_and_uncopied_pieces_are_written_in_push_order() {
         let mut outbox = Outbox::default();
         let payloads: Vec<Vec<u8>> = [3, UNCOPIED_BYTES, UNCOPIED_BYTES + 1, 0, 200, 70_000]
             .iter()
@@ -237,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn short_messages_share_a_frame_until_something_else_comes_between_them() {
+    fn consecutive_messages_of_a_channel_share_a_frame() {
         let mut outbox = Outbox::default();
         for (channel, message) in [(1, 1), (1, 2), (2, 3), (1, 4)] {
             outbox.push_short(channel, &[message]);
@@ -286,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_message_shares_is_written_from_where_it_lies() {
+    fn shared_bytes_are_written_without_a_copy() {
         let [first, second] = [7, 8].map(|byte| SharedBytes::from(vec![byte; UNCOPIED_BYTES]));
         let short = SharedBytes::from(vec![9; 10]);
         let mut payload = Payload::new(3 * UNCOPIED_BYTES);

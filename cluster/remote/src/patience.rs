@@ -1,7 +1,7 @@
-//! How long the reader of a link waits: for anything at all, and for the rest of a frame that has begun.
+//! The read timeouts of a link: one for silence, and one for completing a frame.
 //!
-//! Any byte ends silence. So somebody who says a byte now and then would hold a link, and what has come of his frame, for ever, if a frame that has
-//! begun had no time of its own.
+//! Any byte resets the silence timeout. Without a frame timeout, a peer that sends an occasional
+//! byte could hold a link and the memory of a partial frame forever.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use tokio::time::Instant;
 
 use super::{config::LinkConfig, error::LinkError};
 
-/// Pure: what was read and `now` in, a time and a verdict out.
+/// A sans-I/O state machine that computes the read deadline from the times of reads.
 #[derive(Debug)]
 pub(crate) struct Patience {
     silence_max: Duration,
     frame_timeout: Duration,
     heard_at: Instant,
-    /// Since when a frame has been there in part.
+    /// When the first bytes of the current partial frame arrived.
     begun_at: Option<Instant>,
 }
 
@@ -29,7 +29,8 @@ impl Patience {
         }
     }
 
-    /// Something was read. `has_whole`: there were whole frames in it; `has_part`: behind them is a part of one.
+    /// Records a read. `has_whole` means that it completed a frame, and `has_part` that a partial
+    /// frame remains.
     pub(crate) fn heard(&mut self, now: Instant, has_whole: bool, has_part: bool) {
         self.heard_at = now;
         self.begun_at = match (has_part, self.begun_at) {
@@ -39,7 +40,7 @@ impl Patience {
         };
     }
 
-    /// For so long nothing was read, for reasons of this side. That is nothing to blame the other for.
+    /// Extends both timeouts by `length`, during which this node had paused reading.
     pub(crate) fn looked_away(&mut self, length: Duration) {
         self.heard_at += length;
         if let Some(begun_at) = &mut self.begun_at {
@@ -47,7 +48,7 @@ impl Patience {
         }
     }
 
-    /// When it ends, if nothing is read until then.
+    /// Returns the deadline for the next read.
     pub(crate) fn ends_at(&self) -> Instant {
         let silent_at = self.heard_at + self.silence_max;
         match self.begun_at {
@@ -56,7 +57,7 @@ impl Patience {
         }
     }
 
-    /// Why it ends then.
+    /// Returns the error for reaching the deadline.
     pub(crate) fn end(&self) -> LinkError {
         let silent_at = self.heard_at + self.silence_max;
         match self.begun_at {
@@ -65,7 +66,8 @@ impl Patience {
         }
     }
 
-    /// What has come may have come too late. Whoever has something to say all the time does not let a reader wait until [`ends_at`](Self::ends_at).
+    /// Checks the deadline after a read. If the peer sends continuously, no read waits until
+    /// [`ends_at`](Self::ends_at), so the timer alone would never fire.
     pub(crate) fn check(&self, now: Instant) -> Result<(), LinkError> {
         match now >= self.ends_at() {
             true => Err(self.end()),
@@ -89,7 +91,7 @@ mod tests {
         Patience::new(&config, now)
     }
 
-    /// What becomes of a link on which each second a read brings this, if nothing else ends it.
+    /// Simulates one read per second, and returns when and why the link times out.
     fn ends_after(reads: impl Iterator<Item = (bool, bool)>) -> Option<(u32, LinkError)> {
         let began = Instant::now();
         let mut patience = patience(began);
@@ -104,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_that_trickles_ends_the_link_when_its_time_is_over() {
+    fn trickled_frame_hits_the_frame_timeout() {
         let trickle = std::iter::repeat((false, true));
         let (second, why) = ends_after(trickle).unwrap();
         assert_eq!(second, 31, "30 s after its first byte");
@@ -112,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_message_on_a_slow_link_takes_as_long_as_it_takes() {
+    fn slow_message_survives_while_frames_complete_in_time() {
         // A fragment each 25 seconds, for an hour and more.
         let fragment = std::iter::repeat_n((false, true), 24).chain([(true, true)]);
         let message = std::iter::repeat_n(fragment, 200).flatten();
@@ -122,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_ends_it_sooner_than_a_frame_that_has_begun() {
+    fn silence_timeout_applies_during_a_partial_frame() {
         let now = Instant::now();
         let mut patience = patience(now);
         assert_eq!(patience.ends_at(), now + 10 * SECOND);
@@ -138,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_this_side_does_not_read_is_not_held_against_the_other() {
+    fn pausing_the_reader_extends_the_timeouts() {
         let now = Instant::now();
         let mut patience = patience(now);
         patience.heard(now, false, true);

@@ -1,7 +1,8 @@
 //! The writing half of a link: the task that writes what is queued.
 //!
-//! The [`Queue`] of a link that others have dialed lies in a [`Pipe`], under a lock of its own. That of a link which this node dials lies under
-//! the lock of its [peer](super::peer), so that a message is charged and queued in one step.
+//! The [`Queue`] of an inbound link is stored in a [`Pipe`], under a dedicated lock. The queue of
+//! an outgoing link is under the lock of its [peer](super::peer), so that a message is charged and
+//! queued atomically.
 
 use std::{
     future::poll_fn,
@@ -30,7 +31,8 @@ use crate::transport::{Reader, Writer};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::YieldNow;
 
-/// How many pieces are given to the operating system at once. It takes up to 1024; the gain ends much earlier.
+/// The maximum number of slices in one vectored write. The operating system accepts up to 1024, but
+/// the benefit levels off much earlier.
 const SLICES_AT_ONCE: usize = 64;
 
 /// The longest wait for a peer to close its end of a link.
@@ -40,15 +42,15 @@ const LINGER_MAX: Duration = Duration::from_secs(1);
 pub(crate) type StopSender = watch::Sender<Option<LinkError>>;
 pub(crate) type StopReceiver = watch::Receiver<Option<LinkError>>;
 
-/// Who has the queue of a link.
+/// The owner of a link's queue.
 pub(crate) trait HasQueue: Send + Sync + 'static {
-    /// Changes the queue under its lock. The writer is woken behind that if there is something new for it.
+    /// Changes the queue under its lock, and then wakes the writer if there is new data.
     fn with_queue<R>(&self, change: impl FnOnce(&mut Queue) -> R) -> R;
 
     fn signals(&self) -> &Signals;
 }
 
-/// What the writer of a link, and those who wait for it, sleep on.
+/// Notifications to and from the writer of a link.
 #[derive(Debug, Default)]
 pub(crate) struct Signals {
     /// There is something to write.
@@ -57,7 +59,7 @@ pub(crate) struct Signals {
     drained: Notify,
 }
 
-/// The queue of a link that others have dialed.
+/// The queue of an inbound link.
 #[derive(Debug, Default)]
 pub(crate) struct Pipe {
     queue: Mutex<Queue>,
@@ -82,18 +84,18 @@ impl HasQueue for Pipe {
 }
 
 impl Pipe {
-    /// Queues a frame. False: the link has ended, and the frame goes nowhere.
+    /// Queues a frame. Returns `false` and drops the frame if the link has ended.
     pub(crate) fn push(&self, frame: &Frame<'_>) -> bool {
         self.with_queue(|queue| queue.push(frame))
     }
 
-    /// Whether at most `bytes` of frames, and as many of long answers, are queued.
+    /// Returns whether the queued frames and the queued large replies each have at most `bytes`.
     pub(crate) fn is_drained_to(&self, bytes: usize) -> bool {
         let queue = self.queue.locked();
         queue.bytes() <= bytes && queue.large_bytes() <= bytes
     }
 
-    /// Waits until at most `bytes` of frames, and as many of long answers, are queued.
+    /// Waits until the queued frames and the queued large replies each have at most `bytes`.
     pub(crate) async fn drained_to(&self, bytes: usize) {
         loop {
             let mut drained = std::pin::pin!(self.signals.drained.notified());
@@ -105,14 +107,14 @@ impl Pipe {
         }
     }
 
-    /// The link has ended.
+    /// Discards the queue of an ended link, and wakes the tasks that wait for it to drain.
     pub(crate) fn end(&self) {
         self.with_queue(Queue::end);
         self.signals.drained.notify_waiters();
     }
 }
 
-/// Waits for something to write. True: it is the last.
+/// Waits for the next batch. Returns whether it is the last one.
 async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coalescing) -> bool {
     loop {
         if let Some(is_last) = of.with_queue(|queue| queue.take(batch)) {
@@ -127,7 +129,8 @@ async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coal
     }
 }
 
-/// Writes until the queue is closed or nothing can be written. `has_room` is called after each batch was taken.
+/// Writes until the queue is closed or nothing can be written. `has_room` is called after each
+/// batch was taken.
 async fn write(
     of: Arc<impl HasQueue>,
     mut half: Writer,
@@ -157,7 +160,7 @@ async fn write(
         while !rest.is_empty() {
             let next = &rest[..rest.len().min(SLICES_AT_ONCE)];
             let written = poll_fn(|cx| match next {
-                // The operating system has a shorter way for that.
+                // A plain write is cheaper than a vectored one.
                 [only] => Pin::new(&mut half).poll_write(cx, only),
                 _ => Pin::new(&mut half).poll_write_vectored(cx, next),
             });
@@ -168,7 +171,7 @@ async fn write(
                 None => return LinkError::Silent,
             }
         }
-        // What a transport holds back until it is told, it holds back no longer.
+        // A transport such as TLS may buffer data until it is flushed.
         match alarm.before(silent, half.flush()).await {
             Some(Ok(())) => {}
             Some(Err(error)) => return error.into(),
@@ -177,14 +180,14 @@ async fn write(
         of.with_queue(Queue::batch_is_written);
         of.signals().drained.notify_waiters();
         if is_last {
-            // Nothing follows, whether the other side notices or not.
+            // The link ends whether or not the shutdown succeeds.
             let _ = half.shutdown().await;
             return LinkError::Goodbye;
         }
     }
 }
 
-/// Runs both halves of a link until one of them ends or it is told to stop; says why it ended.
+/// Runs both halves of a link until one ends or a stop is requested. Returns the reason.
 pub(crate) async fn run(
     of: &Arc<impl HasQueue>,
     half: Writer,
@@ -205,7 +208,7 @@ pub(crate) async fn run(
     };
     if let LinkError::ShutDown = why {
         of.with_queue(Queue::close);
-        // Whoever does not read by then does not hear a goodbye.
+        // A peer that does not read within the timeout misses the goodbye.
         let _ = timeout(config.close_timeout, &mut writing).await;
     }
     writing.abort();

@@ -1,7 +1,7 @@
-//! What waits to be written on one link. Plain data: whoever has it has it under a lock.
+//! The send queue of one link. It is plain data, and its owner provides the lock.
 //!
-//! A queue belongs to one link. When the link ends the queue ends, and what is pushed after that goes nowhere: nothing that
-//! was meant for one link reaches another.
+//! The queue ends with its link and drops all later frames, so a frame for one link never reaches
+//! another.
 
 use super::{
     codec::Encoded,
@@ -19,7 +19,7 @@ pub(crate) struct Queue {
     /// Messages in the batch that is being written.
     messages_in_batch: u64,
     phase: Phase,
-    /// There is something of which the writer does not know.
+    /// Whether the writer must be woken.
     has_news: bool,
     /// Whether the other side reads frames that channels share.
     pub(crate) can_share: bool,
@@ -29,18 +29,18 @@ pub(crate) struct Queue {
 enum Phase {
     #[default]
     Open,
-    /// What is queued is still written, then a goodbye.
+    /// The queued frames are still written, followed by a `Goodbye`.
     Closing,
     Ended,
 }
 
 impl Queue {
-    /// Queues a frame. False: the queue has ended, and the frame goes nowhere.
+    /// Queues a frame. Returns `false` and drops the frame if the queue has ended.
     pub(crate) fn push(&mut self, frame: &Frame<'_>) -> bool {
         self.push_by(|outbox| outbox.push(frame))
     }
 
-    /// Queues a short message without a context. False: the queue has ended.
+    /// Queues a small message without a context. Returns `false` if the queue has ended.
     #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) -> bool {
         self.push_by(
@@ -58,7 +58,7 @@ impl Queue {
         )
     }
 
-    /// Queues a message without a context that is no longer than a fragment. False: the queue has ended.
+    /// Queues an unfragmented message without a context. Returns `false` if the queue has ended.
     pub(crate) fn push_tell(&mut self, channel: u32, payload: Encoded) -> bool {
         self.push_by(|outbox| outbox.push_tell(channel, payload))
     }
@@ -68,13 +68,14 @@ impl Queue {
         if self.phase != Phase::Open {
             return false;
         }
-        // The writer takes all that there is: it was told of what is there already, and has not come yet.
+        // If the outbox is not empty, the writer has already been woken and will take everything.
         self.has_news |= self.outbox.len() == 0;
         push(&mut self.outbox);
         true
     }
 
-    /// Queues a message or an answer that is longer than a fragment; `begin` announces it. False: the queue has ended.
+    /// Queues a message or reply that is larger than a fragment, announced by `begin`. Returns
+    /// `false` if the queue has ended.
     pub(crate) fn push_large(
         &mut self,
         begin: &Frame<'_>,
@@ -89,23 +90,23 @@ impl Queue {
         true
     }
 
-    /// Takes back what is not written of a channel's long message. False: there is nothing.
+    /// Discards the unwritten part of a channel's large message. Returns `false` if there is none.
     pub(crate) fn cancel_large(&mut self, channel: u32) -> bool {
         self.large.cancel(channel)
     }
 
-    /// Bytes of whole frames that wait to be written.
+    /// Returns the size of the queued frames in bytes.
     #[inline]
     pub(crate) fn bytes(&self) -> usize {
         self.outbox.len()
     }
 
-    /// Bytes of long messages and answers that wait to be written.
+    /// Returns the unwritten bytes of large messages and replies.
     pub(crate) fn large_bytes(&self) -> usize {
         self.large.bytes()
     }
 
-    /// Channels whose long message has gone since this was last called.
+    /// Returns the channels whose last fragment was taken since the last call.
     pub(crate) fn take_finished(&mut self) -> Vec<u32> {
         self.large.take_finished()
     }
@@ -114,7 +115,7 @@ impl Queue {
         self.longest_message_bytes
     }
 
-    /// Takes no more frames; what is queued is written, and a goodbye after it.
+    /// Stops accepting frames. The queued frames are still written, followed by a `Goodbye`.
     pub(crate) fn close(&mut self) {
         if self.phase == Phase::Open {
             self.phase = Phase::Closing;
@@ -122,13 +123,14 @@ impl Queue {
         }
     }
 
-    /// Takes no more frames and forgets those that it has. Returns how many messages were not wholly written.
+    /// Stops accepting frames and discards the queued ones. Returns how many messages were not
+    /// completely written.
     pub(crate) fn end(&mut self) -> u64 {
         self.phase = Phase::Ended;
         self.outbox.clear() + self.large.clear() + std::mem::take(&mut self.messages_in_batch)
     }
 
-    /// Whether the writer has to be woken. Asked once, by whoever lets go of the lock.
+    /// Returns whether the writer must be woken, and resets the flag. Call it before unlocking.
     #[inline]
     pub(crate) fn take_news(&mut self) -> bool {
         std::mem::take(&mut self.has_news)
@@ -136,14 +138,15 @@ impl Queue {
 
     // For the writer.
 
-    /// Moves what is to be written next into `batch`, which has to be empty. `Some(true)`: it is the last; `None`: there is nothing.
+    /// Moves the next frames into `batch`, which must be empty. Returns whether this is the last
+    /// batch, or `None` if there is nothing to write.
     pub(crate) fn take(&mut self, batch: &mut Batch) -> Option<bool> {
         let is_closing = self.phase != Phase::Open;
         if !is_closing && self.outbox.len() == 0 && self.large.is_empty() {
             return None;
         }
         self.messages_in_batch = self.outbox.take(batch);
-        // Behind what is small, one fragment: then it is the turn of what has come meanwhile.
+        // Add only one fragment, so that frames queued in the meantime precede the next one.
         if self.large.take_fragment(batch) {
             self.messages_in_batch += 1;
         }
@@ -154,7 +157,7 @@ impl Queue {
         Some(is_last)
     }
 
-    /// What was taken last has been written.
+    /// Records that the last batch has been written.
     pub(crate) fn batch_is_written(&mut self) {
         self.messages_in_batch = 0;
     }
@@ -183,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn short_frames_go_between_the_fragments_of_a_long_message_and_the_goodbye_last() {
+    fn small_frames_interleave_with_fragments_and_goodbye_is_last() {
         let mut queue = Queue::default();
         let bytes = 3 * FRAGMENT_BYTES;
         let begin = Frame::TellBegin {

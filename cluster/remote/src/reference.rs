@@ -274,17 +274,18 @@ impl<M> RemoteRef<M> {
 }
 
 thread_local! {
-    /// What has been sent from this thread since one of its tasks was last asked whether its turn is over.
+    /// The weighted number of messages that this thread has sent since it last consumed a unit of
+    /// tokio's cooperative budget.
     static SENT: Cell<usize> = const { Cell::new(0) };
 }
 
-/// So many small messages are as much work as whatever else takes one unit of a task's turn.
+/// The number of small messages that cost one unit of the cooperative budget.
 const MESSAGES_A_UNIT: usize = 4;
-/// So many bytes weigh as much as one more message.
+/// The number of bytes that weigh as much as one additional message.
 const BYTES_A_MESSAGE: usize = 256;
 
-/// Whether it is time to ask the runtime whether others should have their turn. The writer of the link is one of them: it should find a good
-/// deal when it comes.
+/// Returns whether to consume cooperative budget, which may yield to other tasks. One of them is
+/// the link's writer, which should find a large batch when it runs.
 #[inline]
 fn is_turn_over(bytes: usize) -> bool {
     let now = SENT.load() + 1 + bytes / BYTES_A_MESSAGE;
@@ -313,7 +314,7 @@ impl<M> Clone for RemoteRef<M> {
 }
 
 impl<M> PartialEq for RemoteRef<M> {
-    /// The same name at the same boot of the same node.
+    /// Compares the actor's name, the node and its boot.
     fn eq(&self, other: &Self) -> bool {
         self.node() == other.node() && self.name == other.name
     }
@@ -373,11 +374,11 @@ pub struct RemoteTell<'a, M> {
     stage: Stage<M>,
 }
 
-/// Small, because most are sent by the time when they are looked at.
+/// The state of a tell. It is kept small, because most tells are sent before the first poll.
 enum Stage<M> {
-    /// And its sender need not think of others yet.
+    /// The message was sent, and the sender need not yield yet.
     Sent,
-    /// It was sent, and others should have their turn now.
+    /// The message was sent, and the sender must consume cooperative budget.
     TurnIsOver,
     Failed(Box<RemoteTellError<M>>),
     Waiting(Box<(M, Arc<Ticket>)>),
@@ -419,7 +420,7 @@ impl<M> RemoteTell<'_, M> {
                 if self.target.cancel(&ticket) {
                     return Some(message);
                 }
-                // It has left the line: sent, or failed.
+                // The message has left the wait queue, so it was sent or has failed.
                 match ticket.poll(Waker::noop()) {
                     Poll::Ready(Ok(())) => {
                         hand_over(message);
@@ -438,7 +439,7 @@ impl<M> RemoteTell<'_, M> {
         if let Stage::TurnIsOver | Stage::Failed(_) = stage {
             match coop::poll_proceed(cx) {
                 Poll::Ready(turn) => turn.made_progress(),
-                // Whoever never waits has to give others a turn now and then: the writer of the link first.
+                // A sender that never waits must yield sometimes, above all to the link's writer.
                 Poll::Pending => {
                     self.stage = stage;
                     return Poll::Pending;
@@ -527,7 +528,7 @@ pub struct RemoteAsk<'a, M, T, F> {
 impl<M, T, F> RemoteAsk<'_, M, T, F> {
     /// Fails the ask after `timeout` from now.
     pub fn timeout(self, timeout: Duration) -> Self {
-        // A sum past the end of time is no deadline.
+        // If the sum overflows, there is no deadline.
         match Instant::now().checked_add(timeout) {
             Some(deadline) => self.deadline(deadline),
             None => self,
@@ -572,7 +573,7 @@ where
     F: FnOnce(Reply<T>) -> M + Send,
 {
     async fn run(mut self) -> Result<T, RemoteAskError> {
-        // As a local ask does: what it is not given it inherits from the message whose handler asks.
+        // Like a local ask, inherit the context of the current message unless one was given.
         if self.context.is_none()
             && let Some(inherited) = MessageContext::inherited()
         {
@@ -588,7 +589,7 @@ where
         let note: Note = Arc::new(OnceLock::new());
         let (answered, answer) = oneshot::channel();
         let message = (self.question)(Reply::from_fn(move |result| {
-            // Nobody listens any more if the ask was dropped.
+            // The receiver is gone if the ask was dropped.
             let _ = answered.send(result);
         }));
         let bytes_max = peer.payload_bytes_max();
@@ -622,14 +623,14 @@ where
                         return Err(RemoteAskError::ShutDown);
                     }
                     Some(Err(_)) => return Err(AskError::Disconnected.into()),
-                    // It never left.
+                    // The request was never sent.
                     None => return Err(AskError::Expired.into()),
                 }
             }
         }
         let answered = by(self.deadline, answer).await;
         if in_flight.more.is_empty() && matches!(answered, Some(Ok(Ok(_)))) {
-            // It was forgotten when its answer came.
+            // The ask was already unregistered when its reply arrived.
             in_flight.first = None;
         }
         drop(in_flight);
@@ -642,7 +643,7 @@ where
     }
 }
 
-/// The outcome, if it comes before the deadline.
+/// Returns the output of `future`, or `None` if the deadline passes first.
 async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output> {
     match deadline {
         Some(deadline) => timeout_at(deadline, future).await.ok(),
@@ -650,7 +651,7 @@ async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output
     }
 }
 
-/// Forgets the asks of a message when nobody waits for their answers any more.
+/// A guard that unregisters the asks of a message when the caller stops waiting.
 struct InFlight<'a> {
     peer: &'a Peer,
     first: Option<u64>,

@@ -1,4 +1,5 @@
-//! [`SharedBytes`]: bytes inside of a message that go out from the memory where they lie, and stay in the memory into which they were read.
+//! [`SharedBytes`]: zero-copy bytes inside a message. They are written from their own buffer, and
+//! stay in the buffer into which they were read.
 
 use std::{cell::RefCell, fmt, ops::Deref};
 
@@ -8,7 +9,7 @@ use serde::{
     de::{Error, SeqAccess, Visitor},
 };
 
-/// From this length on bytes are worth the trouble. Shorter ones are copied.
+/// The size from which avoiding a copy pays off, in bytes.
 pub(crate) const UNCOPIED_BYTES: usize = 8 * 1024;
 
 /// Bytes that are sent to another node without being copied, where possible.
@@ -23,9 +24,9 @@ pub(crate) const UNCOPIED_BYTES: usize = 8 * 1024;
 pub struct SharedBytes(pub Bytes);
 
 thread_local! {
-    /// What is just being serialized on this thread.
+    /// The buffer that this thread is currently serializing.
     static LEAVING: RefCell<Option<Bytes>> = const { RefCell::new(None) };
-    /// What is just being deserialized on this thread.
+    /// The buffer that this thread is currently deserializing from.
     static ARRIVED: RefCell<Option<Bytes>> = const { RefCell::new(None) };
 }
 
@@ -42,7 +43,8 @@ fn with<R>(place: &'static Owner, bytes: Bytes, run: impl FnOnce() -> R) -> R {
     run()
 }
 
-/// The memory behind a slice, if it is known on this thread. `share_min`: which part of that memory it has to be at least.
+/// Returns `slice` as a shared view of the buffer in `place`, if it is part of that buffer and
+/// covers at least `1 / share_min` of it.
 fn owner_of(slice: &[u8], place: &'static Owner, share_min: usize) -> Option<Bytes> {
     if slice.len() < UNCOPIED_BYTES {
         return None;
@@ -55,12 +57,12 @@ fn owner_of(slice: &[u8], place: &'static Owner, share_min: usize) -> Option<Byt
     })
 }
 
-/// While `decode` runs, what it borrows from `payload` can be kept.
+/// Runs `decode`, during which a `SharedBytes` can share `payload` instead of copying from it.
 pub(crate) fn decoding<R>(payload: Bytes, decode: impl FnOnce() -> R) -> R {
     with(&ARRIVED, payload, decode)
 }
 
-/// The bytes that are just being serialized on this thread, if these are they.
+/// Returns the buffer that this thread is serializing, if `bytes` is that buffer.
 pub(crate) fn leaving(bytes: &[u8]) -> Option<Bytes> {
     owner_of(bytes, &LEAVING, 1)
 }
@@ -136,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_long_stays_where_it_was_read_and_what_is_short_or_a_small_part_is_copied() {
+    fn only_large_values_share_the_read_buffer() {
         let wire = Bytes::from(postcard::to_allocvec(&(1, vec![7_u8; UNCOPIED_BYTES])).unwrap());
         let arrived = |all: &Bytes, part: &[u8]| {
             let (_, bytes): (i32, SharedBytes) =
@@ -160,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_written_as_bytes_are_and_read_from_whatever_is_bytes_elsewhere() {
+    fn serializes_as_bytes_and_deserializes_from_a_sequence() {
         #[derive(Deserialize)]
         struct Holder {
             bytes: SharedBytes,

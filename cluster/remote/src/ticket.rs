@@ -1,4 +1,4 @@
-//! [`Ticket`]: a place in the line of senders that wait for credit or for room on a link.
+//! [`Ticket`]: a position in the queue of senders that wait for credit or capacity on a link.
 
 use std::{
     sync::{Arc, Mutex},
@@ -12,23 +12,23 @@ use super::message::Outgoing;
 /// Why a message cannot be sent now, or ever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unsent {
-    /// No credit or no room.
+    /// The channel has no credit, or the link's queue is full.
     Full,
-    /// More asks than are allowed.
+    /// The limit of pending asks is reached.
     TooManyAsks,
-    /// There was no link.
+    /// The link was lost or failed to connect.
     Disconnected,
     NodeDown,
     ShutDown,
 }
 
-/// Somebody who waits; its message lies in the line, as bytes.
+/// A waiting sender and its encoded message.
 pub(crate) struct Waiting {
     pub(crate) ticket: Arc<Ticket>,
     pub(crate) outgoing: Outgoing,
 }
 
-/// What the one who waits looks at.
+/// The state that a waiting sender polls for its outcome.
 #[derive(Debug)]
 pub(crate) struct Ticket(Mutex<State>);
 
@@ -43,7 +43,7 @@ impl Ticket {
         Arc::new(Self(Mutex::new(State::Waiting(None))))
     }
 
-    /// The message was sent, or will not be. The waker is to be woken when no lock is held.
+    /// Stores the outcome. The caller must wake the returned waker after releasing its locks.
     #[must_use]
     pub(crate) fn settle(&self, outcome: Result<(), Unsent>) -> Option<Waker> {
         match std::mem::replace(&mut *self.0.locked(), State::Settled(outcome)) {

@@ -1,13 +1,14 @@
-//! The forwarder of a channel: puts into the mailbox what that had no room for, or what takes long to decode.
+//! The forwarder of a channel. It delivers messages that found the mailbox full or that are slow to
+//! decode.
 //!
-//! # Rules
+//! # Invariants
 //!
-//! * There is one at most. The reader starts it with the first message that has to wait, and it ends when the backlog is
-//!   empty.
-//! * The reader starts it under the lock and sees without one whether it is at work: it may be told too late that one has
-//!   ended, never that one has not begun.
-//! * What it gives back as credit is entered for the reader before the sender can hear of it.
-//! * It ends with its link. What it had then is discarded and counted, and the askers are told.
+//! * At most one forwarder runs per channel. The reader starts it for the first message that has to
+//!   wait, and it stops when the backlog is empty.
+//! * The reader starts it under the lock, but checks whether it is running without the lock. The
+//!   reader may therefore see a stopped forwarder as running, but never a running one as stopped.
+//! * It records the credit that it grants for the reader before the sender can receive the grant.
+//! * It stops with its link. Its remaining messages are discarded and counted, and their asks fail.
 
 use std::{
     collections::VecDeque,
@@ -33,20 +34,20 @@ use crate::{
 };
 use treewarden_base::sync::MutexExt;
 
-/// Work that a channel has for its link: to be polled until it ends, or dropped with the link.
+/// A forwarder's future. The link must poll it to completion, or drop it when the link ends.
 pub(crate) type Forwarding = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(super) struct Forwarder<M> {
     pub(super) mailbox: Mailbox<M>,
-    /// Changes under the lock, and is made true only by the reader.
+    /// Whether the forwarder is running. It is written under the lock, and only the reader sets it.
     is_at_work: AtomicBool,
     state: Mutex<State<M>>,
 }
 
 struct State<M> {
-    /// What the forwarder has given to the mailbox.
+    /// Credit to return for the messages that the forwarder has delivered.
     returns: Returns,
-    /// What it has granted since the reader last looked.
+    /// Credit that the forwarder has granted and the reader has not yet collected.
     granted: Option<Window>,
     backlog: VecDeque<Waiting<M>>,
     closed: bool,
@@ -61,13 +62,13 @@ pub(super) struct Waiting<M> {
 
 pub(super) enum Message<M> {
     Decoded(M),
-    /// Too long to be decoded by the reader.
+    /// A message that is too large for the reader to decode.
     Encoded(Bytes, Decode<M>),
 }
 
 type Decode<M> = fn(&[u8]) -> Option<M>;
 
-// What the reader uses.
+// Methods for the reader.
 impl<M: Send + 'static> Forwarder<M> {
     pub(super) fn new(mailbox: Mailbox<M>, returns: Returns) -> Arc<Self> {
         Arc::new(Self {
@@ -82,12 +83,12 @@ impl<M: Send + 'static> Forwarder<M> {
         })
     }
 
-    /// Whether something may still be in front of what the reader has.
+    /// Returns whether earlier messages may still be waiting to enter the mailbox.
     pub(super) fn is_at_work(&self) -> bool {
         self.is_at_work.load(Ordering::Acquire)
     }
 
-    /// Takes over messages. Returns the work that begins with them, if none was going on.
+    /// Adds messages to the backlog. Returns the forwarder's future if none was running.
     pub(super) fn line_up(
         self: &Arc<Self>,
         waiting: impl IntoIterator<Item = Waiting<M>>,
@@ -102,12 +103,12 @@ impl<M: Send + 'static> Forwarder<M> {
         Some(Box::pin(self.clone().forward()))
     }
 
-    /// What was granted since this was last called.
+    /// Returns the credit that was granted since the last call.
     pub(super) fn take_granted(&self) -> Option<Window> {
         self.state.locked().granted.take()
     }
 
-    /// Nothing more will come.
+    /// Marks the channel as closed. `Closed` is sent as soon as the backlog is delivered.
     pub(super) fn close(&self) {
         let mut state = self.state.locked();
         state.closed = true;
@@ -119,7 +120,7 @@ impl<M: Send + 'static> Forwarder<M> {
     }
 }
 
-// The work itself.
+// The forwarding task.
 impl<M: Send + 'static> Forwarder<M> {
     /// Empties the backlog into the mailbox.
     async fn forward(self: Arc<Self>) {
@@ -128,7 +129,7 @@ impl<M: Send + 'static> Forwarder<M> {
                 let mut state = self.state.locked();
                 let next = state.backlog.pop_front();
                 if next.is_none() {
-                    // Everything is in the mailbox, for a reader that sees this.
+                    // A reader that sees this store also sees all messages in the mailbox.
                     self.is_at_work.store(false, Ordering::Release);
                 }
                 (next, state.closed)
@@ -202,8 +203,7 @@ impl<M: Send + 'static> Forwarder<M> {
         }
     }
 
-    /// Decodes on a thread of the runtime that may be occupied.
-    /// Returns also whether its sender waits for an answer.
+    /// Decodes a message on a blocking thread. Also returns whether its sender waits for a reply.
     async fn decode_elsewhere(&self, payload: Bytes, decode: Decode<M>) -> Option<(M, bool)> {
         /// Counts a message whose link ends while it is being decoded.
         struct BeingDecoded<'a>(Option<&'a Answering>);
@@ -226,13 +226,13 @@ impl<M: Send + 'static> Forwarder<M> {
         decoded.ok().flatten()
     }
 
-    /// A message has left the forwarder's hands.
+    /// Returns credit for a message that the forwarder has delivered or rejected.
     fn forwarded(&self, bytes: usize) {
         let mut state = self.state.locked();
         let Some(grant) = state.returns.take(1, bytes) else {
             return;
         };
-        // The reader has to know of it before the sender can.
+        // Record the grant for the reader before the sender can use it.
         let granted = state.granted.get_or_insert(Window {
             messages: 0,
             bytes: 0,
@@ -244,7 +244,8 @@ impl<M: Send + 'static> Forwarder<M> {
     }
 }
 
-/// A tell that takes its message back when it is dropped with its link, tells its asker why, and counts it.
+/// A pending tell. If it is dropped with its link, it withdraws the message, fails its asks with
+/// `Disconnected`, and counts it as discarded.
 struct Telling<'a, M: Send + 'static> {
     telling: Option<Tell<'a, M>>,
     answering: &'a Answering,
@@ -284,7 +285,7 @@ impl<M> Drop for Forwarder<M> {
             .answering
             .counters()
             .add(LinkCount::MessagesDiscarded, backlog.len() as u64);
-        // Their askers have heard that the link is lost.
+        // The sending node fails these asks when it loses the link.
         for waiting in backlog {
             if let Message::Decoded(message) = waiting.message {
                 drop_refused(message, AskError::Disconnected);

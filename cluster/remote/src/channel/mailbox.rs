@@ -1,6 +1,7 @@
-//! The mailbox at the end of a channel, and what the sending node hears of it: credit, and what was not accepted.
+//! The mailbox of a channel, and the credit and nack frames that the sending node receives for it.
 //!
-//! A message that the mailbox does not take is dropped here, and its askers are told why, whoever had it in hand.
+//! Both the reader and the forwarder drop rejected messages here, which fails their asks with the
+//! reason.
 
 use std::{
     cell::Cell,
@@ -24,14 +25,14 @@ pub(crate) enum Receiver<M> {
 }
 
 pub(super) struct Mailbox<M> {
-    /// Of the channel.
+    /// The number of the channel.
     pub(super) number: u32,
     pub(super) target: Receiver<M>,
     pub(super) answering: Arc<Answering>,
 }
 
 impl<M: Send + 'static> Mailbox<M> {
-    /// Gives the mailbox a message, if it takes or refuses it at once.
+    /// Offers a message to the mailbox without waiting. Returns the message if the mailbox is full.
     pub(super) fn try_tell(
         &self,
         message: M,
@@ -55,14 +56,14 @@ impl<M: Send + 'static> Mailbox<M> {
         };
         match told {
             Ok(()) => {}
-            // Whether its policy is to wait is found out by waiting.
+            // Only a waiting tell reveals whether the overflow policy is to wait.
             Err(TellError::Full(message)) => return Some(message),
             Err(error) => self.not_told(error, sequence),
         }
         None
     }
 
-    /// The mailbox did not take a message, and will not.
+    /// Drops and nacks a message that the mailbox has rejected.
     pub(super) fn not_told(&self, error: TellError<M>, sequence: u64) {
         let (nack, verdict) = match &error {
             TellError::Full(_) => (Nack::Full, AskError::Refused),
@@ -130,14 +131,14 @@ impl<M: Send + 'static> Mailbox<M> {
 }
 
 thread_local! {
-    /// What to tell the askers of messages that are dropped just now on this thread.
+    /// The error for the replies inside messages that this thread is currently dropping.
     static VERDICT: Cell<Option<AskError>> = const { Cell::new(None) };
 }
 
-/// Drops a message that the mailbox did not take. Its replies say `verdict`.
+/// Drops a message that the mailbox has rejected. Its asks fail with `verdict`.
 pub(super) fn drop_refused<M>(message: M, verdict: AskError) {
     VERDICT.set(Some(verdict));
-    // The drop of a message is foreign code, and its panic must not end the link of others.
+    // The message's `Drop` is user code. Its panic must not close the shared link.
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(message)));
     VERDICT.set(None);
     if dropped.is_err() {
@@ -145,7 +146,7 @@ pub(super) fn drop_refused<M>(message: M, verdict: AskError) {
     }
 }
 
-/// The error of a reply that is dropped unanswered: what the runtime says, unless it is being discarded here.
+/// Returns the error for a dropped reply: `error`, unless this module is discarding its message.
 pub(crate) fn verdict_over(error: AskError) -> AskError {
     match error {
         AskError::NoReply => VERDICT.get().unwrap_or(error),

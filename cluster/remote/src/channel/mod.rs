@@ -1,18 +1,18 @@
-//! A channel on the receiving side: messages of one node for one mailbox of this one.
+//! The receiving side of a channel, which carries one node's messages to one local mailbox.
 //!
-//! The reader of a link hands every message to its channel and goes on: it never waits for a mailbox. What the mailbox has
-//! no room for goes to the backlog of a [forwarder](forwarder), which the sender's credit bounds. So a slow actor fills its
-//! own window and nothing else.
+//! The reader of a link passes each message to its channel and never waits for a mailbox. If the
+//! mailbox is full, the message goes to the backlog of a [forwarder](forwarder), which the sender's
+//! credit bounds. A slow actor therefore fills only its own window.
 //!
-//! The order is kept because there is one reader, and it goes around the backlog only when no forwarder is at work. When
-//! the link ends, its forwarders end first and what is in the backlogs is discarded and counted: a newer link from the
-//! same node starts with nothing in front of it.
+//! Messages stay in order because there is one reader, and it bypasses the backlog only when no
+//! forwarder is running. When the link ends, its forwarders stop first, and their backlogs are
+//! discarded and counted. A newer link from the same node therefore starts with empty backlogs.
 //!
-//! | file | subject |
+//! | File | Subject |
 //! |---|---|
-//! | here | the reader's side: what came is counted, decoded, and tried |
-//! | `forwarder` | what has to wait, or takes long to decode |
-//! | `mailbox` | what both do with the mailbox, and tell the sender of it |
+//! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
+//! | `forwarder` | Messages that have to wait or are slow to decode |
+//! | `mailbox` | Mailbox access for both, and the frames sent back |
 
 mod forwarder;
 mod mailbox;
@@ -42,48 +42,52 @@ use mailbox::Mailbox;
 pub(crate) use forwarder::Forwarding;
 pub(crate) use mailbox::{Receiver, verdict_over};
 
-/// A channel, whatever its messages. Messages are delivered under the link's port for replies: [`wire::receive`].
+/// A type-erased channel. Call its methods inside [`wire::receive`], which routes replies to the
+/// link.
 pub(crate) trait Inbound: Send {
-    /// Takes messages that came together. A future that is returned has to be polled along.
+    /// Delivers a batch of messages. The caller must poll a returned future.
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun>;
 
-    /// Takes one message.
+    /// Delivers one message.
     fn deliver(
         &mut self,
         payload: &[u8],
         context: Option<&WireContext<'_>>,
     ) -> Result<Option<Forwarding>, Overrun>;
 
-    /// Takes one message that came in parts. It is decoded on a thread for such work if that takes long, so that nobody waits for it.
+    /// Delivers a reassembled message. A very large one is decoded on a blocking thread, so that it
+    /// does not delay other channels.
     fn deliver_long(
         &mut self,
         payload: Vec<u8>,
         context: Option<&WireContext<'_>>,
     ) -> Result<Option<Forwarding>, Overrun>;
 
-    /// Nothing more will come. Says so to the other side when the mailbox has everything.
+    /// Closes the channel. The sender is notified once all messages are in the mailbox.
     fn close(self: Box<Self>);
 }
 
 /// Messages arrive as `W` and go to the mailbox as `M`: the same type, or a later version of it.
 pub(crate) struct Channel<W, M> {
-    /// It has the mailbox, too.
+    /// The forwarder, which also owns the mailbox.
     forwarder: Arc<Forwarder<M>>,
     arrives: PhantomData<fn(W)>,
-    /// Messages that have come.
+    /// The number of messages received.
     received: u64,
     credit: ReceiveCredit,
-    /// What the reader itself has given to the mailbox.
+    /// Credit to return for the messages that the reader has delivered directly.
     returns: Returns,
 }
 
-/// From this length on a message is not decoded by the reader, in bytes. Below it, handing it to another thread takes longer.
+/// The size in bytes from which the reader does not decode a message itself. For smaller messages,
+/// the handoff to another thread takes longer than decoding.
 pub(crate) const LONG_BYTES: usize = 1024 * 1024;
 
-/// So many short messages go into the mailbox at once. More gain little, and memory for more is not to be had as fast.
+/// The number of small messages that enter the mailbox in one batch. Larger batches gain little,
+/// and their memory is slower to allocate.
 const TOGETHER: usize = 16;
 
-/// A message that has been let in, but for its content.
+/// The metadata of a message that has been admitted but not yet decoded.
 struct Arrived {
     context: Option<MessageContext>,
     has_receipt: bool,
@@ -97,7 +101,8 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         &self.forwarder.mailbox
     }
 
-    /// Enters a message in the books. `None`: it is a copy of one that came before.
+    /// Numbers a message and charges its credit. Returns `None` for a delivery attempt that must
+    /// not enter the mailbox, such as a duplicate.
     fn arrive(
         &mut self,
         bytes: usize,
@@ -106,7 +111,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         let sequence = self.received;
         self.received += 1;
         self.charge(1, 0, bytes)?;
-        // Nobody but this reader starts a forwarder; one that is at work may end meanwhile.
+        // Only this reader starts a forwarder, but a running one may stop at any time.
         let was_forwarding = self.forwarder.is_at_work();
         let mut arrived = Arrived {
             context: None,
@@ -132,7 +137,8 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         Ok(Some(arrived))
     }
 
-    /// Charges so many messages to the sender's credit: `last` bytes for the last, and `before_last` for the others.
+    /// Charges messages to the sender's credit. `last` is the size of the last message in bytes,
+    /// and `before_last` is the total size of the others.
     fn charge(&mut self, messages: u32, before_last: usize, last: usize) -> Result<(), Overrun> {
         let charged = self.credit.receive(messages, before_last, last);
         charged.or_else(|Overrun| {
@@ -142,9 +148,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         })
     }
 
-    /// Decodes the next [`TOGETHER`], or as many as there are. False: the one behind those cannot be decoded.
+    /// Decodes up to [`TOGETHER`] messages. Returns `false` if it stopped at an undecodable one.
     fn decode_some(messages: &mut MessagesIter<'_>, decoded: &mut VecDeque<M>) -> bool {
-        // A `Deserialize` is foreign code, and its panic must not end the link of others.
+        // `Deserialize` is user code. Its panic must not close the shared link.
         let are_good = catch_unwind(AssertUnwindSafe(|| {
             messages
                 .take(TOGETHER)
@@ -159,15 +165,15 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         are_good.unwrap_or(false)
     }
 
-    /// Gives the mailbox what was decoded, as far as it takes or refuses it at once.
+    /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
     fn hand_in(&self, actor: &ActorRef<M>, decoded: &mut VecDeque<M>) {
-        // Nobody but this reader starts a forwarder; one that is at work has something that comes first.
+        // Only this reader starts a forwarder. A running one holds earlier messages.
         if self.forwarder.is_at_work() {
             return;
         }
         while let Err(error) = actor.try_tell_all(decoded) {
             match error {
-                // Whether its policy is to wait is found out by waiting.
+                // Only a waiting tell reveals whether the overflow policy is to wait.
                 TellError::Full(message) => return decoded.push_front(message),
                 error => {
                     let sequence = self.received - decoded.len() as u64 - 1;
@@ -196,7 +202,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         }
     }
 
-    /// Messages have left the reader's hands, and no forwarder has them.
+    /// Returns credit for messages that the reader has delivered or rejected directly.
     fn taken(&mut self, messages: u32, bytes: usize) {
         if let Some(grant) = self.returns.take(messages, bytes) {
             self.credit.granted(grant);
@@ -268,7 +274,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             self.taken(1, bytes);
             return Ok(None);
         };
-        // A receipt goes into the mailbox with its message or not at all, so that message is not tried first.
+        // A receipt must enter the mailbox with its message, so such a message skips `try_tell`.
         let message = if arrived.was_forwarding || arrived.has_receipt {
             message
         } else {
@@ -317,7 +323,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
     }
 }
 
-/// Decodes a message, and writes on its context whether its sender waits for an answer.
+/// Decodes a message, and records in its context whether the sender waits for a reply.
 fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() -> R) -> R {
     let Some(arrived) = context.take() else {
         return decode();
@@ -327,9 +333,9 @@ fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() ->
     decoded
 }
 
-/// Under the port through which replies in the message go back.
+/// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
 fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Option<M> {
-    // A `Deserialize` is foreign code, and its panic must not end the link of others.
+    // `Deserialize` is user code. Its panic must not close the shared link.
     let decoded = catch_unwind(AssertUnwindSafe(|| W::decode(payload).map(M::from)));
     match decoded {
         Ok(Ok(message)) => Some(message),

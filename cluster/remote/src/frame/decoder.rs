@@ -1,4 +1,4 @@
-//! Frames in a stream of bytes.
+//! Splits a byte stream into frames.
 
 use std::io;
 
@@ -7,31 +7,34 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::{FRAME_BYTES_MAX, Frame, FrameError, LENGTH_BYTES, encoding::decode};
 
-/// How far a buffer is extended at once, in bytes.
+/// The step by which the buffer grows, in bytes.
 pub(super) const GROWTH_BYTES: usize = 64 * 1024;
 
-/// Capacity of a buffer that is filled by each read, and half of what an empty one keeps, in bytes.
+/// The capacity that the buffer gets when reads fill it, in bytes. An empty buffer of more than
+/// twice this capacity shrinks back to it.
 const KEPT_BYTES: usize = 256 * 1024;
 
-/// A frame from this length on is read into memory of its own, in bytes, so that its content can be kept without a copy.
+/// The size in bytes from which a frame is read into a dedicated buffer, so that the receiver can
+/// keep its content without a copy.
 pub(super) const BIG_BYTES: usize = 32 * 1024;
 
-/// Behind such a frame there often is another one: so much is read to see that, and has to be copied then, in bytes.
+/// The read limit after a big frame, in bytes. Another big frame often follows, and the part of it
+/// that this read returns has to be copied.
 const GLANCE_BYTES: usize = 2 * 1024;
 
 /// A decoder that splits a byte stream into frames.
 #[derive(Debug, Default)]
 pub struct Decoder {
     bytes: Vec<u8>,
-    /// How many of them have been handed out.
+    /// The length of the prefix of `bytes` that was already returned as frames.
     taken: usize,
-    /// A big frame that is arriving; `bytes` has nothing more then.
+    /// A partly received big frame. `bytes` had no unconsumed data left when it was set.
     arriving: Option<Big>,
-    /// The big frame that was handed out last, without its length.
+    /// The most recently returned big frame, without its length prefix.
     last: Bytes,
     /// The last frame was a big one.
     was_big: bool,
-    /// The memory of a big frame of which nothing was kept.
+    /// The reusable buffer of a big frame that the receiver did not keep.
     spare: BytesMut,
 }
 
@@ -39,11 +42,11 @@ pub struct Decoder {
 struct Big {
     length: usize,
     bytes: BytesMut,
-    /// How many are still to come.
+    /// The number of missing bytes.
     left: usize,
 }
 
-/// A frame, and the memory in which it lies, if it has memory of its own.
+/// A frame and its dedicated buffer, if it has one.
 type Found<'d> = (Frame<'d>, Option<&'d Bytes>);
 
 impl Decoder {
@@ -89,7 +92,7 @@ impl Decoder {
         self.space().extend_from_slice(bytes);
     }
 
-    /// What has come of a big frame moves to memory of its own.
+    /// Moves a partly received big frame to a dedicated buffer.
     fn begin_big(&mut self) {
         if self.arriving.is_some() {
             return;
@@ -99,7 +102,7 @@ impl Decoder {
             return;
         };
         let length = u32::from_le_bytes(*length) as usize;
-        // One that is too long is refused by whoever looks for a frame.
+        // `next` and `is_ready` reject a frame that is too long.
         if !(BIG_BYTES..=FRAME_BYTES_MAX).contains(&length) || begun.len() >= length {
             return;
         }
@@ -117,7 +120,7 @@ impl Decoder {
     }
 
     fn space(&mut self) -> &mut Vec<u8> {
-        // What has come filled it: more comes at once than it has room for.
+        // If the last read filled the buffer, more data was probably available.
         let capacity = self.bytes.capacity();
         let was_full = capacity > 0 && self.bytes.len() == capacity;
         if self.taken == self.bytes.len() {
@@ -127,7 +130,7 @@ impl Decoder {
             }
             self.taken = 0;
         } else if capacity - self.bytes.len() < GROWTH_BYTES {
-            // What is left is moved to the front only when there is no room behind it: seldom, if the buffer is long.
+            // Compact only when little space remains at the end, which is rare for a large buffer.
             self.bytes.drain(..self.taken);
             self.taken = 0;
         }
@@ -152,7 +155,7 @@ impl Decoder {
         }
     }
 
-    /// What follows the length of the next frame, if all of it is there.
+    /// Returns the next frame without its length prefix, if the frame is complete.
     fn peek(&self, frame_bytes_max: usize) -> Result<Option<&[u8]>, FrameError> {
         let rest = &self.bytes[self.taken..];
         let Some((length, rest)) = rest.split_first_chunk::<LENGTH_BYTES>() else {
@@ -221,7 +224,7 @@ impl Decoder {
     }
 }
 
-/// True, or the error of a frame that is too long.
+/// Returns `Ok(true)`, or an error if the frame is too long.
 fn is_within(bytes: usize, bytes_max: usize) -> Result<bool, FrameError> {
     match bytes <= bytes_max {
         true => Ok(true),

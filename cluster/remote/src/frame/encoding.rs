@@ -1,4 +1,4 @@
-//! One frame as bytes, and back.
+//! Encoding and decoding of a single frame.
 
 use super::{
     FRAMING, Frame, FrameError, KINDS, LENGTH_BYTES,
@@ -26,17 +26,18 @@ pub fn encode(out: &mut Vec<u8>, frame: &Frame<'_>) {
     out[begin..begin + LENGTH_BYTES].copy_from_slice(&length.to_le_bytes());
 }
 
-// Numbers of the kinds that are many or long.
+// The kinds of the frequent or large frames, which are encoded by hand.
 const TELL: u8 = 7;
 const FRAGMENT: u8 = 20;
 const REPLY_FRAGMENT: u8 = 22;
 pub(super) const TELLS: u8 = 23;
 
-/// Longest beginning of a frame of a number and a payload, in bytes: length, framing, kind, and two numbers.
+/// The maximum header size in bytes of a frame with a number and a payload: the length, framing
+/// byte, kind, and two varints.
 const HEAD_BYTES_MAX: usize = LENGTH_BYTES + 2 + 10 + 10;
 
-/// Appends what comes before the payload in a [`Frame::Tell`]: the payload has to follow. The encoding of long frames is written out,
-/// so that their payloads can stay where they lie.
+/// Appends the header of a [`Frame::Tell`]. The caller must write the payload next. Large frames
+/// are encoded by hand so that their payloads need not be copied.
 ///
 /// # Panics
 ///
@@ -75,7 +76,7 @@ fn encode_head(out: &mut Vec<u8>, kind: u8, number: u64, payload_bytes: usize) {
     out.extend_from_slice(&head[..end]);
 }
 
-/// The body of a frame, without its length.
+/// Decodes a frame without its length prefix.
 pub(super) fn decode(bytes: &[u8]) -> Result<Frame<'_>, FrameError> {
     let (&framing, body) = bytes.split_first().ok_or(FrameError::TooShort)?;
     if framing != FRAMING {

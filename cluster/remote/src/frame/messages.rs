@@ -1,11 +1,11 @@
-//! Short messages for one mailbox, which share a frame: most of what goes over a busy link.
+//! Batches of small messages in one frame, which make up most of the traffic on a busy link.
 //!
 //! ```text
 //! body = kind:u8  count:u16 (little-endian)  channel:varint  (length:varint  message)*
 //! ```
 //!
-//! The frame grows as long as nothing else is queued behind it. So whoever reads it looks for the channel once for all of them, and what is
-//! around a message is a byte or two.
+//! The frame grows as long as no other frame is queued after it. The reader then looks up the
+//! channel once per batch, and the overhead per message is one or two bytes.
 //!
 //! In a frame for [`SHARED_CHANNEL`], each message starts with the varint of its own channel. A
 //! dialer sends such frames only after the acceptor has granted that channel a credit of zero,
@@ -18,24 +18,25 @@ use super::{FRAMING, Frame, LENGTH_BYTES, encoding::TELLS};
 /// The pseudo-channel of frames whose messages are for different channels.
 pub(crate) const SHARED_CHANNEL: u32 = u32::MAX;
 
-/// Longest frame that another message is put into, in bytes: what is first in it waits until all of it has arrived.
+/// The size limit of a batch frame in bytes. Its first message waits until the whole frame has
+/// arrived.
 const RUN_BYTES_MAX: usize = 8 * 1024;
 
-/// As many messages share a frame at most, when it is written here.
+/// The maximum number of messages that this node puts into one frame.
 pub(super) const RUN_MESSAGES_MAX: usize = 128;
 
-/// Where the count lies, from the beginning of the frame on.
+/// The offset of the count from the start of the frame.
 const COUNT_AT: usize = LENGTH_BYTES + 2;
 
 /// The encoded messages of a [`Frame::Tells`].
 #[derive(Clone, Copy)]
 pub struct Messages<'a> {
     count: u16,
-    /// Of all messages but the last, without what is around them.
+    /// The total size of all messages except the last, without length prefixes.
     bytes_before_last: usize,
-    /// Of the last.
+    /// The size of the last message.
     last_bytes: usize,
-    /// Each behind its length; checked.
+    /// The length-prefixed messages, which have been validated.
     encoded: &'a [u8],
 }
 
@@ -46,7 +47,7 @@ impl<'a> Messages<'a> {
         self.count.into()
     }
 
-    /// Bytes of all but the last, and of the last.
+    /// Returns the total size of all messages except the last, and the size of the last.
     pub(crate) fn bytes(&self) -> (usize, usize) {
         (self.bytes_before_last, self.last_bytes)
     }
@@ -68,7 +69,7 @@ impl<'a> IntoIterator for Messages<'a> {
 }
 
 impl PartialEq for Messages<'_> {
-    /// The same messages, however their lengths are written.
+    /// Compares the messages, regardless of how their lengths are encoded.
     fn eq(&self, other: &Self) -> bool {
         self.iter().eq(other.iter())
     }
@@ -100,13 +101,13 @@ impl<'a> Iterator for MessagesIter<'a> {
 #[derive(Debug)]
 pub(crate) struct Run {
     channel: u32,
-    /// Where it begins in the buffer.
+    /// The offset of the frame in the buffer.
     begin: usize,
     count: u16,
 }
 
 impl Run {
-    /// Begins a frame at the end of `out`. It is one when a message was [pushed](Self::push).
+    /// Starts a frame at the end of `out`. It is valid once a message was [pushed](Self::push).
     #[inline(never)]
     pub(crate) fn begin(out: &mut Vec<u8>, channel: u32) -> Self {
         let begin = out.len();
@@ -119,7 +120,8 @@ impl Run {
         }
     }
 
-    /// Whether a message for this channel may be added to the frame, which has to be the last in `out`.
+    /// Whether a message for this channel may be added to the frame, which has to be the last in
+    /// `out`.
     #[inline]
     pub(crate) fn takes(&self, out: &[u8], channel: u32, message: &[u8]) -> bool {
         self.channel == channel
@@ -127,7 +129,7 @@ impl Run {
             && usize::from(self.count) < RUN_MESSAGES_MAX
     }
 
-    /// Adds a message to the frame, which is whole again then.
+    /// Adds a message, and updates the header so that the frame is valid.
     #[inline(always)]
     pub(crate) fn push(&mut self, out: &mut Vec<u8>, message: &[u8]) {
         let length = u32::try_from(message.len()).expect("messages in a run are short");
@@ -156,7 +158,7 @@ impl Run {
     }
 }
 
-/// What follows the kind. `None`: it is not what it should be.
+/// Decodes the bytes after the kind. Returns `None` if they are malformed.
 pub(super) fn decode(body: &[u8]) -> Option<Frame<'_>> {
     let (count, rest) = body.split_first_chunk::<2>()?;
     let count = u16::from_le_bytes(*count);
@@ -179,7 +181,7 @@ pub(super) fn decode(body: &[u8]) -> Option<Frame<'_>> {
     })
 }
 
-/// A number in postcard's encoding, and what is behind it.
+/// Decodes a postcard varint, and returns it with the remaining bytes.
 #[inline]
 pub(crate) fn varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (&first, mut rest) = bytes.split_first()?;

@@ -1,4 +1,4 @@
-//! Bytes as one piece: serde takes a slice for a list of numbers otherwise.
+//! Serializes a slice as a byte string. By default, serde treats it as a sequence of numbers.
 
 use std::fmt;
 

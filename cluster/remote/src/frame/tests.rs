@@ -1,4 +1,4 @@
-//! What a stranger can put on the wire: every frame cut, stretched and damaged.
+//! Tests of the frame codec with valid, truncated, extended and corrupted frames.
 
 use super::{
     decoder::{BIG_BYTES, GROWTH_BYTES},
@@ -147,7 +147,7 @@ fn decoder_with(bytes: &[u8]) -> Decoder {
 }
 
 #[test]
-fn every_kind_arrives_as_it_left_and_has_its_number_for_ever() {
+fn every_kind_round_trips_and_keeps_its_number() {
     for (kind, frame) in all().iter().enumerate() {
         let bytes = bytes_of(frame);
         assert_eq!(usize::from(bytes[LENGTH_BYTES + 1]), kind, "{frame:?}");
@@ -159,7 +159,7 @@ fn every_kind_arrives_as_it_left_and_has_its_number_for_ever() {
 }
 
 #[test]
-fn frames_are_found_however_the_stream_is_cut() {
+fn frames_decode_from_chunks_of_any_size() {
     let frames = all();
     let stream: Vec<u8> = frames.iter().flat_map(bytes_of).collect();
     for piece in [1, 2, 3, 7, 64, stream.len()] {
@@ -176,7 +176,7 @@ fn frames_are_found_however_the_stream_is_cut() {
     }
 }
 
-/// Small frames, long ones, and the longest, in an order that has each behind each.
+/// Returns a mix of small, big and maximum-size payloads, in varying order.
 fn of_all_lengths() -> Vec<Vec<u8>> {
     let lengths = [
         BIG_BYTES,
@@ -203,7 +203,7 @@ fn stream_of(payloads: &[Vec<u8>]) -> Vec<u8> {
 }
 
 #[test]
-fn long_frames_have_memory_of_their_own_however_the_stream_is_cut_and_it_is_used_again() {
+fn big_frames_get_dedicated_buffers_for_any_chunk_size() {
     let payloads = of_all_lengths();
     let stream = stream_of(&payloads);
     for piece in [1, 1000, 2 * BIG_BYTES + 1, 7 * BIG_BYTES, stream.len()] {
@@ -222,7 +222,7 @@ fn long_frames_have_memory_of_their_own_however_the_stream_is_cut_and_it_is_used
                 );
                 if let Some(memory) = memory {
                     assert!(memory.len() >= BIG_BYTES && memory.ends_with(payload));
-                    // One of two is kept, and is what it was when others have come.
+                    // Keep every second buffer, to check that later frames do not change it.
                     if found % 2 == 0 {
                         kept.push((found, memory.clone()));
                     }
@@ -242,7 +242,7 @@ fn long_frames_have_memory_of_their_own_however_the_stream_is_cut_and_it_is_used
 }
 
 #[tokio::test]
-async fn what_is_read_is_not_read_past_a_long_frame_and_ends_with_the_stream() {
+async fn read_from_decodes_frames_of_all_sizes_until_eof() {
     let payloads = of_all_lengths();
     let stream = stream_of(&payloads);
     let (mut rest, mut decoder, mut found) = (&stream[..], Decoder::new(), 0);
@@ -267,7 +267,7 @@ async fn what_is_read_is_not_read_past_a_long_frame_and_ends_with_the_stream() {
 }
 
 #[test]
-fn a_long_frame_that_is_longer_than_is_allowed_here_is_refused() {
+fn big_frame_above_the_limit_is_rejected() {
     let stream = stream_of(&[vec![0; 2 * BIG_BYTES]]);
     let mut decoder = decoder_with(&stream[..100]);
     decoder.feed(&stream[100..]);
@@ -278,7 +278,7 @@ fn a_long_frame_that_is_longer_than_is_allowed_here_is_refused() {
 }
 
 #[test]
-fn every_truncation_is_no_frame_yet_or_a_typed_error() {
+fn truncated_frame_is_incomplete_or_a_typed_error() {
     for frame in all() {
         let bytes = bytes_of(&frame);
         for length in 0..bytes.len() {
@@ -287,7 +287,7 @@ fn every_truncation_is_no_frame_yet_or_a_typed_error() {
                 Ok(None),
                 "{frame:?} cut to {length}"
             );
-            // The same, with a length that fits what is there.
+            // Also test the truncated frame with a matching length prefix.
             let Some(body_bytes) = length.checked_sub(LENGTH_BYTES) else {
                 continue;
             };
@@ -306,7 +306,7 @@ fn every_truncation_is_no_frame_yet_or_a_typed_error() {
 }
 
 #[test]
-fn bytes_behind_a_body_are_an_error() {
+fn trailing_bytes_in_a_frame_are_malformed() {
     for frame in all() {
         let mut bytes = bytes_of(&frame);
         bytes.push(0);
@@ -321,7 +321,7 @@ fn bytes_behind_a_body_are_an_error() {
 }
 
 #[test]
-fn a_length_above_the_limit_is_refused_before_anything_is_allocated_for_it() {
+fn excessive_length_is_rejected_before_allocation() {
     for bytes in [BYTES_MAX + 1, 1 << 31, u32::MAX as usize] {
         let mut decoder = decoder_with(&(bytes as u32).to_le_bytes());
         assert_eq!(
@@ -332,7 +332,7 @@ fn a_length_above_the_limit_is_refused_before_anything_is_allocated_for_it() {
             })
         );
     }
-    // A length within the limit that is never kept costs no more than what was sent.
+    // A large claimed length within the limit allocates only for the bytes that arrive.
     let mut decoder = decoder_with(&(1u32 << 30).to_le_bytes());
     assert_eq!(decoder.next(1 << 30), Ok(None));
     decoder.feed(&[]);
@@ -340,7 +340,7 @@ fn a_length_above_the_limit_is_refused_before_anything_is_allocated_for_it() {
 }
 
 #[test]
-fn an_unknown_kind_or_framing_is_named() {
+fn unknown_kind_or_framing_is_reported() {
     let mut bytes = bytes_of(&Frame::Ping);
     bytes[LENGTH_BYTES + 1] = KINDS;
     assert_eq!(
@@ -369,7 +369,7 @@ fn a_payload_that_claims_to_be_longer_than_its_frame_is_malformed() {
 }
 
 #[test]
-fn messages_that_share_a_frame_come_out_one_by_one_and_their_bytes_are_added_up() {
+fn batch_yields_its_messages_and_their_sizes() {
     let long = [9; 300];
     for sent in [
         &[&b"a"[..]][..],
@@ -388,7 +388,7 @@ fn messages_that_share_a_frame_come_out_one_by_one_and_their_bytes_are_added_up(
 }
 
 #[test]
-fn a_frame_takes_messages_for_its_own_channel_until_it_is_long_or_has_many() {
+fn batch_is_limited_by_channel_size_and_count() {
     let mut bytes = vec![1, 2, 3];
     let mut run = Run::begin(&mut bytes, 5);
     assert!(run.takes(&bytes, 5, &[0; 1000]) && !run.takes(&bytes, 6, &[0; 1000]));
@@ -406,11 +406,11 @@ fn a_frame_takes_messages_for_its_own_channel_until_it_is_long_or_has_many() {
 }
 
 #[test]
-fn a_count_that_is_not_that_of_the_messages_is_malformed() {
+fn wrong_message_count_is_malformed() {
     let good = bytes_of(&tells(1, &[b"a", b"b"]));
     for count in [0, 1, 3, u8::MAX] {
         let mut bytes = good.clone();
-        // Behind framing and kind.
+        // The count follows the framing byte and the kind.
         bytes[LENGTH_BYTES + 2] = count;
         assert_eq!(
             decoder_with(&bytes).next(BYTES_MAX),
@@ -421,7 +421,7 @@ fn a_count_that_is_not_that_of_the_messages_is_malformed() {
 }
 
 #[test]
-fn flipped_bits_and_noise_never_panic_and_never_take_memory() {
+fn corrupt_input_never_panics_or_grows_the_buffer() {
     const SEED: u64 = 0x7265_6d6f_7465;
     println!("seed {SEED:#x}");
     let mut random = treewarden_base::random::Random::new(SEED);
@@ -441,7 +441,7 @@ fn flipped_bits_and_noise_never_panic_and_never_take_memory() {
             }
         }
         let mut decoder = decoder_with(&bytes);
-        // Until nothing is left or the stream is found to be broken.
+        // Decode until the input is exhausted or invalid.
         while let Ok(Some(frame)) = decoder.next(BYTES_MAX) {
             let _ = format!("{frame:?}");
         }
@@ -450,7 +450,7 @@ fn flipped_bits_and_noise_never_panic_and_never_take_memory() {
 }
 
 #[test]
-fn heads_that_are_written_out_are_what_the_encoder_writes() {
+fn handwritten_headers_match_the_encoder() {
     for bytes in [0, 1, 127, 128, 16_383, 16_384, 100_000] {
         for number in [0, 1, 127, 128, 1 << 14, 1 << 28, u32::MAX] {
             let payload = &vec![7; bytes][..];

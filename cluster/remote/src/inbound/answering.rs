@@ -1,4 +1,4 @@
-//! What goes back on an inbound link: answers, credit, and whatever else its channels have to say.
+//! The return path of an inbound link, which carries replies, credit and other control frames.
 
 use std::sync::{
     Arc, Mutex, Weak,
@@ -25,25 +25,26 @@ use crate::{
     queue::Queue,
 };
 
-/// What goes back on an inbound link. Channels, forwarders and replies hold it.
+/// The return path of an inbound link. Channels, forwarders and replies hold it.
 pub(crate) struct Answering {
     pub(super) myself: Weak<Self>,
     pub(super) pipe: Arc<Pipe>,
-    /// Whose link it is.
+    /// The node that dialed the link.
     pub(crate) caller: NodeId,
     pub(super) counters: Arc<LinkCounters>,
     pub(super) deliveries: Arc<Mutex<Deliveries<Awaited>>>,
     window: Window,
-    /// The longest answer that the other side reads, in bytes.
+    /// The largest reply that the peer accepts, in bytes.
     answer_bytes_max: usize,
-    /// Answers that find more than this in the queue are not sent.
+    /// A reply is not sent if the queue would then exceed this many bytes.
     queue_bytes_max: usize,
     has_invited: AtomicBool,
     /// Set by a channel whose endpoint needs the reader to yield.
     pub(crate) is_congested: AtomicBool,
 }
 
-/// How far answers may pile up beyond the point at which the reader stops: as many times.
+/// The limit for queued replies, as a multiple of the larger of the queue limit and the message
+/// size limit.
 const ANSWERS_PILE_MAX: usize = 16;
 
 impl Answering {
@@ -95,7 +96,7 @@ impl Answering {
         }
     }
 
-    /// Whether an answer of so many bytes is not too long, and not one too many.
+    /// Returns whether a reply of this size fits both the peer's limit and the queue.
     fn is_sendable(&self, bytes: usize, queue: &Queue) -> bool {
         bytes <= self.answer_bytes_max
             && queue.bytes() + queue.large_bytes() + bytes <= self.queue_bytes_max
@@ -142,7 +143,7 @@ impl Import for Answering {
         let myself = self.myself.clone();
         let in_hand = InHand::new(self.counters.clone());
         Box::new(move |answer| {
-            // When this has been done the answer is queued for the link.
+            // The ask counts as pending until its reply is queued for the link.
             let _in_hand = in_hand;
             if let Some(answering) = myself.upgrade() {
                 answering.answer(number, answer);

@@ -1,4 +1,4 @@
-//! Channels of an inbound link: opened, fed with messages that come whole or in parts, and closed.
+//! Opens and closes the channels of an inbound link, and delivers whole or fragmented messages.
 
 use tokio::time::Instant;
 
@@ -11,7 +11,8 @@ use crate::{
     frame::{Frame, Messages, OpenRefusal, WireContext, varint},
 };
 
-/// A context that outlives the frame that it came in. The time that its message took to arrive counts.
+/// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
+/// its deadline.
 pub(super) struct OwnedContext {
     came_at: Instant,
     context: WireContext<'static>,
@@ -42,7 +43,8 @@ impl OwnedContext {
 }
 
 impl InboundLink<'_> {
-    /// A channel that is closed within a message was refused: the rest of the message does not come.
+    /// Removes a channel. A close in the middle of a fragmented message means that the channel was
+    /// refused, so the partial message is discarded.
     pub(super) fn close(&mut self, channel: u32) -> Option<Option<Box<dyn Inbound>>> {
         if self.messages.forget(&channel) {
             let counters = &self.answering.counters;
@@ -51,7 +53,7 @@ impl InboundLink<'_> {
         self.channels.remove(&channel.into())
     }
 
-    /// A long message is announced.
+    /// Starts the reassembly of a fragmented message.
     pub(super) fn begin(
         &mut self,
         channel: u32,
@@ -67,7 +69,7 @@ impl InboundLink<'_> {
             .map_err(|_| LinkError::Rules("it announced a message of an invalid size"))
     }
 
-    /// A part of a long message.
+    /// Adds a fragment, and delivers the message if it is complete.
     pub(super) fn add(&mut self, channel: u32, fragment: &[u8]) -> Result<(), LinkError> {
         let added = self.messages.add(&channel, fragment);
         match added.map_err(|_| LinkError::Rules("it sent a message fragment of the wrong size"))? {

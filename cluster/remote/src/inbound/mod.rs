@@ -1,8 +1,10 @@
-//! A link that another node has dialed: messages come in, answers go out on the same connection.
+//! An inbound link, which another node has dialed. Messages arrive and replies leave on the same
+//! connection.
 //!
-//! The reader waits for nothing but the socket, with one exception: when more answers wait to be written than
-//! [`queue_bytes_max`](super::LinkConfig::queue_bytes_max) it stops reading, so that a caller that asks and does not read
-//! gets no further. That is safe because the reader at the other end waits for nothing at all.
+//! The reader waits only for the socket, with one exception. It stops reading while the queued
+//! replies exceed [`queue_bytes_max`](super::LinkConfig::queue_bytes_max), which blocks a peer that
+//! sends asks without reading the replies. This cannot deadlock, because the reader at the other
+//! end never stops reading.
 
 mod answering;
 mod channels;
@@ -51,7 +53,7 @@ pub(crate) struct LinkEnvironment<'h> {
     pub(crate) deliveries: &'h Arc<Mutex<Deliveries<Awaited>>>,
 }
 
-/// Serves a link until it ends, and says why it did. When this returns, nothing of the link is at work any more.
+/// Serves a link until it ends, and returns the reason. All tasks of the link have stopped by then.
 pub(crate) async fn serve(
     mut greeted: Greeted,
     environment: &LinkEnvironment<'_>,
@@ -97,19 +99,19 @@ struct InboundLink<'a> {
     answering: Arc<Answering>,
     exposures: &'a Exposures,
     config: &'a LinkConfig,
-    /// `None`: it was refused, and what comes for it is dropped.
+    /// A refused channel is `None`, and its messages are dropped.
     channels: Numbered<Option<Box<dyn Inbound>>>,
-    /// Long messages that are arriving, by channel.
+    /// Fragmented messages that are being reassembled, by channel.
     messages: LargeIn<u32, Option<OwnedContext>>,
     monitors: HashMap<u64, AbortHandle>,
     /// Forwarders and monitors.
     tasks: JoinSet<()>,
 }
 
-/// A reader that has read so much at once lets others run, in bytes.
+/// The reader yields after a single read of at least this many bytes.
 const TURN_BYTES: usize = 16 * 1024;
 
-/// As does one that has handled so many messages of what it has read, or so many frames.
+/// The reader also yields after handling this many buffered messages or frames.
 const TURN_MESSAGES: usize = 512;
 
 impl InboundLink<'_> {
@@ -119,12 +121,12 @@ impl InboundLink<'_> {
         mut decoder: Decoder,
     ) -> Result<std::convert::Infallible, LinkError> {
         let mut patience = Patience::new(self.config, Instant::now());
-        // What has come behind the handshake has been read as well.
+        // Bytes that arrived with the handshake count as a read.
         let mut has_read = Some(0);
         let mut has_whole = false;
         let mut alarm = Alarm::default();
         loop {
-            // As many as fit a mailbox of the usual size go to it directly, if its actor gets its turn in between.
+            // A batch of this size fits a typical mailbox, if the actor runs between batches.
             let is_more = wire::receive(self.answering.clone(), || {
                 let mut handled = 0;
                 while handled < TURN_MESSAGES {
@@ -157,7 +159,7 @@ impl InboundLink<'_> {
                 let now = Instant::now();
                 patience.heard(now, has_whole, decoder.has_part());
                 patience.check(now)?;
-                // Behind so much, those for whom it was get their turn before more is read.
+                // After a large read, let the receiving actors run before reading more.
                 if bytes >= TURN_BYTES {
                     yield_now().await;
                 }
@@ -179,7 +181,7 @@ impl InboundLink<'_> {
                 }
                 Some(ended) = self.tasks.join_next() => {
                     if ended.is_err_and(|error| error.is_panic()) {
-                        // Its channel would be stuck.
+                        // The channel of the panicked task would stall.
                         return Err(LinkError::Rules("a mailbox panicked"));
                     }
                 }

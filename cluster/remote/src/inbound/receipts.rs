@@ -1,4 +1,4 @@
-//! Messages that are to be acknowledged: which attempt is the first, and who is told what became of it.
+//! The receiving side of acknowledged messages: drops duplicates and sends acknowledgements.
 
 use std::sync::Weak;
 
@@ -15,7 +15,7 @@ use crate::{
     frame::{Frame, NoAnswer, WireDelivery},
 };
 
-/// Where an attempt at a delivery waits for its acknowledgement: on which link, and under which number.
+/// The link and reply number on which a delivery attempt is acknowledged.
 #[derive(Debug)]
 pub(crate) struct Awaited {
     answering: Weak<Answering>,
@@ -31,7 +31,7 @@ impl Awaited {
 }
 
 impl Answering {
-    /// An attempt at a delivery arrived. Returns the receipt for its message, if that is to be handed to the mailbox.
+    /// Records a delivery attempt. Returns a receipt if the message should enter the mailbox.
     pub(crate) fn receive(&self, attempt: WireDelivery, deadline: Instant) -> Option<Receipt> {
         let WireDelivery {
             boot,

@@ -1,4 +1,4 @@
-//! Monitors of other nodes: what they say of actors here.
+//! Reports the exits of local actors to monitors on other nodes.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::{
     frame::{Frame, WireExit},
 };
 
-/// The kind of an exit that stands for a name under which nothing is exposed.
+/// The exit kind for a name that is not exposed.
 pub(crate) const UNKNOWN_TARGET: &str = "unknown_target";
 
 impl InboundLink<'_> {
@@ -45,10 +45,10 @@ impl InboundLink<'_> {
     }
 }
 
-/// The longest text of an exit that travels, in bytes.
+/// The maximum length of an exit's description on the wire, in bytes.
 const EXIT_TEXT_BYTES_MAX: usize = 512;
 
-/// Passes on what a monitor says. While the link is behind, ends are merged in the monitor.
+/// Forwards a monitor's events. While the link's queue is full, the monitor merges exits.
 async fn watch(
     mut monitor: Monitor,
     number: u64,
@@ -83,7 +83,7 @@ async fn watch(
     }
 }
 
-/// What went wrong, without the word that its kind says already.
+/// Describes the failure, without repeating the kind of the exit.
 fn exit_text(reason: &ExitReason) -> String {
     let mut text = match reason {
         ExitReason::Failed(failure) | ExitReason::Escalated(failure) => format!("{failure:#}"),

@@ -1,4 +1,4 @@
-//! The state of a peer while somebody has its lock.
+//! The lock guard for the state of a peer.
 
 use std::{
     ops::{Deref, DerefMut},
@@ -8,9 +8,9 @@ use std::{
 use super::state::State;
 use crate::pipe::Signals;
 
-/// When this is dropped the lock is released, and then the link's writer is woken if it has something new to write.
+/// A guard whose drop releases the lock, and then wakes the link's writer if new data is queued.
 pub(super) struct Locked<'p> {
-    /// Until it is dropped.
+    /// Always `Some` until the guard is dropped.
     pub(super) state: Option<MutexGuard<'p, State>>,
     pub(super) signals: &'p Signals,
 }

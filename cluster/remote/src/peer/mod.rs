@@ -1,16 +1,20 @@
-//! One boot of another node, as its callers see it: channels, credit, asks in flight, monitors, and the link under them.
+//! The sending side's state for one boot of another node: its channels, credit, pending asks,
+//! monitors and link.
 //!
-//! # Rules
+//! # Invariants
 //!
-//! * A peer belongs to a node's name *and boot*. What is queued, asked or monitored here never reaches another boot.
-//! * One lock holds everything that has to change together: what is sent is queued, charged and entered among the asks in
-//!   flight in one step, and a link that is lost takes all of it away in one step. No foreign code runs under it: what is
-//!   to be woken, answered or dropped is collected in [`Aftermath`] and let go afterwards.
-//! * A message is queued only if its channel has credit and the link's queue has room; otherwise it waits in the channel's
-//!   line. Later senders wait behind earlier ones, so that the order of a channel is the order of sending. A channel
-//!   without credit delays no other channel.
-//! * There is a link only as long as somebody wants something: the first message, ask or monitor dials. When a link is
-//!   lost, everything that depended on it is told, and the next wish dials again, after a pause that grows with failures.
+//! * A peer belongs to a node's name *and boot*. Its messages, asks and monitors never reach
+//!   another boot.
+//! * One lock protects all state that must change together. Sending queues a message, charges its
+//!   credit and registers its asks atomically, and a lost link clears all of them atomically. No
+//!   user code runs under the lock. Wake-ups, ask failures and drops are collected in [`Aftermath`]
+//!   and run after the lock is released.
+//! * A message is queued for the link only if its channel has credit and the link's queue has
+//!   capacity. Otherwise it enters the channel's FIFO wait queue, so a channel keeps the order of
+//!   sending. A channel without credit delays no other channel.
+//! * Links are opened on demand, by the first message, ask or monitor. When a link is lost, all
+//!   operations that depend on it are notified. The next operation dials again, after a backoff
+//!   that grows with the number of failures.
 
 mod locked;
 mod places;
@@ -99,9 +103,9 @@ impl Peer {
         }
     }
 
-    // For references.
+    // Methods for references.
 
-    /// The same node on another lane; itself if the links have ended.
+    /// Returns the peer for the same node on another lane, or `self` if the links were dropped.
     pub(crate) fn on(self: &Arc<Self>, lane: Lane) -> Arc<Self> {
         match self.links.upgrade() {
             Some(links) if lane != self.lane => links.peer(&self.id, lane),
@@ -109,7 +113,7 @@ impl Peer {
         }
     }
 
-    /// The one target of this name and type.
+    /// Returns the unique target for this name and message type.
     pub(crate) fn target(self: &Arc<Self>, key: TargetKey) -> Arc<Target> {
         let mut state = self.locked();
         let slot = match state.slot_of_key(&key) {
@@ -128,7 +132,8 @@ impl Peer {
         target
     }
 
-    /// A number for a delivery, which no other of this boot has. Without links there are no deliveries, and any number will do.
+    /// Returns a delivery ID that is unique within this boot. If the links were dropped, nothing
+    /// can be delivered, so a dummy ID is returned.
     pub(crate) fn next_delivery(&self) -> DeliveryId {
         let nobody = DeliveryId {
             boot: BootUid(0),
@@ -138,37 +143,37 @@ impl Peer {
         links.map_or(nobody, |links| links.next_delivery())
     }
 
-    /// How long to wait after so many attempts in vain.
+    /// Returns the delay after this many failed attempts.
     pub(crate) fn pause(&self, attempts: u32) -> Duration {
         self.config.backoff(attempts)
     }
 
-    /// What an asker is told of a message that was not sent.
+    /// Returns the error for an ask whose message was not sent.
     pub(crate) fn ask_error(&self, unsent: Unsent) -> RemoteAskError {
         match unsent {
             Unsent::TooManyAsks => RemoteAskError::TooManyAsks {
                 asks_max: self.asks_max(),
             },
             Unsent::Full => AskError::Refused.into(),
-            // It was never sent, whatever became of the link.
+            // The request was never sent, regardless of how the link ended.
             Unsent::Disconnected => AskError::Disconnected.into(),
             Unsent::NodeDown => RemoteAskError::NodeDown,
             Unsent::ShutDown => RemoteAskError::ShutDown,
         }
     }
 
-    /// How long the encoding of a message may be, in bytes.
+    /// Returns the size limit of an encoded message in bytes.
     #[inline]
     pub(crate) fn payload_bytes_max(&self) -> usize {
         self.payload_bytes_max.load(Ordering::Relaxed)
     }
 
-    /// How many asks may be unanswered.
+    /// Returns the maximum number of pending asks.
     pub(crate) fn asks_max(&self) -> usize {
         self.config.asks_max
     }
 
-    /// The end of an ask that its asker does not wait for any more.
+    /// Removes an ask whose asker has stopped waiting.
     pub(crate) fn forget_ask(&self, number: u64) {
         let forgotten = self.locked().asks.remove(&number);
         if let Some(ask) = forgotten {
@@ -176,7 +181,8 @@ impl Peer {
         }
     }
 
-    /// Hears of the ends of an actor through `inbox`, until [`demonitor`](Self::demonitor) or until the link is lost.
+    /// Reports an actor's exits to `inbox`, until [`demonitor`](Self::demonitor) is called or the
+    /// link is lost.
     pub(crate) fn monitor(
         self: &Arc<Self>,
         target: &str,
@@ -213,13 +219,13 @@ impl Peer {
         links.spawn_dial(self.clone(), pause);
     }
 
-    // For the link.
+    // Methods for the link.
 
     pub(crate) fn stop_receiver(&self) -> StopReceiver {
         self.stop.subscribe()
     }
 
-    /// The link has come about.
+    /// Records that the link is established.
     pub(crate) fn opened(&self, message_bytes_max: usize) -> Result<(), LinkError> {
         let mut state = self.locked();
         let message_bytes_max = message_bytes_max.min(self.config.message_bytes_max);
@@ -239,7 +245,7 @@ impl Peer {
         Ok(())
     }
 
-    /// The writer has taken what was queued.
+    /// Serves waiting senders after the writer has taken the queued frames.
     pub(crate) fn has_room(&self) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
@@ -251,7 +257,7 @@ impl Peer {
         aftermath.settle();
     }
 
-    /// The link has ended, or has not come about.
+    /// Fails all pending operations after the link has ended or failed to connect.
     pub(crate) fn lost(&self, why: &LinkError) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
@@ -269,7 +275,7 @@ impl Peer {
         let messages = state.queue.end();
         state.queue = Queue::default();
         let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
-        // Under the lock, so that nobody can have told the next link to stop.
+        // Reset the signal under the lock, so that a stop request for the next link is not lost.
         self.stop.send_replace(None);
         drop(state);
         self.note_unsent(messages, why);
@@ -280,8 +286,8 @@ impl Peer {
         tracing::debug!(node = %self.id, %why, "a link was closed or failed to connect");
     }
 
-    /// No link ever again, because the boot is down or this node shuts down. In the second case what is queued may still
-    /// be written.
+    /// Ends the peer permanently, because its boot is down or this node is shutting down. On
+    /// shutdown, queued frames may still be written.
     pub(crate) fn end(&self, cause: Unsent) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
@@ -308,7 +314,8 @@ impl Peer {
         }
     }
 
-    /// Says what was queued and will not be written, and why: a link that never comes about is otherwise known by counters alone.
+    /// Counts and logs queued messages that will not be written. Without the log, only counters
+    /// would reveal a link that never connects.
     fn note_unsent(&self, messages: u64, why: &LinkError) {
         if messages > 0 {
             self.counters.add(LinkCount::MessagesUnsent, messages);
@@ -328,7 +335,7 @@ impl Peer {
         }
     }
 
-    /// Ends the link that there is, if there is one.
+    /// Closes the current link, if there is one.
     pub(crate) fn break_link(&self) {
         let state = self.locked();
         match state.phase {
@@ -339,7 +346,8 @@ impl Peer {
         }
     }
 
-    /// Membership says that the node cannot be reached. The link decides for itself whether it still works.
+    /// Notifies the monitors that membership cannot reach the node. The link relies on its own
+    /// timeouts.
     pub(crate) fn unreachable(&self) {
         let monitors: Vec<_> = self.locked().monitors.values().cloned().collect();
         for inbox in monitors {
@@ -347,20 +355,21 @@ impl Peer {
         }
     }
 
-    /// Membership says that it can be reached again.
+    /// Notifies the monitors that membership can reach the node again.
     pub(crate) fn reachable(&self) {
         for inbox in self.locked().monitors.values() {
             inbox.reachable();
         }
     }
 
-    /// A frame from the other side.
+    /// Handles a frame from the acceptor.
     pub(crate) fn handle(&self, frame: Frame<'_>) -> Result<(), LinkError> {
         match frame {
             Frame::Reply { number, payload } => self.answered(number, Ok(payload.to_vec()), None),
             Frame::ReplyBegin { number, bytes } => {
                 let mut state = self.locked();
-                // An answer that nobody waits for any more is put together all the same: its fragments come.
+                // Reassemble the reply even if its ask has ended, because the fragments still
+                // arrive.
                 let bytes_max = self.config.message_bytes_max;
                 let begun = state.answers.begin(number, bytes, bytes_max, ());
                 begun.map_err(|_| LinkError::Rules("it announced a reply of an invalid size"))?;
@@ -370,7 +379,7 @@ impl Peer {
                 let whole = added
                     .map_err(|_| LinkError::Rules("it sent a reply fragment of the wrong size"))?;
                 match whole {
-                    // Nobody waits for an answer that takes long to decode but the one who asked.
+                    // Decode a very large reply on a blocking thread, so that only its asker waits.
                     Some((answer, ())) if answer.len() >= LONG_BYTES => {
                         if let Some(ask) = self.take_ask(number) {
                             let (node, counters) = (self.id.clone(), self.counters.clone());
@@ -421,7 +430,8 @@ impl Peer {
                     ask.channel == channel && ask.sequence == sequence
                 });
                 if reason == Nack::Gone {
-                    // Another actor may have the name by now: the next message asks for it anew.
+                    // Another actor may have the name by now, so the next message reopens the
+                    // channel.
                     let mut aftermath = Aftermath::default();
                     let mut state = self.locked();
                     state.close_refused(channel, &self.config, &mut aftermath);
@@ -451,7 +461,7 @@ impl Peer {
                 let inbox = if exit.incarnation.is_some() {
                     state.monitors.get(&number).cloned()
                 } else {
-                    // It was the last word; the other side may forget the number.
+                    // This was the final event, so the other node can release the number.
                     state.queue.push(&Frame::Demonitor { number });
                     state.monitors.remove(&number)
                 };
@@ -515,7 +525,7 @@ impl Peer {
         }
     }
 
-    /// The ask of this number, unless it has ended.
+    /// Removes and returns a pending ask. If the ask has ended, its reply is counted as late.
     fn take_ask(&self, number: u64) -> Option<AskInFlight> {
         let ask = self.locked().asks.remove(&number);
         if ask.is_none() {
@@ -554,7 +564,8 @@ impl HasQueue for Peer {
     }
 }
 
-/// Tells an asker. The `Deserialize` of an answer is foreign code, and its panic must not end the link of others.
+/// Completes an ask. The reply's `Deserialize` is user code, and its panic must not close the
+/// shared link.
 fn settle(
     node: &NodeId,
     counters: &LinkCounters,

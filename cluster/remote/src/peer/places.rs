@@ -1,8 +1,8 @@
-//! Values under names that are never used twice, and that say where the value lies: finding one is an index and a comparison.
+//! A slab with generational keys, which are never reused. A lookup is an index and a comparison.
 
 use slab::Slab;
 
-/// Names one value of its [`Places`], and none after that was removed.
+/// The key of a value in [`Places`]. It matches nothing after that value is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Place {
     index: usize,
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_old_name_does_not_find_what_lies_in_its_place_now() {
+    fn stale_key_does_not_match_a_reused_slot() {
         let mut places = Places::new();
         let old = places.insert("old");
         assert_eq!(places.remove(old), Some("old"));

@@ -1,4 +1,4 @@
-//! What the one lock of a peer holds, and how it changes. No foreign code runs here, and nothing waits.
+//! The state under a peer's lock, and its transitions. Nothing here blocks or runs user code.
 
 use std::{
     collections::VecDeque,
@@ -36,21 +36,21 @@ const CHANNEL_LIVES: &str = "a channel lives as long as its target and as long a
 
 pub(super) struct State {
     pub(super) phase: Phase,
-    /// Of the link that is, or of the one that will be.
+    /// The send queue of the current link, or of the next one.
     pub(super) queue: Queue,
-    /// Attempts in a row that failed, or links that did not live long.
+    /// The number of consecutive failed dials or short-lived links.
     pub(super) failures: u32,
-    /// Each message looks for one.
+    /// The channels, in a slab because every message looks one up.
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
     /// Open channels without a reference, in the order in which they lost it.
     idle: VecDeque<ChannelId>,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
     pub(super) next_channel_number: u32,
-    /// Channels that have senders waiting and credit left, and wait for room.
+    /// Channels with waiting senders that have credit but need queue capacity.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
     pub(super) asks: Numbered<AskInFlight>,
-    /// Long answers that are arriving.
+    /// Fragmented replies that are being reassembled.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
     /// When an undecodable message was last logged.
@@ -63,30 +63,32 @@ pub(super) enum Phase {
     Open {
         since: Instant,
     },
-    /// For ever.
+    /// The peer has permanently ended.
     Ended(Unsent),
 }
 
-/// Names a channel of one peer, over all links.
+/// Identifies a channel of one peer. It stays the same across links.
 pub(crate) type ChannelId = Place;
 
-/// The way to one remote actor. It stays open for a while after its last reference has gone, so that references can be
-/// made for a single message; and when it is closed, none is opened for the same actor before the other side has said
-/// that everything is with the mailbox. Otherwise the second could overtake the first, and would come with credit of its
-/// own.
+/// The sending side of a channel to one remote actor.
+///
+/// It stays open for a while after its last reference is dropped, so that a reference for a single
+/// message is cheap. After it is closed, no new channel to the same actor is opened until the
+/// receiver confirms that all messages have reached the mailbox. Otherwise the new channel could
+/// overtake the old one, and would bring additional credit.
 pub(super) struct Channel {
     pub(super) key: TargetKey,
     pub(super) target: Weak<Target>,
-    /// On the present link, if it was opened there.
+    /// The number of the channel on the current link, if it is open there.
     pub(super) number: Option<u32>,
-    /// It was closed, and the other side has not said yet that it is done.
+    /// Whether `Close` was queued and `Closed` has not arrived yet.
     is_closing: bool,
     pub(super) credit: SendCredit,
-    /// Messages since it was opened.
+    /// The number of messages sent since the channel was opened.
     pub(super) sent: u64,
     pub(super) line: VecDeque<Waiting>,
     pub(super) is_waiting_for_room: bool,
-    /// A long message is on its way; what comes after it waits until it has gone.
+    /// Whether a fragmented message is being written. Later messages wait for it.
     is_sending_large: bool,
 }
 
@@ -96,7 +98,7 @@ pub(super) struct AskInFlight {
     pub(super) sequence: u64,
 }
 
-/// What is to be done when the lock has been released.
+/// Deferred actions that run after the lock is released.
 #[derive(Default)]
 pub(super) struct Aftermath {
     pub(super) wakers: Vec<Waker>,
@@ -148,13 +150,13 @@ impl State {
         self.slot_of_key.get(key).copied()
     }
 
-    /// A channel has references again.
+    /// Attaches a target to a channel, which is then no longer idle.
     pub(super) fn attach(&mut self, slot: ChannelId, target: &Arc<Target>) {
         self.channel(slot).target = Arc::downgrade(target);
         self.idle.retain(|&idle| idle != slot);
     }
 
-    /// The references of a channel have gone, unless it has got others in the meantime.
+    /// Marks a channel as unreferenced, unless another target was attached in the meantime.
     pub(super) fn detach(&mut self, slot: ChannelId, target: *const Target) {
         let Some(channel) = self.channels.get(slot) else {
             return;
@@ -174,7 +176,7 @@ impl State {
         }
     }
 
-    /// One whose last message is still being written stays.
+    /// Closes the longest-idle channel that is not still writing a fragmented message.
     fn close_longest_idle(&mut self) {
         let is_quiet = |slot: &ChannelId| {
             let channel = self.channels.get(*slot);
@@ -196,15 +198,16 @@ impl State {
         }
     }
 
-    /// The other side is done with a channel that was closed.
+    /// Handles the receiver's confirmation that a channel is closed.
     pub(super) fn closed(&mut self, number: u32, config: &LinkConfig, aftermath: &mut Aftermath) {
-        // One that was refused is forgotten already.
+        // A refused channel has already been removed.
         if let Some(slot) = self.slot_of_number.remove(&number) {
             self.reset_channel(slot, config, aftermath);
         }
     }
 
-    /// A channel is not open any more: those who wait open it again, and nobody keeps it.
+    /// Resets a channel that is no longer open. Waiting senders reopen it, and it is removed if it
+    /// has no references.
     fn reset_channel(&mut self, slot: ChannelId, config: &LinkConfig, aftermath: &mut Aftermath) {
         let channel = self.channel(slot);
         channel.number = None;
@@ -226,7 +229,8 @@ impl State {
         }
     }
 
-    /// Whether a message of so many bytes may be queued. Long ones do not take the room of short ones, nor the other way round.
+    /// Returns whether the queue has capacity for a message of this size. Fragmented and
+    /// unfragmented messages have separate limits.
     pub(super) fn has_room(&self, bytes: usize, config: &LinkConfig) -> bool {
         if bytes > FRAGMENT_BYTES {
             self.queue.large_bytes() < config.queue_bytes_max
@@ -257,8 +261,9 @@ impl State {
         }
     }
 
-    /// Sends a short message without replies or context if nothing at all stands in its way: [`can_send`](Self::can_send) and
-    /// [`send`](Self::send) at a fraction of their price. False: they have to look.
+    /// Sends a small message without replies or context if it need not wait. This is a fast path
+    /// for [`can_send`](Self::can_send) and [`send`](Self::send), which the caller must use if it
+    /// returns `false`.
     #[inline]
     pub(super) fn send_short(
         &mut self,
@@ -269,7 +274,7 @@ impl State {
         let Some(channel) = self.channels.get_mut(slot) else {
             return false;
         };
-        // Where a channel has a number there is a link, or one is being dialed.
+        // If a channel has a number, a link is open or being dialed.
         let Some(number) = channel.number else {
             return false;
         };
@@ -350,7 +355,8 @@ impl State {
         }
     }
 
-    /// Somebody waits on this channel: if that is for room, room will serve it.
+    /// Records that a channel has waiting senders. If it lacks only queue capacity, it is added to
+    /// `waiting_for_room`.
     pub(super) fn note_waiting(&mut self, slot: ChannelId) {
         let channel = self.channel(slot);
         if channel.can_take() && !channel.is_waiting_for_room {
@@ -359,7 +365,7 @@ impl State {
         }
     }
 
-    /// Sends the first of a channel's line, if there is one and it has credit.
+    /// Sends the first waiting message of a channel, if there is one and the channel has credit.
     pub(super) fn serve_one(&mut self, slot: ChannelId, aftermath: &mut Aftermath) -> bool {
         let Some(channel) = self.channels.get_mut(slot) else {
             return false;
@@ -375,7 +381,7 @@ impl State {
         true
     }
 
-    /// One channel has credit again.
+    /// Sends a channel's waiting messages while there is credit and queue capacity.
     pub(super) fn serve_channel(
         &mut self,
         slot: ChannelId,
@@ -396,13 +402,13 @@ impl State {
         }
     }
 
-    /// The link has room again: one message of each channel in turn.
+    /// Sends waiting messages round-robin across channels while the queue has capacity.
     pub(super) fn serve_those_who_wait_for_room(
         &mut self,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
     ) {
-        // Channels that were looked at in vain since one was served.
+        // The number of channels that were skipped since a message was last sent.
         let mut in_vain = 0;
         while in_vain < self.waiting_for_room.len() {
             let Some(slot) = self.waiting_for_room.pop_front() else {
@@ -423,21 +429,22 @@ impl State {
         }
     }
 
-    /// Whether there is room for the first in a channel's line. True if nobody is there.
+    /// Returns whether the queue has capacity for a channel's first waiting message, or `true` if
+    /// no message is waiting.
     fn has_room_for_first(&self, slot: ChannelId, config: &LinkConfig) -> bool {
         let channel = self.channels.get(slot);
         let first = channel.and_then(|channel| channel.line.front());
         first.is_none_or(|waiting| self.has_room(waiting.outgoing.payload.len(), config))
     }
 
-    /// The last fragment of a channel's long message has gone.
+    /// Resumes a channel after the writer has taken the last fragment of its large message.
     pub(super) fn has_sent_large(
         &mut self,
         number: u32,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
     ) {
-        // One that was refused is forgotten already.
+        // A refused channel has already been removed.
         let Some(&slot) = self.slot_of_number.get(&number) else {
             return;
         };
@@ -445,7 +452,8 @@ impl State {
         self.serve_channel(slot, config, aftermath);
     }
 
-    /// A channel was refused: the next message opens another one. Returns how many messages went to nowhere.
+    /// Closes a refused channel, so that the next message opens a new one. Returns the number of
+    /// messages that were sent on it.
     pub(super) fn close_refused(
         &mut self,
         number: u32,
@@ -466,7 +474,7 @@ impl State {
         nacked
     }
 
-    /// Takes away everything that depended on the link.
+    /// Clears all state that depended on the link, and returns the monitors to notify.
     pub(super) fn clear(
         &mut self,
         cause: Unsent,

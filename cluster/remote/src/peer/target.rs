@@ -1,4 +1,4 @@
-//! One remote actor, as its references see it: a channel of its peer.
+//! The handle through which references send to one remote actor, on a channel of its peer.
 
 use std::{fmt, sync::Arc};
 
@@ -36,10 +36,11 @@ impl Target {
         self.peer.on(lane).target(self.key.clone())
     }
 
-    /// Sends a short message without replies or context, if nothing at all stands in its way.
+    /// Sends a small message without replies or context if it need not wait. Returns whether it
+    /// did.
     pub(crate) fn send_short(&self, message: &[u8]) -> bool {
         let peer = &*self.peer;
-        // Not by way of `Locked`, whose drop is a good part of this.
+        // Lock directly, because the drop of `Locked` would be a large share of this fast path.
         let mut state = peer.state.locked();
         let is_sent = state.send_short(self.slot, message, &peer.config);
         let has_news = state.queue.take_news();
@@ -50,7 +51,7 @@ impl Target {
         is_sent
     }
 
-    /// Sends if that is possible at once.
+    /// Sends a message if it need not wait.
     pub(crate) fn try_send(&self, outgoing: Outgoing) -> Result<(), (Unsent, Outgoing)> {
         let peer = &self.peer;
         let mut state = peer.locked();
@@ -62,7 +63,7 @@ impl Target {
         Ok(())
     }
 
-    /// Sends, or waits in the channel's line. `None`: it was sent.
+    /// Sends a message and returns `None`, or adds it to the wait queue and returns its ticket.
     pub(crate) fn send(
         &self,
         outgoing: Outgoing,
@@ -90,7 +91,7 @@ impl Target {
         Ok(ticket)
     }
 
-    /// Gives up a place in the line. False: it is not there any more.
+    /// Removes a message from the wait queue. Returns `false` if it has already left the queue.
     pub(crate) fn cancel(&self, ticket: &Arc<Ticket>) -> bool {
         let mut state = self.peer.locked();
         let line = &mut state.channel(self.slot).line;

@@ -1,7 +1,9 @@
-//! What a node needs to speak TLS: the authority of its cluster, its own certificate, and its private key.
+//! The TLS credentials of a node: its cluster's certificate authority (CA), its certificate, and
+//! its private key.
 //!
-//! There is no public key infrastructure of the web in it: only certificates of the cluster's own authority count, and a certificate speaks for
-//! the one node that its URI names. Revocation is not checked: let certificates be short-lived, or change the authority.
+//! The Web PKI is not used. Only certificates from the cluster's CA are trusted, and each is valid
+//! for the one node that its URI names. Revocation is not checked, so use short-lived certificates
+//! or replace the CA.
 
 mod error;
 mod reload;
@@ -161,7 +163,8 @@ impl Credentials {
             roots.add(certificate).map_err(CredentialsError::Tls)?;
         }
         let roots = Arc::new(roots);
-        // As the others will, when they are called and when they call: a node that they refuse would be a member that nobody can speak with.
+        // Verify the certificate as peers will, as both a server and a client. Otherwise the node
+        // could join the cluster while all its links are refused.
         let called = AnyNodeOfTheCluster::new(roots.clone(), provider.clone());
         let calling = WebPkiClientVerifier::builder_with_provider(roots, provider.clone())
             .build()
@@ -193,8 +196,8 @@ impl Credentials {
         self.current.locked().clone()
     }
 
-    /// Returns when the certificate has become valid, as the time since the Unix epoch, or `None` if
-    /// that is unknown.
+    /// Returns when the certificate has become valid, as the time since the Unix epoch, or `None`
+    /// if that is unknown.
     #[must_use]
     pub fn starts_at(&self) -> Option<Duration> {
         self.current().starts_at
@@ -207,7 +210,8 @@ impl Credentials {
         self.current().ends_at
     }
 
-    /// The same of the certificate that another node has shown last, on a link of these credentials. `None`: there was no link yet.
+    /// Returns the expiry time of the certificate that `node` last presented on a link with these
+    /// credentials, or `None` if there was no such link.
     #[doc(hidden)]
     #[must_use]
     pub fn end_of_node(&self, node: &str) -> Option<Duration> {
@@ -246,7 +250,7 @@ fn own_first(
             return Ok(key);
         }
     }
-    // What is no certificate of a node belongs to no key either.
+    // If the certificate names no node, report that instead of the key mismatch.
     Identity::of_certificate(first).map_err(CredentialsError::Identity)?;
     let wrong = wrong.unwrap_or(InconsistentKeys::KeyMismatch.into());
     Err(CredentialsError::Tls(wrong))
@@ -279,7 +283,7 @@ fn server_config(
         .with_client_cert_verifier(verifier)
         .with_single_cert(chain, key)
         .map_err(CredentialsError::Tls)?;
-    // A link lives long, so that resuming one saves nothing, and the tickets would only be more to keep secret.
+    // Links are long-lived, so resumption saves nothing, and tickets would be additional secrets.
     config.send_tls13_tickets = 0;
     Ok(config)
 }

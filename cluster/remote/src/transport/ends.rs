@@ -1,9 +1,10 @@
-//! When certificates end: that of this node, and those that others have shown.
+//! The expiry times of this node's certificate, and of those that other nodes have presented.
 //!
-//! A certificate is worth as much as the way from it to the authority, so what counts is the first end on that way. The authority itself has none:
-//! nobody looks at the dates of what is trusted anyway.
+//! A certificate is valid only as long as its chain to the CA, so the earliest expiry in the chain
+//! counts. The CA itself is excluded, because the dates of a trust anchor are not checked.
 //!
-//! Certificates of others are kept as they came. Who asks when they end has the work, and a link has not.
+//! The certificates of other nodes are stored as received. Their expiry is computed on demand, so
+//! that establishing a link does not pay for it.
 
 use std::{
     collections::BTreeMap,
@@ -20,18 +21,18 @@ use treewarden_base::{clock, sync::MutexExt};
 
 use super::{identity::Identity, tls::AnyNodeOfTheCluster};
 
-/// The end of all times that a certificate can name.
+/// A time after every date that a certificate can contain.
 const YEAR_10000: Duration = Duration::from_secs(253_402_300_800);
 
-/// Of so many other nodes certificates are kept.
+/// The maximum number of other nodes whose certificates are stored.
 const NODES_MAX: usize = 4096;
 
 type Chain = Vec<CertificateDer<'static>>;
 
-/// See the [module](self).
+/// Computes the expiry times of certificate chains. See the [module](self).
 pub(super) struct Ends {
     verifier: AnyNodeOfTheCluster,
-    /// What each node of this cluster has shown last.
+    /// The chain that each node of this cluster last presented.
     shown: Mutex<BTreeMap<String, Chain>>,
     cluster: String,
 }
@@ -45,12 +46,13 @@ impl Ends {
         }
     }
 
-    /// When a certificate is worth nothing any more, which stands before those that link it to the authority. `None`: it does not say.
+    /// Returns when a chain expires, or `None` if that is unknown. The node's certificate comes
+    /// first, followed by the intermediates.
     pub(super) fn of(&self, chain: &[CertificateDer<'_>]) -> Option<Duration> {
         let (own, between) = chain.split_first()?;
         let mut ends: Vec<_> = chain.iter().filter_map(end_of).collect();
         ends.sort_unstable();
-        // There may be others on the way that nobody needs.
+        // The list may contain certificates that verification does not need.
         ends.into_iter().find(|end| {
             let behind = UnixTime::since_unix_epoch(*end + Duration::from_secs(1));
             let judged = self.verifier.verify(own, between, behind);
@@ -58,7 +60,7 @@ impl Ends {
         })
     }
 
-    /// Another node has proven itself with these.
+    /// Stores the chain with which another node has authenticated.
     pub(super) fn note(&self, identity: &Identity, chain: &[CertificateDer<'_>]) {
         if identity.cluster != self.cluster {
             return;
@@ -75,7 +77,7 @@ impl Ends {
         self.shown.locked().clone_from(&previous.shown.locked());
     }
 
-    /// The same for what this node has shown last.
+    /// Returns the expiry time of the chain that `node` last presented.
     pub(super) fn of_node(&self, node: &str) -> Option<Duration> {
         let chain = self.shown.locked().get(node).cloned()?;
         self.of(&chain)
@@ -88,7 +90,7 @@ impl fmt::Debug for Ends {
     }
 }
 
-/// When a certificate ends by itself, as time since 1970, whoever has issued it.
+/// Returns when a single certificate expires, as the time since 1970, regardless of its issuer.
 pub fn end_of(certificate: &CertificateDer<'_>) -> Option<Duration> {
     ended_at(&refusal_at(certificate, YEAR_10000)?)
 }
@@ -112,7 +114,7 @@ fn refusal_at(certificate: &CertificateDer<'_>, time: Duration) -> Option<Error>
         .err()
 }
 
-/// When a certificate ended, from the refusal of it.
+/// Extracts the expiry time from a verification error.
 fn ended_at(error: &Error) -> Option<Duration> {
     match error {
         Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. }) => {
@@ -122,12 +124,12 @@ fn ended_at(error: &Error) -> Option<Duration> {
     }
 }
 
-/// The time of day by which certificates are judged.
+/// Returns the wall-clock time against which certificates are verified.
 pub(super) fn now() -> UnixTime {
     UnixTime::since_unix_epoch(clock::wall_clock())
 }
 
-/// The same for TLS.
+/// Provides the same wall-clock time to rustls.
 #[derive(Debug)]
 pub(super) struct WallClock;
 

@@ -1,8 +1,8 @@
-//! [`GatedLinks`]: links behind a [`Gate`], for drills.
+//! [`GatedLinks`]: links behind a [`Gate`], for fault injection.
 //!
-//! While this node is cut off from an address, everything stands still on the links that it has dialed to there: what was sent does not arrive,
-//! and nobody is told. If the way there is slow, each write is held up. What is not like a network: a link that ends while it is cut is seen to be
-//! closed by the other side.
+//! While this node is cut off from an address, its outgoing links to that address stall without an
+//! error. If the route is slow, each write is delayed. Unlike in a real partition, the peer notices
+//! when a link is closed during the cut.
 
 use std::{
     future::poll_fn,
@@ -83,7 +83,7 @@ impl<T: Transport> Transport for GatedLinks<T> {
     }
 }
 
-/// What comes over a link behind a gate.
+/// The reading half of a gated link.
 struct GatedReader<S> {
     addr: SocketAddr,
     gate: Gate,
@@ -101,7 +101,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for GatedReader<S> {
     }
 }
 
-/// What goes over a link behind a gate.
+/// The writing half of a gated link.
 struct GatedWriter<S> {
     addr: SocketAddr,
     gate: Gate,
@@ -109,13 +109,13 @@ struct GatedWriter<S> {
     pause: Pause,
 }
 
-/// What a slow way costs before the next write.
+/// The delay before the next write on a slow route.
 #[derive(Default)]
 struct Pause {
     waits: Option<Pin<Box<Sleep>>>,
-    /// The write may go on: it has waited.
+    /// Whether the delay has elapsed.
     is_over: bool,
-    /// How long the last write keeps the way busy.
+    /// The transmission time of the previous write.
     busy: Duration,
 }
 
@@ -170,7 +170,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for GatedWriter<S> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // A link that ends is not held up.
+        // The gate does not delay a shutdown.
         Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }
@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_slow_way_holds_up_each_write_until_it_is_fast_again() {
+    async fn impairment_delays_writes_until_it_is_removed() {
         let addr = SocketAddr::from(([127, 0, 0, 1], 7946));
         let (gate, (near, mut far)) = (Gate::new(), tokio::io::duplex(1 << 20));
         let mut link = GatedWriter {
@@ -203,7 +203,7 @@ mod tests {
             ..Impairment::default()
         };
         gate.impair(addr, Direction::Out, slow);
-        // Ten writes of 100 bytes, each 100 ms after the one before, and 50 ms later.
+        // Ten writes of 100 bytes, each with 100 ms of transmission time and 50 ms of delay.
         link.write_all(&[0; 1000]).await.unwrap();
         let took = begun.elapsed().as_millis();
         assert!((1350..=1500).contains(&took), "{took} ms");

@@ -1,7 +1,8 @@
-//! Which node a certificate speaks for: a URI among its subject alternative names, `treewarden://CLUSTER/NODE`.
+//! The node identity in a certificate: the URI `treewarden://CLUSTER/NODE` among its subject
+//! alternative names.
 //!
-//! A URI, and not a DNS name, because a node is not a host: it keeps its name when it moves, and several live on one machine. (SPIFFE names
-//! workloads in the same way.)
+//! It is a URI instead of a DNS name, because a node is not a host. A node keeps its name when it
+//! moves, and several nodes can run on one machine. SPIFFE names workloads in the same way.
 
 use std::fmt;
 
@@ -104,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_identity_is_a_uri_and_a_uri_an_identity() {
+    fn identity_round_trips_through_its_uri() {
         let identity = Identity::new("prod", "orders-1").unwrap();
         assert_eq!(identity.uri(), "treewarden://prod/orders-1");
         assert_eq!(Identity::from_uri(&identity.uri()), Some(identity));
@@ -120,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_cannot_stand_in_a_uri_is_refused() {
+    fn name_that_is_invalid_in_a_uri_is_rejected() {
         for name in ["", "a/b", "a b", "\u{e4}", &"n".repeat(65)] {
             assert!(Identity::new("prod", name).is_err(), "{name:?}");
             assert!(Identity::new(name, "node").is_err(), "{name:?}");

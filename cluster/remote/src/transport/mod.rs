@@ -7,12 +7,12 @@
 //! A transport has no timeouts of its own; its caller applies them.
 
 mod credentials;
-// What it says of one certificate is for the `treewarden` command. No part of the interface.
+// Public only so that the `treewarden` command can read a certificate's expiry time.
 #[doc(hidden)]
 pub mod ends;
 mod gated;
 mod identity;
-// Its functions are for the `treewarden` command. No part of the interface.
+// Public only for the `treewarden` command.
 #[doc(hidden)]
 pub mod pem;
 mod tcp;

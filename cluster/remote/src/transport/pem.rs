@@ -1,7 +1,8 @@
-//! PEM as it comes: blocks one after the other, with or without line ends between them, and whatever other tools write around them.
+//! A lenient PEM parser. It accepts blocks with or without line breaks between them, and any text
+//! that other tools write around them.
 //!
-//! Blocks are found here; what is in them is decoded by the library that TLS uses. A damaged block is an error with its line, so that no
-//! part of a file is passed over in silence.
+//! This module finds the blocks, and `rustls_pki_types` decodes their content. A damaged block is
+//! an error with a line number, so that no part of a file is silently skipped.
 
 use rustls_pki_types::{
     CertificateDer, PrivateKeyDer,
@@ -15,22 +16,22 @@ const DASHES: &str = "-----";
 /// Longer than the labels that tools write, and shorter than any key in base64.
 const LABEL_BYTES_MAX: usize = 60;
 
-/// All certificates, in their order.
+/// Returns all certificates in order.
 ///
 /// # Errors
 ///
-/// That there are none, or what is wrong with the file.
+/// Fails if there are no certificates, or if the text is damaged.
 pub fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, PemProblem> {
     let (blocks, end) = blocks(pem);
     end?;
     some(&blocks)
 }
 
-/// All private keys, in their order. What follows them does not matter.
+/// Returns all private keys in order. Damage after a valid key is ignored.
 ///
 /// # Errors
 ///
-/// That there are none, or what is wrong with the file.
+/// Fails if there is no usable key, and reports damage or an encrypted key as the cause.
 pub fn private_keys(pem: &[u8]) -> Result<Vec<PrivateKeyDer<'static>>, PemProblem> {
     let (blocks, end) = blocks(pem);
     some(&blocks).or_else(|missing| {
@@ -58,12 +59,12 @@ fn some<T: PemObject>(blocks: &[Block]) -> Result<Vec<T>, PemProblem> {
 /// One block of a text.
 #[derive(Debug, PartialEq)]
 struct Block {
-    /// Where it begins, from 1.
+    /// The first line of the block, starting at 1.
     line: usize,
-    /// What it says that it is.
+    /// The label in the `BEGIN` line.
     label: String,
     is_encrypted: bool,
-    /// `None` if it is encrypted, or of a kind that TLS has no use for.
+    /// `None` if the block is encrypted, or of a type that TLS does not use.
     decoded: Option<(SectionKind, Vec<u8>)>,
 }
 
@@ -89,9 +90,9 @@ fn blocks(pem: &[u8]) -> (Vec<Block>, Result<(), PemProblem>) {
     }
 }
 
-/// Says what a text without blocks is instead, where that can be seen.
+/// Diagnoses a text without blocks as binary data or a malformed `BEGIN` line, if possible.
 fn no_blocks(bytes: &[u8], text: &str) -> Result<(), PemProblem> {
-    // A sequence whose length takes more than a byte, as all certificates and keys are.
+    // DER certificates and keys start with a SEQUENCE tag and a multi-byte length.
     if matches!(bytes, [0x30, length, ..] if *length >= 0x80) {
         return Err(PemProblem::Binary);
     }
@@ -103,9 +104,9 @@ fn no_blocks(bytes: &[u8], text: &str) -> Result<(), PemProblem> {
 
 struct Cursor<'t> {
     text: &'t str,
-    /// Up to where it has been read, in bytes.
+    /// The read position in bytes.
     at: usize,
-    /// The line there, from 1.
+    /// The line of the read position, starting at 1.
     line: usize,
 }
 
@@ -120,7 +121,7 @@ impl<'t> Cursor<'t> {
     fn next_block(&mut self) -> Result<Option<Block>, PemProblem> {
         while let Some(before) = self.text[self.at..].find(BEGIN) {
             let passed = self.advance(before);
-            // Comments may speak of such a line.
+            // Skip a marker that does not start its line, because a comment may mention one.
             let mut line = passed.chars().rev().take_while(|c| !"\r\n".contains(*c));
             if line.all(is_blank) {
                 return self.block().map(Some);
@@ -130,7 +131,7 @@ impl<'t> Cursor<'t> {
         Ok(None)
     }
 
-    /// The block that begins here.
+    /// Parses the block at the read position.
     fn block(&mut self) -> Result<Block, PemProblem> {
         let line = self.line;
         let label = match self.text[self.at + BEGIN.len()..].split_once(DASHES) {
@@ -152,7 +153,7 @@ impl<'t> Cursor<'t> {
             return Err(unfinished());
         }
         self.advance(end.len());
-        // The second is how older keys say it, in a line that base64 cannot have.
+        // Legacy keys mark encryption in a header line, which cannot be valid base64.
         let is_encrypted = label.starts_with("ENCRYPTED") || body.contains(",ENCRYPTED");
         Ok(Block {
             line,
@@ -170,14 +171,14 @@ fn is_blank(c: char) -> bool {
     c.is_whitespace() || c == '\u{feff}'
 }
 
-/// What is in a block whose first line has this number.
+/// Decodes the body of the block that starts in `line`.
 fn decode(
     label: &str,
     body: &str,
     line: usize,
 ) -> Result<Option<(SectionKind, Vec<u8>)>, PemProblem> {
     let label = match label.trim() {
-        // An older name of the same.
+        // A legacy label for the same content.
         "X509 CERTIFICATE" => "CERTIFICATE",
         label => label,
     };
@@ -276,7 +277,7 @@ mod tests {
     const KEY: &str = "-----BEGIN PRIVATE KEY-----\nCQoL\n-----END PRIVATE KEY-----\n";
 
     #[test]
-    fn every_block_is_found_whatever_stands_between_them_and_however_lines_end() {
+    fn blocks_are_found_with_any_separators_and_line_endings() {
         let expected = [
             CertificateDer::from(vec![0, 1, 2, 3, 4, 5]),
             CertificateDer::from(vec![6, 7, 8]),
@@ -310,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_with_its_line() {
+    fn damage_is_reported_with_its_line() {
         let after = |text: &str| [ONE, text].concat().into_bytes();
         let labels = |labels: &[&str]| labels.iter().map(|label| (*label).to_owned()).collect();
         for (pem, expected) in [
@@ -373,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn an_encrypted_key_is_said_to_be_one_and_spoils_no_certificate_beside_it() {
+    fn encrypted_key_is_reported_and_certificates_still_parse() {
         let older = "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nCQoL\n-----END RSA PRIVATE KEY-----\n";
         for key in [
             KEY.replace("PRIVATE", "ENCRYPTED PRIVATE"),

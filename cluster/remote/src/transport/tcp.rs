@@ -1,4 +1,5 @@
-//! TCP in the clear: whoever is on the way reads along. So it stays on loopback.
+//! The plaintext TCP transport. It is restricted to loopback, because its traffic can be read in
+//! transit.
 
 use std::{io, net::SocketAddr};
 
@@ -87,7 +88,7 @@ impl Arriving for Plain {
     }
 
     fn turn_away(self: Box<Self>, goodbye: &[u8]) {
-        // A fresh connection has room for so little; if it has not, the caller sees it closed.
+        // A new socket has buffer space for this. If not, the dialer just sees it closed.
         let _ = self.stream.try_write(goodbye);
     }
 }

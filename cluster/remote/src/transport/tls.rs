@@ -1,7 +1,9 @@
-//! TCP under mutual TLS 1.3: each end shows a certificate of the cluster's authority, or there is no connection.
+//! The TCP transport with mutual TLS 1.3. Both ends must present a certificate from the cluster's
+//! CA.
 //!
-//! Whether the certificate names the node that was wanted is looked at after the TLS handshake, before the first byte of a link, in the same
-//! way on both ends: nodes have names of their own, not host names, so the usual check of the host name has nothing to check.
+//! Both ends check the node name in the certificate after the TLS handshake, before the link
+//! carries any message. Node names are not host names, so the usual host name verification does not
+//! apply.
 
 use std::{
     io,
@@ -39,7 +41,7 @@ use super::{
 /// Label of the exporter of RFC 9266.
 const EXPORTER_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 
-/// What the client says that it wants to speak with, where TLS insists on a host name. Nobody looks at it.
+/// A placeholder for the server name that a TLS client must provide. It is never checked.
 const SERVER_NAME: &str = "node.treewarden.invalid";
 
 /// A TCP transport with mutual TLS.
@@ -112,7 +114,7 @@ impl Transport for Tls {
     }
 }
 
-/// Somebody who has shown no certificate yet.
+/// An incoming connection before its TLS handshake.
 struct Unproven {
     stream: TcpStream,
     acceptor: TlsAcceptor,
@@ -134,11 +136,12 @@ impl Arriving for Unproven {
     }
 
     fn turn_away(self: Box<Self>, _goodbye: &[u8]) {
-        // Nothing can be said before the handshake; the caller sees the connection closed.
+        // Nothing can be sent before the TLS handshake, so the dialer sees the connection closed.
     }
 }
 
-/// How much is read from the socket at once, in bytes. TLS itself would read 4 KiB at a time, a quarter of a record.
+/// How much is read from the socket at once, in bytes. TLS itself would read 4 KiB at a time, a
+/// quarter of a record.
 const READ_AHEAD_BYTES: usize = 64 * 1024;
 
 type ReadAhead = BufReader<TcpStream>;
@@ -147,7 +150,7 @@ fn read_ahead(stream: TcpStream) -> ReadAhead {
     BufReader::with_capacity(READ_AHEAD_BYTES, stream)
 }
 
-/// Reads all records that are there, and not one at a time.
+/// A reader that returns all available TLS records in one read.
 struct Records<R>(R);
 
 impl<R: AsyncRead + Unpin> AsyncRead for Records<R> {
@@ -163,7 +166,7 @@ impl<R: AsyncRead + Unpin> AsyncRead for Records<R> {
             let (has_read, has_more) = (so_far > before, buf.filled().len() > so_far);
             match polled {
                 Poll::Ready(Ok(())) if has_more && buf.remaining() > 0 => {}
-                // The end, or an error, will be there the next time as well.
+                // An end of stream or an error is reported again by the next read.
                 _ if has_read => return Poll::Ready(Ok(())),
                 polled => return polled,
             }
@@ -200,23 +203,24 @@ fn connection(stream: TlsStream<ReadAhead>, ends: &Ends) -> io::Result<Connectio
     })
 }
 
-/// Whose certificate a connection failed for.
+/// The side whose certificate made a connection fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Blame {
-    /// The other side's is missing, foreign, expired or for no node; or it does not speak TLS at all.
+    /// The peer's certificate is missing, expired, from another CA or names no node, or the peer
+    /// does not use TLS.
     Them,
-    /// The other side says so of ours.
+    /// The peer has rejected this node's certificate.
     Us,
 }
 
-/// Whether, and for whose certificate, a connection failed.
+/// Returns the side whose certificate caused `error`, or `None` if the cause was something else.
 pub(crate) fn blames(error: &io::Error) -> Option<Blame> {
     let inner = error.get_ref()?;
     if inner.is::<IdentityError>() {
         return Some(Blame::Them);
     }
     match inner.downcast_ref::<rustls::Error>()? {
-        // What was said was changed on its way, or said again: that is nobody's certificate.
+        // A modified or replayed record is not a certificate problem.
         rustls::Error::DecryptError
         | rustls::Error::AlertReceived(rustls::AlertDescription::BadRecordMac) => None,
         rustls::Error::AlertReceived(_) => Some(Blame::Us),
@@ -224,7 +228,8 @@ pub(crate) fn blames(error: &io::Error) -> Option<Blame> {
     }
 }
 
-/// Checks that a certificate comes from the authority of the cluster, and nothing else. For which node it speaks is looked at later.
+/// Verifies only that a certificate was issued by the cluster's CA. The link handshake checks the
+/// node name.
 #[derive(Clone, Debug)]
 pub(super) struct AnyNodeOfTheCluster {
     roots: Arc<RootCertStore>,

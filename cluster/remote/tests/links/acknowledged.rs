@@ -39,7 +39,7 @@ async fn a_delivery_ends_when_the_handler_has_returned_ok() {
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![7]));
 }
 
-/// Fails as often as it has to.
+/// Fails `failures_left` times, and then succeeds.
 struct Flaky {
     failures_left: Arc<AtomicU32>,
     handled: Arc<AtomicU32>,
@@ -61,7 +61,7 @@ impl Actor for Flaky {
 }
 
 #[tokio::test]
-async fn it_is_sent_again_when_the_handler_fails_and_while_nobody_has_the_name() {
+async fn delivery_retries_after_handler_failure_and_unknown_name() {
     let world = World::default();
     let (a, b) = (
         Node::start(&world, "a").await,
@@ -89,7 +89,7 @@ async fn it_is_sent_again_when_the_handler_fails_and_while_nobody_has_the_name()
 }
 
 #[tokio::test]
-async fn a_message_whose_link_is_cut_while_it_is_handled_is_acknowledged_and_not_handled_again() {
+async fn delivery_is_handled_once_when_its_link_is_cut() {
     let world = World::default();
     let (a, b) = (
         Node::start(&world, "a").await,
@@ -116,9 +116,9 @@ async fn a_message_whose_link_is_cut_while_it_is_handled_is_acknowledged_and_not
     assert_eq!(soon(recorder.ask(Msg::Noted)).await, Ok(vec![7]));
 }
 
-/// As a process does that was taken for dead: see `Event::Rejoined`.
+/// A process that was declared down rejoins in this way. See `Event::Rejoined`.
 #[tokio::test]
-async fn a_message_whose_sender_goes_on_as_another_boot_is_acknowledged_and_not_handled_again() {
+async fn delivery_is_handled_once_when_its_sender_rejoins() {
     let world = World::default();
     let (a, b) = (
         Node::start(&world, "a").await,
@@ -151,7 +151,7 @@ async fn a_message_whose_sender_goes_on_as_another_boot_is_acknowledged_and_not_
 }
 
 #[tokio::test]
-async fn each_of_many_deliveries_over_a_link_that_is_cut_again_and_again_is_handled_once() {
+async fn deliveries_over_a_flapping_link_are_handled_once() {
     const MESSAGES: u64 = 500;
     let world = World::default();
     let (a, b) = (
@@ -178,7 +178,7 @@ async fn each_of_many_deliveries_over_a_link_that_is_cut_again_and_again_is_hand
         }
     };
     let all = async {
-        // Until most is done, so that the rest has a chance on a slow machine.
+        // Stop cutting when most deliveries are done, so that the rest finish on a slow machine.
         while delivering.len() > MESSAGES as usize / 10 {
             delivering.join_next().await.unwrap().unwrap().unwrap();
         }
@@ -198,7 +198,7 @@ async fn each_of_many_deliveries_over_a_link_that_is_cut_again_and_again_is_hand
 }
 
 #[tokio::test]
-async fn a_delivery_that_ends_otherwise_says_whether_it_may_have_been_handled() {
+async fn failed_delivery_reports_whether_a_retry_is_safe() {
     let (a, b, r) = pair().await;
     let nobody = a.remote(&b, "nobody");
     let mut patience = Duration::from_millis(100);
@@ -208,7 +208,7 @@ async fn a_delivery_that_ends_otherwise_says_whether_it_may_have_been_handled() 
                 assert!(error.is_safe_to_retry(), "{error}");
                 break;
             }
-            // On a busy machine the time is over before the last attempt is answered.
+            // On a busy machine, the timeout can expire before the last attempt has a response.
             Err(_) => patience *= 2,
             Ok(()) => panic!("there is nobody"),
         }

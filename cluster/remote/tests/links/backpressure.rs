@@ -12,7 +12,7 @@ use treewarden_runtime::{AskError, Mailbox, SpawnOptions};
 
 use super::support::*;
 
-/// A node whose mailboxes hold 4 messages, and whose windows are the smallest.
+/// Starts two nodes with the smallest window. The actor "slow" has a mailbox of 4 messages.
 async fn slow_pair() -> (Node, Node, Arc<Semaphore>) {
     let world = World::default();
     let config = LinkConfig {
@@ -51,8 +51,8 @@ async fn a_slow_actor_makes_its_senders_wait_and_takes_bounded_memory() {
         accepted += 1;
         assert!(accepted < 1000, "nothing holds the sender back");
     }
-    // At most one in the handler, four in the mailbox, and one window on the way or in the backlog; at least the window,
-    // however slow the machine is.
+    // The maximum is one message in the handler, four in the mailbox, and one window in transit or
+    // in the backlog. The minimum is one window, however slow the machine is.
     let window = u64::from(Window::INITIAL.messages);
     assert!((window..=window + 5).contains(&accepted), "{accepted}");
     assert!(matches!(
@@ -84,7 +84,7 @@ async fn many_senders_of_a_slow_actor_share_one_window_and_the_rest_wait() {
     }
     let window = u64::from(Window::INITIAL.messages);
     until(|| accepted.load(Ordering::SeqCst) >= window).await;
-    // Whoever asks a neighbour so often over the same link has given everybody time to go on.
+    // These round trips over the same link give all senders time to make progress.
     let quick = a.remote(&b, "quick");
     for _ in 0..200 {
         assert_eq!(soon(quick.ask(Msg::Noted)).await, Ok(vec![]));
@@ -100,7 +100,7 @@ async fn many_senders_of_a_slow_actor_share_one_window_and_the_rest_wait() {
 }
 
 #[tokio::test]
-async fn references_that_are_made_for_one_message_each_share_credit_and_order() {
+async fn short_lived_references_share_credit_and_order() {
     let (a, b, gate) = slow_pair().await;
     let mut sent = Vec::new();
     for number in 0..1000 {
@@ -116,7 +116,7 @@ async fn references_that_are_made_for_one_message_each_share_credit_and_order() 
 }
 
 #[tokio::test]
-async fn channels_beyond_those_that_are_kept_are_closed_and_opened_again_in_order() {
+async fn evicted_idle_channels_reopen_without_reordering() {
     const NAMES: u64 = 1200;
     let (a, b, _) = slow_pair().await;
     let actor = b.expose("0", Recorder::default());
@@ -127,7 +127,7 @@ async fn channels_beyond_those_that_are_kept_are_closed_and_opened_again_in_orde
         let r = a.remote(&b, &(number % NAMES).to_string());
         soon(r.tell(Msg::Note(number))).await.unwrap();
     }
-    // An ask on each channel is behind all that was told there.
+    // An ask is ordered after all earlier tells on its channel.
     for name in 0..NAMES {
         let r = a.remote(&b, &name.to_string());
         soon(r.ask(|reply| Msg::Echo(String::new(), reply)))
@@ -143,7 +143,7 @@ async fn channels_beyond_those_that_are_kept_are_closed_and_opened_again_in_orde
 }
 
 #[tokio::test]
-async fn large_messages_are_held_back_by_their_bytes() {
+async fn large_messages_are_limited_by_byte_credit() {
     let (a, b, _gate) = slow_pair().await;
     let slow = a.remote(&b, "slow");
     let mut accepted = 0;
@@ -157,7 +157,7 @@ async fn large_messages_are_held_back_by_their_bytes() {
         accepted += 1;
         assert!(accepted < 1000, "nothing holds the sender back");
     }
-    // At most five with the actor; 64 KiB and one message on the way or in the backlog.
+    // The actor holds at most five, and 64 KiB plus one message are in transit or in the backlog.
     assert!((4..=4 + 5).contains(&accepted), "{accepted}");
 }
 
@@ -182,7 +182,7 @@ async fn a_slow_actor_does_not_delay_its_neighbours() {
 }
 
 #[tokio::test]
-async fn a_sender_that_gives_up_gets_its_message_back_and_keeps_nobody_waiting() {
+async fn cancelled_tell_returns_its_message_and_leaves_the_queue() {
     let (a, b, gate) = slow_pair().await;
     let slow = a.remote(&b, "slow");
     let mut sent = 0;
@@ -202,7 +202,7 @@ async fn a_sender_that_gives_up_gets_its_message_back_and_keeps_nobody_waiting()
 }
 
 #[tokio::test]
-async fn the_queue_of_a_link_is_bounded_while_there_is_no_link() {
+async fn send_queue_is_bounded_before_the_link_connects() {
     let world = World::default();
     let config = LinkConfig {
         queue_bytes_max: 10_000,
@@ -230,7 +230,7 @@ async fn the_queue_of_a_link_is_bounded_while_there_is_no_link() {
 }
 
 #[tokio::test]
-async fn more_asks_than_are_allowed_are_refused() {
+async fn asks_above_the_limit_are_rejected() {
     let world = World::default();
     let config = LinkConfig {
         asks_max: 2,
@@ -246,7 +246,7 @@ async fn more_asks_than_are_allowed_are_refused() {
     let r = a.remote(&b, "r");
     let mut first = r.ask(Msg::Hold).into_future();
     let mut second = r.ask(Msg::Hold).into_future();
-    // Polled once, so that both are on their way.
+    // Poll both asks once, so that they are sent.
     tokio::select! {
         biased;
         _ = &mut first => panic!("it is held"),

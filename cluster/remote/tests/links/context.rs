@@ -6,7 +6,7 @@ use treewarden_runtime::{Actor, Context, Criticality, Failure, MessageContext, R
 
 use super::support::*;
 
-/// Answers an echo with what travelled with it.
+/// Replies to an echo with a description of the message's context.
 struct Describes;
 
 impl Actor for Describes {

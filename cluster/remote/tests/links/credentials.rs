@@ -1,4 +1,5 @@
-//! Certificates and keys as authorities, editors and other tools leave them: the same credentials, or a complaint that says what to do.
+//! Tests that certificates and keys in the formats of common tools either load or fail with an
+//! error that names the remedy.
 
 use rcgen::{
     BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose as Usage, IsCa, Issuer, KeyPair,
@@ -6,7 +7,7 @@ use rcgen::{
 };
 use treewarden_remote::transport::{Credentials, CredentialsError};
 
-/// An authority and what it issues.
+/// A certificate authority (CA).
 struct Authority {
     pem: String,
     issuer: Issuer<'static, KeyPair>,
@@ -36,7 +37,7 @@ impl Authority {
         Self { pem, issuer }
     }
 
-    /// One that this one vouches for.
+    /// Creates an intermediate CA that is signed by this one.
     fn below(&self, name: &str) -> Self {
         self.below_with(name, authority_params())
     }
@@ -82,7 +83,7 @@ fn complaint(outcome: Result<Credentials, CredentialsError>) -> String {
 }
 
 #[test]
-fn a_certificate_has_to_be_for_calling_and_for_being_called() {
+fn certificate_must_allow_client_and_server_auth() {
     let authority = Authority::new();
     for (usages, lacks) in [
         (vec![], None),
@@ -117,7 +118,7 @@ fn a_certificate_has_to_be_for_calling_and_for_being_called() {
 }
 
 #[test]
-fn the_certificate_of_the_node_is_the_one_that_belongs_to_the_key_in_whichever_order_they_come() {
+fn node_certificate_is_matched_to_its_key_in_any_order() {
     let root = Authority::new();
     let between = root.below("between");
     let (node, other) = (between.issue(|_| {}), between.issue(|_| {}));
@@ -141,9 +142,9 @@ fn the_certificate_of_the_node_is_the_one_that_belongs_to_the_key_in_whichever_o
 }
 
 #[test]
-fn several_authorities_are_trusted_while_one_is_exchanged_for_another() {
+fn several_cas_are_trusted_during_a_rotation() {
     let (old, new) = (Authority::new(), Authority::new());
-    // Joined by an editor that leaves out the last line end.
+    // Join the files without a line break, as some editors do.
     let both = [old.pem.trim_end(), &new.pem].concat();
     for authority in [&old, &new] {
         let issued = authority.issue(|_| {});
@@ -152,7 +153,7 @@ fn several_authorities_are_trusted_while_one_is_exchanged_for_another() {
 }
 
 #[test]
-fn what_others_would_refuse_is_said_with_its_reason_and_what_to_do() {
+fn invalid_credentials_report_the_cause_and_remedy() {
     let (ours, theirs) = (Authority::new(), Authority::new());
     let expired = ours.issue(|params| params.not_after = date_time_ymd(2020, 1, 1));
     let future = ours.issue(|params| params.not_before = date_time_ymd(4000, 1, 1));
@@ -192,7 +193,7 @@ fn what_others_would_refuse_is_said_with_its_reason_and_what_to_do() {
 }
 
 #[test]
-fn a_private_key_is_taken_in_each_form_of_pem_and_an_encrypted_one_is_named() {
+fn all_pem_key_formats_load_and_encrypted_keys_are_reported() {
     let authority = Authority::new();
     for (same, forms) in [
         (
@@ -228,7 +229,7 @@ fn a_private_key_is_taken_in_each_form_of_pem_and_an_encrypted_one_is_named() {
 }
 
 #[test]
-fn credentials_say_when_their_certificate_ends() {
+fn credentials_report_their_expiry_time() {
     let authority = Authority::new();
     let issued = authority.issue(|params| params.not_after = date_time_ymd(2100, 1, 1));
     let ends_at = authority.credentials(&issued).unwrap().ends_at();
@@ -236,7 +237,7 @@ fn credentials_say_when_their_certificate_ends() {
 }
 
 #[test]
-fn a_certificate_ends_with_the_first_on_its_way_to_the_authority_whose_own_dates_do_not_matter() {
+fn expiry_is_the_earliest_in_the_chain_excluding_the_root() {
     let until = |year| {
         let mut params = authority_params();
         params.not_after = date_time_ymd(year, 1, 1);

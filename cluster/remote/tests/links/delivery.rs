@@ -54,7 +54,7 @@ async fn ten_thousand_messages_arrive_once_and_in_the_order_of_sending() {
     let (_a, _b, r) = pair().await;
     let again = r.clone();
     for number in 0..10_000 {
-        // Two references to the same actor are one sender's same channel.
+        // Both references use the same channel.
         let r = if number % 2 == 0 { &r } else { &again };
         soon(r.tell(Msg::Note(number))).await.unwrap();
     }
@@ -65,7 +65,7 @@ async fn ten_thousand_messages_arrive_once_and_in_the_order_of_sending() {
 }
 
 #[tokio::test]
-async fn senders_that_do_not_wait_keep_their_order_too() {
+async fn try_tell_keeps_the_order_of_messages() {
     let (_a, _b, r) = pair().await;
     let mut sent = Vec::new();
     for number in 0..2000 {
@@ -83,7 +83,7 @@ async fn senders_that_do_not_wait_keep_their_order_too() {
 }
 
 #[tokio::test]
-async fn a_reply_that_is_dropped_is_no_reply() {
+async fn dropped_reply_fails_the_ask_with_no_reply() {
     let (_a, _b, r) = pair().await;
     assert_eq!(
         soon(r.ask(Msg::Forget)).await,
@@ -92,7 +92,7 @@ async fn a_reply_that_is_dropped_is_no_reply() {
 }
 
 #[tokio::test]
-async fn a_crash_in_the_handler_is_told_to_its_asker() {
+async fn handler_crash_is_reported_to_the_asker() {
     let (_a, _b, r) = pair().await;
     assert_eq!(
         soon(r.ask(Msg::Crash)).await,
@@ -105,7 +105,7 @@ async fn an_ask_ends_at_its_deadline() {
     let (a, _b, r) = pair().await;
     let ask = r.ask(Msg::Hold).timeout(Duration::from_millis(30));
     assert_eq!(soon(ask).await, Err(AskError::Timeout.into()));
-    // The actor still holds the reply, and its end answers: too late.
+    // The actor still holds the reply. Stopping it drops the reply, which arrives late.
     soon(r.tell(Msg::Stop)).await.unwrap();
     until(|| a.count(LinkCount::RepliesLate) == 1).await;
 }
@@ -122,13 +122,13 @@ async fn a_request_whose_deadline_passes_in_the_remote_mailbox_is_not_handled() 
         },
     );
     let slow = a.remote(&b, "slow");
-    // There is a link, and the handler is busy.
+    // Establish the link, and keep the handler busy.
     assert_eq!(soon(slow.ask(Msg::Noted)).await, Ok(vec![]));
     actor.tell(Msg::Note(1)).await.unwrap();
     until(|| actor.queue_depth() == 0).await;
     let ask = slow.ask(Msg::Hold).timeout(Duration::from_millis(20));
     assert_eq!(soon(ask).await, Err(AskError::Timeout.into()));
-    // It has less than 20 ms to live from when it arrives, and more than that passes.
+    // The request has less than 20 ms left when it arrives, so wait longer than that.
     until(|| actor.queue_depth() == 1).await;
     tokio::time::sleep(Duration::from_millis(40)).await;
     gate.add_permits(1);
@@ -148,13 +148,13 @@ async fn an_unknown_name_is_an_error_for_asks_and_counted_for_tells() {
     );
     until(|| a.count(LinkCount::MessagesNacked) == 2).await;
     until(|| b.count(LinkCount::MessagesMisdirected) == 2).await;
-    // The link lives.
+    // The link is still open.
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     assert_eq!(b.count(LinkCount::LinksAccepted), 1);
 }
 
 #[tokio::test]
-async fn a_name_that_is_exposed_later_is_found_by_a_reference_that_failed_before() {
+async fn existing_reference_reaches_a_name_exposed_later() {
     let (a, b, _) = pair().await;
     let later = a.remote(&b, "later");
     assert!(soon(later.ask(Msg::Noted)).await.is_err());
@@ -162,7 +162,7 @@ async fn a_name_that_is_exposed_later_is_found_by_a_reference_that_failed_before
     assert_eq!(soon(later.ask(Msg::Noted)).await, Ok(vec![]));
 }
 
-/// The same name as another type has, and a later version of it.
+/// Defines a message type with the given wire name and version.
 macro_rules! other_message {
     ($type:ident, $name:literal, $version:literal) => {
         #[derive(Debug, Serialize, Deserialize)]
@@ -197,10 +197,10 @@ async fn a_message_of_another_type_or_version_is_an_error_at_the_sender() {
 }
 
 #[tokio::test]
-async fn a_message_that_cannot_be_decoded_is_an_error_at_the_sender_and_the_link_lives() {
+async fn undecodable_message_fails_without_closing_the_link() {
     let (a, b, r) = pair().await;
     let impostor = a.links.remote::<Impostor>(&b.id, "r");
-    // As the other type this is the variant with the number 99, which there is not.
+    // The receiver reads this as variant 99 of `Msg`, which does not exist.
     assert_eq!(
         soon(impostor.ask(|reply| Impostor(99, reply))).await,
         Err(RemoteAskError::Undecodable)
@@ -210,7 +210,7 @@ async fn a_message_that_cannot_be_decoded_is_an_error_at_the_sender_and_the_link
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
 }
 
-/// As the other type the variant with this number, and a number.
+/// Decodes as the `Msg` variant with the given index, containing a number.
 #[derive(Serialize, Deserialize)]
 struct Forged(u8, u64);
 
@@ -220,10 +220,10 @@ impl RemoteMessage for Forged {
 }
 
 #[tokio::test]
-async fn messages_around_some_that_cannot_be_decoded_arrive_in_order() {
+async fn undecodable_messages_do_not_disturb_the_order() {
     let (a, b, r) = pair().await;
     let forger = a.links.remote::<Forged>(&b.id, "r");
-    // Several are on their way at once, and share frames.
+    // Several messages are in flight at once, so they share frames.
     for n in 0..1000 {
         let variant = if n % 10 == 3 { 99 } else { 0 };
         soon(forger.tell(Forged(variant, n))).await.unwrap();
@@ -236,7 +236,7 @@ async fn messages_around_some_that_cannot_be_decoded_arrive_in_order() {
 }
 
 #[tokio::test]
-async fn an_oversized_message_is_handed_back_and_never_leaves() {
+async fn oversized_message_is_returned_to_its_sender() {
     let world = World::default();
     let a = Node::start(&world, "a").await;
     let small = Spec {
@@ -249,7 +249,7 @@ async fn an_oversized_message_is_handed_back_and_never_leaves() {
     let b = Node::start_with(&world, id("b", 1), small).await;
     b.expose("r", Recorder::default());
     let r = a.remote(&b, "r");
-    // The link tells how long a message its other end takes.
+    // Establish the link, so that the sender learns the receiver's size limit.
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     match soon(r.tell(Msg::Blob(vec![0; 9000]))).await {
         Err(RemoteTellError::TooLarge {
@@ -269,7 +269,7 @@ async fn an_oversized_message_is_handed_back_and_never_leaves() {
 }
 
 #[tokio::test]
-async fn an_answer_that_is_too_long_is_an_error_and_the_link_lives() {
+async fn oversized_reply_fails_without_closing_the_link() {
     let world = World::default();
     let small = Spec {
         config: LinkConfig {
@@ -292,7 +292,7 @@ async fn an_answer_that_is_too_long_is_an_error_and_the_link_lives() {
 }
 
 #[tokio::test]
-async fn a_mailbox_that_refuses_is_an_error_for_asks_and_counted_for_tells() {
+async fn mailbox_rejection_fails_asks_and_is_counted_for_tells() {
     let (a, b, _) = pair().await;
     let gate = Arc::new(tokio::sync::Semaphore::new(0));
     let recorder = Recorder {
@@ -303,7 +303,7 @@ async fn a_mailbox_that_refuses_is_an_error_for_asks_and_counted_for_tells() {
     let actor = b.system.spawn_with(options, recorder).unwrap();
     b.links.expose("refuses", &actor).unwrap();
     let refuses = a.remote(&b, "refuses");
-    // One lies in the handler, one in the mailbox.
+    // One message is in the handler, and one is in the mailbox.
     soon(refuses.tell(Msg::Note(1))).await.unwrap();
     until(|| actor.queue_depth() == 0).await;
     soon(refuses.tell(Msg::Note(2))).await.unwrap();
@@ -318,12 +318,12 @@ async fn a_mailbox_that_refuses_is_an_error_for_asks_and_counted_for_tells() {
 }
 
 #[tokio::test]
-async fn an_actor_that_is_gone_is_dead_to_asks() {
+async fn ask_to_a_stopped_actor_fails_as_safe_to_retry() {
     let (_a, _b, r) = pair().await;
     soon(r.tell(Msg::Stop)).await.unwrap();
     let asked = soon(async {
         loop {
-            // The name is taken back when the address is gone; before that, the address itself says so.
+            // The ask fails with `Dead` until the name is removed, and with `NotOpened` afterwards.
             match r.ask(Msg::Noted).await {
                 Err(error) if error.is_safe_to_retry() => return error,
                 Err(_) | Ok(_) => {}
@@ -364,7 +364,7 @@ async fn a_restart_under_its_host_keeps_a_remote_reference_valid() {
     assert_eq!(crash, Err(AskError::CrashedWhileHandling.into()));
     while !matches!(soon(life.recv()).await, Some(Life::Exited { .. })) {}
     host.mark(treewarden_runtime::AddressState::Restarting);
-    // What is sent between two incarnations waits for the next one.
+    // A message that is sent between two incarnations waits for the next one.
     soon(hosted.tell(Msg::Note(2))).await.unwrap();
     host.start();
     assert_eq!(soon(hosted.ask(Msg::Noted)).await, Ok(vec![2]));
@@ -427,7 +427,7 @@ async fn a_name_belongs_to_one_actor_until_it_is_gone() {
 }
 
 #[tokio::test]
-async fn a_name_that_passes_to_another_actor_is_found_by_references_that_are_there_already() {
+async fn existing_reference_follows_a_name_to_a_new_actor() {
     let (a, b, _) = pair().await;
     let first = b.expose("s", Recorder::default());
     let s = a.remote(&b, "s");
@@ -437,7 +437,7 @@ async fn a_name_that_passes_to_another_actor_is_found_by_references_that_are_the
     b.expose("s", Recorder::default());
     let noted = soon(async {
         loop {
-            // The first to come finds that the old one is gone.
+            // The first ask discovers that the previous actor is gone.
             if let Ok(noted) = s.ask(Msg::Noted).await {
                 return noted;
             }

@@ -9,7 +9,7 @@ use treewarden_runtime::AskError;
 
 use super::support::*;
 
-/// Lets `caller` ask a node of the default kind, and expects a refusal that both sides count.
+/// Asks a default node from a node with the spec `caller`, and expects both to count a refusal.
 async fn check(caller: Spec, why: Refusal, refused_by_the_dialer: bool) {
     let world = World::default();
     let a = Node::start_with(&world, id("a", 1), caller).await;
@@ -43,7 +43,7 @@ async fn a_node_with_another_key_is_refused() {
         secret: 2,
         ..Spec::default()
     };
-    // The acceptor proves first, so it is the dialer who finds out.
+    // The acceptor sends its proof first, so the dialer detects the mismatch.
     check(other, Refusal::WrongKey, true).await;
 }
 
@@ -63,7 +63,7 @@ async fn a_node_that_was_declared_down_is_refused_until_it_has_a_new_boot() {
     );
 }
 
-/// A stranger at the door of `node`.
+/// An unauthenticated raw connection to a node.
 pub(crate) struct Stranger(pub(crate) TcpStream, Decoder);
 
 impl Stranger {
@@ -113,7 +113,7 @@ pub(crate) fn hello(to: &Node) -> Hello<'_> {
 }
 
 #[tokio::test]
-async fn a_stranger_gets_no_further_than_the_handshake() {
+async fn invalid_handshakes_are_refused_with_their_reason() {
     let world = World::default();
     let impatient = Spec {
         config: LinkConfig {

@@ -1,4 +1,5 @@
-//! Who does not mean well: refused or cut off, with a reason that is counted, in bounded time.
+//! Tests that a hostile peer is refused or disconnected in bounded time, and that the reason is
+//! counted.
 
 use std::{
     sync::{Arc, Mutex},
@@ -29,7 +30,8 @@ fn bytes_of(frame: &Frame<'_>) -> Vec<u8> {
     bytes
 }
 
-/// A wire to a node that remembers what the dialer says, and on which somebody else can say something as well, in both directions.
+/// A TCP proxy in front of a node. It records the dialer's bytes, and can inject bytes in both
+/// directions.
 struct Tap {
     said: Arc<Mutex<Vec<u8>>>,
     others: broadcast::Sender<Vec<u8>>,
@@ -79,7 +81,7 @@ impl Tap {
                                 Ok(read) if read > 0 => bytes[..read].to_vec(),
                                 _ => return,
                             },
-                            // Nothing: the wire is cut.
+                            // An empty injection cuts the connection.
                             Ok(other) = others.recv() => match other.is_empty() {
                                 true => return,
                                 false => {
@@ -110,7 +112,7 @@ impl Tap {
     }
 }
 
-/// What was noted, asked until there is a link.
+/// Retries an ask until the link is back, and returns the recorded notes.
 async fn works_again(r: &RemoteRef<Msg>) -> Vec<u64> {
     soon(async {
         loop {
@@ -131,21 +133,21 @@ fn announce(channel: u32, bytes: u32) -> Vec<u8> {
     })
 }
 
-/// What a stranger does at the door.
+/// The behavior of an unauthenticated client.
 enum Act {
-    /// Says this, and waits.
+    /// Sends these bytes and waits.
     Say(Vec<u8>),
-    /// Says this a byte at a time, for ever.
+    /// Sends these bytes one at a time, in an endless loop.
     Trickle(Vec<u8>),
-    /// Says this and hangs up.
+    /// Sends these bytes and disconnects.
     HangUp(Vec<u8>),
-    /// Says hello, and this to whoever answers.
+    /// Sends a `Hello`, followed by these bytes.
     Answer(Vec<u8>),
-    /// Says hello, and the answer back.
+    /// Sends a `Hello`, and reflects the acceptor's proof.
     Reflect,
 }
 
-/// What is counted of it.
+/// The counter that a behavior increments.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Counted {
     Refused(Refusal),
@@ -161,14 +163,14 @@ fn counted(node: &Node) -> Vec<(Counted, u64)> {
     refusals.into_iter().chain([lost]).collect()
 }
 
-/// Acts, and reads until the other side closes. Returns how much it was sent.
+/// Performs `act`, and reads until the node closes the connection. Returns the bytes received.
 async fn act(node: &Node, act: Act) -> usize {
     let mut stranger = Stranger::at(node).await;
     match act {
         Act::Say(bytes) => stranger.0.write_all(&bytes).await.unwrap(),
         Act::Trickle(bytes) => {
             for byte in bytes.iter().cycle() {
-                // It is closed some time.
+                // The node eventually closes the connection.
                 if stranger.0.write_all(&[*byte]).await.is_err() {
                     break;
                 }
@@ -193,13 +195,13 @@ async fn act(node: &Node, act: Act) -> usize {
         }
     }
     let mut all = Vec::new();
-    // A reset is an end as well.
+    // A reset also counts as a close.
     let _ = stranger.0.read_to_end(&mut all).await;
     all.len()
 }
 
 #[tokio::test]
-async fn what_a_stranger_does_is_refused_or_ends_and_is_counted_once() {
+async fn each_hostile_handshake_fails_and_is_counted_once() {
     let world = World::default();
     let impatient = Spec {
         config: LinkConfig {
@@ -341,12 +343,12 @@ async fn what_a_stranger_does_is_refused_or_ends_and_is_counted_once() {
         );
     }
     assert_eq!(b.count(LinkCount::LinksAccepted), 1);
-    // The link that there was has noticed nothing, and nothing was handled twice.
+    // The existing link is unaffected, and no message was handled twice.
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1]));
 }
 
 #[tokio::test]
-async fn what_is_no_frame_or_has_no_place_ends_the_link_is_counted_and_the_next_message_dials_again()
+async fn protocol_violation_closes_the_link_and_is_counted()
  {
     let world = World::default();
     let a = Node::start(&world, "a").await;
@@ -354,7 +356,7 @@ async fn what_is_no_frame_or_has_no_place_ends_the_link_is_counted_and_the_next_
     b.expose("r", Recorder::default());
     let tap = Tap::on(&b).await;
     let r = a.remote(&b, "r");
-    /// What is said, given the channel that is open on the link.
+    /// Builds the bytes to inject, given the number of the open channel.
     type Says = fn(u32) -> Vec<u8>;
     let table: [(&str, Says); 12] = [
         ("a frame that is too long", |_| {
@@ -425,7 +427,7 @@ fn who_waits_for_no_frame() -> Spec {
     Spec {
         config: LinkConfig {
             frame_timeout: Duration::from_millis(300),
-            // No byte comes so late.
+            // Rule out the silence timeout.
             silence_max: Duration::from_secs(600),
             ..Spec::default().config
         },
@@ -433,17 +435,17 @@ fn who_waits_for_no_frame() -> Spec {
     }
 }
 
-/// Says it byte by byte, in real time: what is looked at is a socket.
+/// Injects the bytes one at a time. It uses real time, because the test runs on real sockets.
 async fn trickle(to: &broadcast::Sender<Vec<u8>>, bytes: Vec<u8>) {
     for byte in bytes {
-        // Nobody listens once the link is closed.
+        // There is no receiver once the link is closed.
         let _ = to.send(vec![byte]);
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 
 #[tokio::test]
-async fn a_member_that_trickles_a_frame_is_cut_off_when_its_time_is_over_and_is_counted() {
+async fn trickled_message_times_out_and_is_counted() {
     let world = World::default();
     let a = Node::start(&world, "a").await;
     let b = Node::start_with(&world, id("b", 1), who_waits_for_no_frame()).await;
@@ -466,7 +468,7 @@ async fn a_member_that_trickles_a_frame_is_cut_off_when_its_time_is_over_and_is_
 }
 
 #[tokio::test]
-async fn a_member_that_trickles_an_answer_is_hung_up_on_when_its_time_is_over_and_is_counted() {
+async fn trickled_reply_times_out_and_is_counted() {
     let world = World::default();
     let a = Node::start_with(&world, id("a", 1), who_waits_for_no_frame()).await;
     let b = Node::start(&world, "b").await;
@@ -480,7 +482,7 @@ async fn a_member_that_trickles_an_answer_is_hung_up_on_when_its_time_is_over_an
     });
     tokio::select! {
         biased;
-        // It is on its way before the first byte of that frame.
+        // The ask is sent before the first byte of the trickled frame.
         held = r.ask(Msg::Hold) => {
             assert_eq!(held, Err(AskError::Disconnected.into()), "who waits on that link is told");
         }
@@ -496,12 +498,12 @@ async fn a_member_that_trickles_an_answer_is_hung_up_on_when_its_time_is_over_an
 }
 
 #[tokio::test]
-async fn a_listener_that_trickles_its_half_of_the_handshake_is_given_up_in_time_and_counted() {
+async fn trickled_welcome_times_out_and_is_counted() {
     let world = World::default();
     let impatient = Spec {
         config: LinkConfig {
             connect_timeout: Duration::from_millis(400),
-            // Nobody dials again while this looks.
+            // Prevent a second dial during the test.
             backoff_min: Duration::from_secs(600),
             backoff_max: Duration::from_secs(600),
             ..Spec::default().config
@@ -518,11 +520,11 @@ async fn a_listener_that_trickles_its_half_of_the_handshake_is_given_up_in_time_
         let (mut reader, mut writer) = stream.into_split();
         tokio::spawn(async move {
             let mut all = Vec::new();
-            // A reset is an end as well.
+            // A reset also counts as a close.
             let _ = reader.read_to_end(&mut all).await;
             let _ = dialer_hung_up.send(());
         });
-        // A frame of the handshake that never ends.
+        // Trickle a handshake frame that is not completed in time.
         let begun = [&1000_u32.to_le_bytes()[..], &[1, 1]].concat();
         for byte in begun.into_iter().chain(std::iter::repeat(0)) {
             if writer.write_all(&[byte]).await.is_err() {
@@ -541,7 +543,7 @@ async fn a_listener_that_trickles_its_half_of_the_handshake_is_given_up_in_time_
 }
 
 #[tokio::test]
-async fn under_tls_what_was_said_on_the_way_once_is_not_heard_twice() {
+async fn replayed_tls_record_is_not_handled_twice() {
     let (world, authority) = (World::default(), Authority::generate("test", 1).unwrap());
     let spec = |name| Spec {
         credentials: Some(credentials_of(&authority, "test", name)),

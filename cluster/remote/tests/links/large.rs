@@ -7,7 +7,7 @@ use super::support::*;
 const MIB: usize = 1024 * 1024;
 
 #[tokio::test]
-async fn long_messages_and_answers_arrive_whole_and_in_their_place() {
+async fn large_messages_and_replies_arrive_intact_and_in_order() {
     let (_a, _b, r) = pair().await;
     soon(r.tell(Msg::Note(1))).await.unwrap();
     let sending = [
@@ -28,7 +28,7 @@ async fn long_messages_and_answers_arrive_whole_and_in_their_place() {
 }
 
 #[tokio::test]
-async fn a_lane_is_a_link_of_its_own_with_an_order_of_its_own() {
+async fn each_lane_has_its_own_link_and_order() {
     let (a, b, r) = pair().await;
     let bulk = r.on(Lane::Bulk);
     assert_eq!((r.lane(), bulk.lane()), (Lane::Data, Lane::Bulk));
@@ -78,7 +78,7 @@ async fn a_long_message_whose_link_is_cut_is_counted_and_the_next_arrives() {
     let r = a.remote(&b, "r");
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     wire.freeze();
-    // More than the buffers of the operating system hold, so that it cannot have gone.
+    // The message exceeds the socket buffers, so it cannot have been written completely.
     soon(r.tell(Msg::Text("x".repeat(64 * MIB)))).await.unwrap();
     wire.cut();
     until(|| a.count(LinkCount::MessagesUnsent) == 1).await;

@@ -13,7 +13,7 @@ async fn asks_in_flight_end_when_the_link_is_cut() {
         let r = r.clone();
         async move { r.ask(Msg::Hold).await }
     });
-    // Behind the first ask in the same mailbox.
+    // This ask follows the first one through the same mailbox.
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     wire.cut();
     assert_eq!(
@@ -39,7 +39,7 @@ async fn a_link_that_was_lost_is_dialed_again_by_the_next_message() {
 }
 
 #[tokio::test]
-async fn messages_that_were_not_written_are_counted_and_those_that_waited_are_handed_back() {
+async fn failed_dial_counts_queued_messages_and_returns_waiting_ones() {
     let world = World::default();
     let a = Node::start(&world, "a").await;
     let nowhere = id("nowhere", 1);
@@ -58,12 +58,12 @@ async fn messages_that_were_not_written_are_counted_and_those_that_waited_are_ha
 }
 
 #[tokio::test]
-async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
+async fn silent_link_is_closed_by_both_sides() {
     let world = World::default();
     let impatient = || Spec {
         config: LinkConfig {
             ping_interval: Duration::from_millis(50),
-            // Longer than a busy machine stands still: that is silence, too.
+            // Long enough that a stall of a busy machine is not mistaken for silence.
             silence_max: Duration::from_secs(3),
             ..Spec::default().config
         },
@@ -75,7 +75,7 @@ async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
     let wire = Wire::to(&b).await;
     let r = a.remote(&b, "r");
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
-    // Idle for longer than the silence that is allowed: pings keep it.
+    // Pings keep the link open while it is idle for longer than `silence_max`.
     tokio::time::sleep(Duration::from_millis(3300)).await;
     assert_eq!(a.count(LinkCount::LinksLost), 0);
     wire.freeze();
@@ -94,7 +94,7 @@ async fn a_message_for_an_earlier_boot_never_reaches_a_later_one() {
     soon(b.links.shutdown()).await;
     let later = Node::start_with(&b.world, id("b", 2), Spec::default()).await;
     later.expose("r", Recorder::default());
-    // The directory still believes that the earlier boot is at this address.
+    // The directory still maps the earlier boot to this address.
     a.world.place(&b.id, Location::At(later.links.local_addr()));
     until(|| {
         let _ = r.try_tell(Msg::Note(2));
@@ -110,7 +110,7 @@ async fn a_message_for_an_earlier_boot_never_reaches_a_later_one() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_down_is_an_error_for_everything_at_once_and_for_ever() {
+async fn node_down_fails_pending_and_future_operations() {
     let (a, b, r) = pair().await;
     let asking = tokio::spawn({
         let r = r.clone();
@@ -128,7 +128,7 @@ async fn a_node_that_is_down_is_an_error_for_everything_at_once_and_for_ever() {
         Err(RemoteTellError::NodeDown(Msg::Note(1)))
     ));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Err(RemoteAskError::NodeDown));
-    // A new reference learns it when it dials.
+    // A new reference learns that the node is down when it dials.
     let again = a.remote(&b, "r");
     assert_eq!(
         soon(again.ask(Msg::Noted)).await,
@@ -141,7 +141,7 @@ async fn a_node_that_is_down_is_an_error_for_everything_at_once_and_for_ever() {
 }
 
 #[tokio::test]
-async fn a_shutdown_writes_what_is_queued_and_ends_everything() {
+async fn shutdown_flushes_the_queue_and_fails_pending_asks() {
     let (a, b, r) = pair().await;
     for number in 0..100 {
         soon(r.tell(Msg::Note(number))).await.unwrap();

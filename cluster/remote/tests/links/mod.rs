@@ -1,4 +1,4 @@
-//! What remote references promise, over real sockets on loopback. Each test's name is the promise.
+//! Black-box tests of remote references, over real sockets on loopback.
 
 mod acknowledged;
 mod backpressure;

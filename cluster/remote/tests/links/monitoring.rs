@@ -5,7 +5,7 @@ use treewarden_runtime::{ExitReason, MonitorEvent};
 
 use super::support::*;
 
-/// The next event in short: what, and why.
+/// Returns the type and the reason of the next event.
 async fn next(monitor: &mut RemoteMonitor) -> (&'static str, String) {
     match soon(monitor.next()).await {
         Some(MonitorEvent::Down { reason, .. }) => ("down", reason.to_string()),
@@ -16,11 +16,11 @@ async fn next(monitor: &mut RemoteMonitor) -> (&'static str, String) {
 }
 
 #[tokio::test]
-async fn a_monitor_tells_how_an_actor_on_another_node_ended() {
+async fn monitor_reports_the_exit_reason_of_a_remote_actor() {
     let (a, b, _) = pair().await;
     let check = |name: &'static str, message: Msg, why: &'static str| {
         b.expose(name, Recorder::default());
-        // On the lane of the monitor, which a message on another one can overtake.
+        // Use the monitor's lane, because a message on another lane could overtake the monitor.
         let r = a.remote(&b, name).on(Lane::Control);
         async move {
             let mut monitor = r.monitor();
@@ -40,7 +40,7 @@ async fn a_monitor_tells_how_an_actor_on_another_node_ended() {
 }
 
 #[tokio::test]
-async fn a_monitor_of_an_unknown_name_says_so() {
+async fn monitor_of_an_unknown_name_reports_unknown_target() {
     let (a, b, _) = pair().await;
     let mut monitor = a.remote(&b, "nobody").monitor();
     let Some(MonitorEvent::Gone {
@@ -56,7 +56,7 @@ async fn a_monitor_of_an_unknown_name_says_so() {
 }
 
 #[tokio::test]
-async fn a_monitor_tells_once_that_the_link_was_cut_and_goes_on_when_there_is_a_new_one() {
+async fn monitor_reports_link_loss_once_and_resumes() {
     let (_a, b, r) = pair().await;
     let wire = Wire::to(&b).await;
     let mut monitor = r.monitor();
@@ -67,13 +67,13 @@ async fn a_monitor_tells_once_that_the_link_was_cut_and_goes_on_when_there_is_a_
     assert!(told_again.is_err(), "{told_again:?}");
     wire.mend();
     let stopping = tokio::spawn(async move {
-        // At most once: a message that meets the end of the wire is lost.
+        // Delivery is at most once, so wait for a working link before sending the stop.
         while soon(r.ask(Msg::Noted)).await.is_err() {}
         soon(r.tell(Msg::Stop)).await.unwrap();
     });
     let end = next(&mut monitor).await;
     soon(stopping).await.unwrap();
-    // Whether the new monitor or the stop arrived first is open.
+    // Either the renewed monitor or the stop may arrive first.
     assert!(
         end == ("gone", "normal".into()) || end.1.contains("nothing is exposed"),
         "{end:?}"
@@ -81,7 +81,7 @@ async fn a_monitor_tells_once_that_the_link_was_cut_and_goes_on_when_there_is_a_
 }
 
 #[tokio::test]
-async fn a_monitor_tells_that_the_node_is_down() {
+async fn monitor_reports_that_the_node_is_down() {
     let (a, b, r) = pair().await;
     let mut monitor = r.monitor();
     let mut idle = r.monitor();
@@ -92,7 +92,7 @@ async fn a_monitor_tells_that_the_node_is_down() {
     a.links.node_down(&b.id);
     assert_eq!(next(&mut monitor).await, ("gone", "node down".into()));
     assert_eq!(next(&mut monitor).await.0, "end");
-    // One that did not take the first event learns of it as missed.
+    // A monitor that did not read the first event reports it as missed.
     assert!(matches!(
         soon(idle.next()).await,
         Some(MonitorEvent::Gone {

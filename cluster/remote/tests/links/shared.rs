@@ -1,4 +1,4 @@
-//! Bytes that are not copied on their way.
+//! Tests of zero-copy `SharedBytes` in messages.
 
 use serde::{Deserialize, Serialize};
 use treewarden_certs::Authority;
@@ -9,9 +9,9 @@ use super::{support::*, tls::credentials_of};
 
 #[derive(Serialize, Deserialize)]
 enum Parcel {
-    /// Two pieces with something between them and behind them.
+    /// Stores two buffers, each followed by another field.
     Put(SharedBytes, u32, SharedBytes, String),
-    /// Is anything of what was put not as it was? How many bytes are there?
+    /// Verifies the stored buffers, and replies with their total size.
     Checked(Reply<Result<usize, String>>),
 }
 
@@ -54,7 +54,7 @@ fn content(number: u32, length: usize) -> SharedBytes {
     (0..length).map(byte).collect::<Vec<_>>().into()
 }
 
-/// Around each of the bounds: what is copied, what has memory of its own at the receiver, what goes in fragments.
+/// Sizes around each threshold: copied, in a dedicated receive buffer, and fragmented.
 const LENGTHS: [usize; 12] = [
     0, 100, 8191, 8192, 20_000, 32_768, 65_536, 65_537, 120_000, 131_072, 140_000, 1_500_000,
 ];
@@ -77,13 +77,13 @@ async fn check(a: &Node, b: &Node) {
 }
 
 #[tokio::test]
-async fn shared_bytes_of_any_length_arrive_as_they_left_and_stay_so_when_they_are_kept() {
+async fn shared_bytes_of_any_size_arrive_and_stay_intact() {
     let (a, b, _) = pair().await;
     check(&a, &b).await;
 }
 
 #[tokio::test]
-async fn under_tls_shared_bytes_arrive_as_they_left() {
+async fn shared_bytes_arrive_intact_under_tls() {
     let (world, authority) = (World::default(), Authority::generate("test", 1).unwrap());
     let spec = |name| Spec {
         credentials: Some(credentials_of(&authority, "test", name)),

@@ -1,4 +1,4 @@
-//! One request, seen on two nodes.
+//! Tests the tracing spans of one request across two nodes.
 
 use std::{
     fmt,
@@ -15,7 +15,7 @@ use treewarden_runtime::{Actor, Context, Failure, MessageContext, Observed, Repl
 
 use super::support::{Msg, pair, soon};
 
-/// Notes the fields that tie spans together.
+/// Records the fields that correlate spans.
 #[derive(Clone, Default)]
 struct Ties(Arc<Mutex<Vec<String>>>);
 
@@ -77,7 +77,7 @@ impl Actor for Front {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn the_handlers_of_one_request_have_spans_with_the_same_trace_parent_on_every_node() {
+async fn handler_spans_share_the_trace_parent_across_nodes() {
     let ties = Ties::default();
     let _guard = treewarden_testkit::subscribe(ties.clone());
     let (a, b, _) = pair().await;

@@ -1,4 +1,4 @@
-//! Nodes for tests, and a wire between them that can be cut.
+//! Test nodes, and a TCP proxy between them that can be cut or frozen.
 
 use std::{
     collections::HashMap,
@@ -20,7 +20,7 @@ use treewarden_remote::{
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
 pub(crate) use treewarden_test_support::soon;
 
-/// Waits for something that only counters show.
+/// Polls until a condition holds, such as the value of a counter.
 #[track_caller]
 pub(crate) fn until(is_so: impl FnMut() -> bool) -> impl Future<Output = ()> {
     treewarden_test_support::until("a condition", is_so)
@@ -47,7 +47,7 @@ impl RemoteMessage for Msg {
     const VERSION: u32 = 1;
 }
 
-/// Notes what it is told. With a gate, each note takes a permit.
+/// Records the messages that it receives. With a gate, each note consumes a permit.
 #[derive(Default)]
 pub(crate) struct Recorder {
     pub(crate) notes: Vec<u64>,
@@ -80,7 +80,7 @@ impl Actor for Recorder {
     }
 }
 
-/// Where everybody is.
+/// The directory of node addresses.
 #[derive(Clone, Default)]
 pub(crate) struct World(Arc<Mutex<HashMap<NodeId, Location>>>);
 
@@ -111,12 +111,12 @@ pub(crate) fn id(name: &str, boot: u64) -> NodeId {
     }
 }
 
-/// Everything that can be different about a node.
+/// The parameters of a test node.
 pub(crate) struct Spec {
     pub(crate) cluster: &'static str,
     pub(crate) secret: u8,
     pub(crate) config: LinkConfig,
-    /// `None`: links are in the clear.
+    /// With `None`, links use plaintext TCP.
     pub(crate) credentials: Option<Credentials>,
 }
 
@@ -197,7 +197,7 @@ pub(crate) async fn pair() -> (Node, Node, RemoteRef<Msg>) {
     (a, b, r)
 }
 
-/// Passes bytes on between whoever connects and one node, until it is cut or frozen.
+/// A TCP proxy in front of one node. It forwards bytes until it is cut or frozen.
 pub(crate) struct Wire {
     state: watch::Sender<WireState>,
 }
@@ -207,7 +207,7 @@ enum WireState {
     Works,
     /// Connections are reset, and new ones are refused.
     Cut,
-    /// Bytes are read no more.
+    /// Connections stay open, but nothing is read from them.
     Frozen,
 }
 
@@ -231,7 +231,7 @@ impl Wire {
                         now = state.wait_for(|state| *state != WireState::Works) => *now.unwrap(),
                     };
                     if now == WireState::Frozen {
-                        // The connections stay, and nothing moves.
+                        // Keep the connections open without forwarding.
                         let _ = state.wait_for(|state| *state == WireState::Cut).await;
                     }
                 });

@@ -1,4 +1,4 @@
-//! Links under mutual TLS, and who is kept out.
+//! Tests of links under mutual TLS, including refused certificates.
 
 use treewarden_certs::Authority;
 use treewarden_remote::{
@@ -51,9 +51,9 @@ async fn nodes_with_certificates_of_one_authority_talk() {
     assert_eq!(a.count(LinkCount::LinksLost), 0, "it was closed in order");
 }
 
-/// Who may not link with `b`, and which of the two counts the refusal as its own.
+/// Either side may count the refusal as its own, depending on which one detects the problem.
 #[tokio::test]
-async fn who_has_no_certificate_of_the_cluster_for_itself_is_refused_and_counted() {
+async fn wrong_or_missing_certificate_is_refused_and_counted() {
     let (ours, theirs) = (authority(), authority());
     let table: [(&str, Option<Credentials>); 4] = [
         (
@@ -106,7 +106,7 @@ async fn a_node_with_certificates_does_not_talk_to_one_without() {
 }
 
 #[tokio::test]
-async fn who_does_not_finish_the_tls_handshake_is_turned_away_in_time() {
+async fn unfinished_tls_handshake_times_out() {
     let (world, ours) = (World::default(), authority());
     let mut spec = Spec {
         credentials: Some(credentials_of(&ours, "test", "b")),

@@ -1,4 +1,4 @@
-//! Two versions of a message at once, and encodings of one's own.
+//! Tests of coexisting message versions, and of custom encodings.
 
 use serde::{Deserialize, Serialize};
 use treewarden_remote::{
@@ -8,14 +8,14 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 
 use super::support::*;
 
-/// As it was.
+/// The old version of the message.
 #[derive(Serialize, Deserialize)]
 enum V1 {
     Add(u64),
     Total(Reply<u64>),
 }
 
-/// As it is: an amount has a weight.
+/// The new version, in which an amount has a weight.
 #[derive(Serialize, Deserialize)]
 enum V2 {
     Add { amount: u64, weight: u64 },
@@ -72,7 +72,7 @@ impl Actor for OldSum {
     }
 }
 
-/// Tells and asks in the new version, and in the old one where the new one is not known.
+/// Tells and asks in the new version, and falls back to the old one if the receiver refuses it.
 async fn add_and_total(from: &Node, to: &Node, amount: u64) -> (u64, u32) {
     let new = from.links.remote::<V2>(&to.id, "sum");
     let old = from.links.remote::<V1>(&to.id, "sum");
@@ -100,17 +100,17 @@ async fn during_a_rolling_upgrade_old_and_new_nodes_talk_in_both_directions() {
     new.links.expose("sum", &actor).unwrap();
     new.links.expose_also::<V1, V2>("sum", &actor).unwrap();
 
-    // A node of the old version knows the old messages alone.
+    // An old node knows only the old messages.
     let from_old = old.links.remote::<V1>(&new.id, "sum");
     soon(from_old.tell(V1::Add(3))).await.unwrap();
     assert_eq!(soon(from_old.ask(V1::Total)).await, Ok(3));
-    // A node of the new version uses what the other takes.
+    // A new node uses the version that the receiver accepts.
     assert_eq!(add_and_total(&new, &old, 5).await, (5, 1));
     assert_eq!(add_and_total(&old, &new, 4).await, (7, 2));
     assert_eq!(new.count(LinkCount::LinksLost), 0);
 }
 
-/// A name in the encoding of its own: its bytes, backwards.
+/// A string with a custom encoding, which reverses its bytes.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct Backwards(String);
 
@@ -144,7 +144,7 @@ impl Actor for Keeper {
 }
 
 #[tokio::test]
-async fn a_message_can_have_an_encoding_of_its_own_within_the_same_bounds() {
+async fn custom_encoding_round_trips_and_obeys_the_size_limit() {
     let world = World::default();
     let (a, b) = (
         Node::start(&world, "a").await,
@@ -162,7 +162,7 @@ async fn a_message_can_have_an_encoding_of_its_own_within_the_same_bounds() {
 }
 
 #[tokio::test]
-async fn only_an_actor_that_is_exposed_can_take_further_versions() {
+async fn expose_also_requires_the_actor_to_be_exposed() {
     let world = World::default();
     let b = Node::start(&world, "b").await;
     let actor: ActorRef<V2> = b.system.spawn(Sum::default());

@@ -1,4 +1,4 @@
-//! Why there are no credentials: [`CredentialsError`].
+//! [`CredentialsError`], the error of loading TLS credentials.
 
 use std::{
     fmt, io,
@@ -86,7 +86,7 @@ impl CredentialsError {
         }
     }
 
-    /// With the file that the part is from.
+    /// Adds the path of the file that contains the affected part.
     pub(super) fn in_file(self, path_of: impl FnOnce(Part) -> PathBuf) -> Self {
         match self {
             Self::Pem { part } => Self::PemFile {
@@ -102,7 +102,7 @@ impl CredentialsError {
         }
     }
 
-    /// What the other nodes would say of a certificate.
+    /// Explains why other nodes would refuse a certificate.
     pub(super) fn unacceptable(error: &rustls::Error) -> Self {
         let rustls::Error::InvalidCertificate(certificate) = error else {
             return Self::Unacceptable(error.to_string());
@@ -195,7 +195,7 @@ fn explain_tls(error: &rustls::Error) -> String {
     }
 }
 
-/// A time in its largest unit.
+/// Formats a duration in its largest whole unit.
 fn span(seconds: u64) -> String {
     let (count, unit) = match seconds {
         0..60 => (seconds, "second"),
