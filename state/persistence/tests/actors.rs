@@ -352,7 +352,8 @@ impl EventSourced for Scribe {
     }
 }
 
-/// Has an actor that is never restarted handle these at once, after `before`. Returns the last sequences of its journal and the other.
+/// Has an actor that is never restarted handle these at once, after `before`. Returns the last
+/// sequences of its journal and the other.
 async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2]) -> (u64, u64) {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
@@ -427,7 +428,8 @@ async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
     tree.shutdown().await;
 }
 
-/// The sequence of the newest snapshot after each of five events of eight bytes, which are a second apart.
+/// The sequence of the newest snapshot after each of five events of eight bytes, which are a second
+/// apart.
 async fn snapshots_by(snapshots: Snapshots<Total>) -> Vec<u64> {
     let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
     let options = PersistentOptions::new().snapshots(snapshots);

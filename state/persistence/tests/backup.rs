@@ -457,7 +457,8 @@ fn a_backup_refuses_a_copy_that_has_begun_another_file_of_the_same_number() {
     }
     drop(treewarden_persistence::standby::StoreReplica::open(other.storage()).expect("a copy"));
 
-    // The original begins a file, and writes nothing new. The copy takes over without having heard of that.
+    // The original begins a file, and writes nothing new. The copy takes over without having heard
+    // of that.
     let original = open(disk.storage());
     let backup = || Backup::on(target.storage());
     original.backup_blocking(backup()).expect("a backup");

@@ -34,7 +34,8 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
     let (is_over, answered) = (AtomicBool::new(false), AtomicU64::new(0));
     let has_first_file = || directory.path().join("log-0000000001").exists();
     std::thread::scope(|scope| {
-        // Two journals with the same number of events in each transaction, and one whose events are soon deleted.
+        // Two journals with the same number of events in each transaction, and one whose events are
+        // soon deleted.
         scope.spawn(|| {
             let (a, b, c) = (store.journal("a"), store.journal("b"), store.journal("c"));
             for number in 1_u64.. {

@@ -1,4 +1,5 @@
-//! The storages of this crate pass the suite that it offers for others. PostgreSQL does so in `postgres/`, beside what needs a server.
+//! The storages of this crate pass the suite that it offers for others. PostgreSQL does so in
+//! `postgres/`, beside what needs a server.
 
 use treewarden_persistence::conformance;
 use treewarden_persistence::storage::{Files, SimulatedDisk};

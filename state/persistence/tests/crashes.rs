@@ -1,4 +1,5 @@
-//! What a crash may do to a store, and what it may not: the real store on more than 10 000 simulated disks.
+//! What a crash may do to a store, and what it may not: the real store on more than 10 000
+//! simulated disks.
 //!
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
@@ -197,7 +198,8 @@ fn nothing_is_answered_after_a_failed_sync() {
                 assert!(matches!(late.wait(), Err(AppendError::Failed(_))));
             }
             drop(store);
-            // The next process reads the cache, writes, and then the power goes: what it relied on must not go with it.
+            // The next process reads the cache, writes, and then the power goes: what it relied on
+            // must not go with it.
             disk.kill();
             let store = open(disk.storage()).expect("it opens");
             callers.check(&store);
@@ -282,7 +284,8 @@ fn whoever_opens_a_store_fences_the_one_before() {
         for _ in 0..4 {
             let store = open(disk.storage()).expect("it opens");
             if let Some(before) = before.replace(store.clone()) {
-                // Its bytes reach the disk; nobody is told that they are durable, and nobody reads them.
+                // Its bytes reach the disk; nobody is told that they are durable, and nobody reads
+                // them.
                 let late = before.journal("journal 0");
                 let late = late.append(Expected::Any, &[NewEvent::new("late", 1, &[1; 700])]);
                 assert!(matches!(late.wait(), Err(AppendError::Fenced(_))));
@@ -339,7 +342,8 @@ fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
 }
 
 impl Known {
-    /// Reads a journal, which has nothing but the first of these events. Returns those behind its end.
+    /// Reads a journal, which has nothing but the first of these events. Returns those behind its
+    /// end.
     fn unread(&self, journal: &Journal) -> Result<&[u64], ReadError> {
         let (mut replay, mut read) = (journal.replay(..), 0);
         while let Some(events) = replay.next_blocking()? {

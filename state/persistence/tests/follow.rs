@@ -300,7 +300,8 @@ impl Seen {
         Self { cursor, last }
     }
 
-    /// Reads a part of what is there, and saves what it makes of each page; of the last one only if `is_saved`. `false`: it has to begin anew.
+    /// Reads a part of what is there, and saves what it makes of each page; of the last one only if
+    /// `is_saved`. `false`: it has to begin anew.
     async fn read(
         &mut self,
         follow: &Follow,
@@ -450,7 +451,8 @@ async fn who_follows_without_a_name_writes_nothing_and_costs_writers_nothing() {
     assert_eq!(changes[0], changes[1]);
 }
 
-/// Reads until it has seen so many events of each journal, and begins anew whenever it is told to. Returns how often that was.
+/// Reads until it has seen so many events of each journal, and begins anew whenever it is told to.
+/// Returns how often that was.
 async fn read_all(follow: Follow, store: Store, events: u64, is_reopened: bool) -> u32 {
     let mut times_anew = 0;
     let mut seen = Seen::new();

@@ -1,7 +1,7 @@
 //! Files of each format open for ever, and files of a later one are refused as they are.
 //!
-//! `TREEWARDEN_GOLDEN=DIR` writes a store and its backup as they are today into that directory, for the day on which the format gets another
-//! version. What is in `golden` stays as it is.
+//! `TREEWARDEN_GOLDEN=DIR` writes a store and its backup as they are today into that directory, for
+//! the day on which the format gets another version. What is in `golden` stays as it is.
 
 use std::path::{Path, PathBuf};
 

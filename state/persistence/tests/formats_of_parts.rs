@@ -1,6 +1,8 @@
-//! What outboxes, timers, followers and actors have written goes on in every later version: a message that waits, a dead letter, a timer, a snapshot.
+//! What outboxes, timers, followers and actors have written goes on in every later version: a
+//! message that waits, a dead letter, a timer, a snapshot.
 //!
-//! `TREEWARDEN_GOLDEN=DIR` writes such a store into that directory, for the day on which one of their formats gets another version.
+//! `TREEWARDEN_GOLDEN=DIR` writes such a store into that directory, for the day on which one of
+//! their formats gets another version.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};

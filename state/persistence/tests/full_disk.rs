@@ -50,8 +50,8 @@ fn append(journal: &Journal) -> Result<u64, AppendError> {
     Ok(appended.sequence)
 }
 
-/// Appends until there is surely no room, and returns the last that was answered. One refusal may come from a file that is made ahead of need, and
-/// gives its room back.
+/// Appends until there is surely no room, and returns the last that was answered. One refusal may
+/// come from a file that is made ahead of need, and gives its room back.
 fn fill(journal: &Journal) -> u64 {
     let mut refusals = 0;
     while refusals < 20 {

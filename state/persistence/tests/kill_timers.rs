@@ -106,7 +106,8 @@ async fn pending(alarm: &ActorRef<Msg>) -> usize {
     alarm.ask(Msg::Pending).await.expect("an answer")
 }
 
-/// What is killed: sets timers that are due at once or soon, one that is not, and says which were answered.
+/// What is killed: sets timers that are due at once or soon, one that is not, and says which were
+/// answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn setter() {
     let Some((directory, run)) = killed::order() else {

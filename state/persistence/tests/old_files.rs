@@ -1,4 +1,5 @@
-//! Finished files of the log: they go while they are read, or go bad. Each test's name is the promise.
+//! Finished files of the log: they go while they are read, or go bad. Each test's name is the
+//! promise.
 
 use std::sync::{Arc, Mutex};
 
@@ -78,7 +79,8 @@ fn count(store: &Store, journal: &str) -> Result<usize, ReadError> {
     Ok(count)
 }
 
-/// A store with an event and a snapshot in a finished file. Each of its next three reads finds its file retired.
+/// A store with an event and a snapshot in a finished file. Each of its next three reads finds its
+/// file retired.
 fn racing() -> Store {
     let (disk, before) = (disk(), Before::default());
     let storage = Slow(disk.storage(), before.clone());

@@ -530,7 +530,8 @@ async fn a_second_sender_is_refused_and_a_message_that_cannot_be_encoded_too() {
     tree.shutdown().await;
 }
 
-/// Deliveries fail, hang and panic, the disk is full, and the power is cut: whatever was queued is delivered with its key, and in order.
+/// Deliveries fail, hang and panic, the disk is full, and the power is cut: whatever was queued is
+/// delivered with its key, and in order.
 #[test]
 fn whatever_was_queued_is_delivered_with_its_key_and_in_its_order() {
     for_seeds(20, |seed| {

@@ -53,8 +53,9 @@ async fn follow(copy: &mut StoreReplica, source: &Source) -> Result<(), StandbyE
     }
 }
 
-/// Writes, follows, and has both machines lose their power at any moment. What a copy was level with is there when it takes over, in order; and
-/// with answers that wait for it, so is everything that was answered.
+/// Writes, follows, and has both machines lose their power at any moment. What a copy was level
+/// with is there when it takes over, in order; and with answers that wait for it, so is everything
+/// that was answered.
 async fn lose_machines(seed: u64) {
     let mut random = Random::new(seed);
     let waits = random.chance(0.5);
@@ -285,7 +286,8 @@ async fn waste(store: &Store, events: u64) {
     }
 }
 
-/// A copy falls behind, by little or by files that the source has no more, and catches up in part or in full.
+/// A copy falls behind, by little or by files that the source has no more, and catches up in part
+/// or in full.
 async fn take_over_after_each_step(seed: u64) {
     let mut random = Random::new(seed);
     let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));

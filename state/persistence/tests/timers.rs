@@ -300,7 +300,8 @@ async fn timers_that_changed_leave_nothing_behind() {
     tree.shutdown().await;
 }
 
-/// Handlers fail, the power is cut, and time passes meanwhile: each timer counts exactly once in the state.
+/// Handlers fail, the power is cut, and time passes meanwhile: each timer counts exactly once in
+/// the state.
 #[test]
 fn each_timer_has_exactly_one_effect_on_the_state() {
     for_seeds(60, |seed| {

@@ -1,4 +1,5 @@
-//! Stores that are opened by the right of a lease. Several storages on one simulated disk are several processes whose locks don't hold.
+//! Stores that are opened by the right of a lease. Several storages on one simulated disk are
+//! several processes whose locks don't hold.
 
 use treewarden_base::lease::Token;
 use treewarden_persistence::backup::Backup;
@@ -26,7 +27,8 @@ async fn a_writer_is_fenced_by_a_higher_token_and_cannot_come_back_with_its_own(
     let late = append(&first).await;
     assert!(matches!(late, Err(AppendError::Fenced(_))), "{late:?}");
 
-    // It wakes up only now, and opens the store by a right that is over. Whoever has the right is not disturbed.
+    // It wakes up only now, and opens the store by a right that is over. Whoever has the right is
+    // not disturbed.
     let back = open(&disk, 7).await.map(drop);
     let refused = OpenError::Fenced {
         token: Token(7),

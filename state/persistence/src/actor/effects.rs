@@ -181,7 +181,8 @@ impl<'c, A: EventSourced> Effects<'c, A> {
     ///
     /// A persistent entity has no task or mailbox until it needs one. It gets both, and uses about
     /// 2 KB more until it is passivated, if the handler keeps a reference to the actor or uses its
-    /// timers, monitors, streams, tasks or stash. Reading from the context does not have this effect.
+    /// timers, monitors, streams, tasks or stash. Reading from the context does not have this
+    /// effect.
     pub fn context(&mut self) -> &mut Context<Persistent<A>> {
         self.host.context()
     }

@@ -105,7 +105,8 @@ pub enum BackupError {
 }
 
 impl BackupError {
-    /// Returns whether the request was wrong, such as a wrong path, rather than the operation failing.
+    /// Returns whether the request was wrong, such as a wrong path, rather than the operation
+    /// failing.
     #[must_use]
     pub fn is_of_input(&self) -> bool {
         let is_unreadable = |error: &StorageError| {

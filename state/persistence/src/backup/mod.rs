@@ -12,8 +12,8 @@
 //! # }
 //! ```
 //!
-//! The command `treewarden store` offers the same operations. See `docs/operations/store-backup.md` for
-//! schedules and procedures. The module `service` backs up all stores of an app or a sharding.
+//! The command `treewarden store` offers the same operations. See `docs/operations/store-backup.md`
+//! for schedules and procedures. The module `service` backs up all stores of an app or a sharding.
 //!
 //! All functions in this module block, except [`Store::backup`]. In an async program, call them in
 //! `spawn_blocking`. New files and directories are [owner-only](Files::mode) by default.

@@ -146,7 +146,8 @@ impl Existing {
             (self.unlisted.start, self.uncovered) = (next.unwrap_or(end), rest.len());
             let later = self.appended.firsts.split_off(&self.unlisted.start);
             for (number, first) in std::mem::replace(&mut self.appended.firsts, later) {
-                // The earlier events of a deleted journal cannot be read, so its later ones are skipped.
+                // The earlier events of a deleted journal cannot be read, so its later ones are
+                // skipped.
                 if first > 1 && numbers.binary_search(&number).is_err() {
                     filter.names.skip(number);
                 }

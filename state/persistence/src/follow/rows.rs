@@ -229,8 +229,8 @@ fn after_deleted(
     }
 }
 
-/// Explains a missing entry. A converted log may have dropped what was deleted or replaced after the
-/// reader began.
+/// Explains a missing entry. A converted log may have dropped what was deleted or replaced after
+/// the reader began.
 async fn after_gap(
     table: &Table,
     filter: &Filter,

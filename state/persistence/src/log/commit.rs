@@ -165,7 +165,8 @@ impl Transaction {
 }
 
 impl Log {
-    /// Writes these transactions as one frame, and returns when it is durable, with one outcome for each.
+    /// Writes these transactions as one frame, and returns when it is durable, with one outcome for
+    /// each.
     pub(crate) async fn commit<T: Borrow<Transaction>>(
         &mut self,
         transactions: &[T],

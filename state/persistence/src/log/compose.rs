@@ -22,7 +22,8 @@ pub(super) struct Composer<'l> {
     position: u64,
     frame: &'l mut FrameBuilder,
     marks: &'l mut Vec<Mark>,
-    /// The journal and sequence of each new snapshot in the frame. The index does not have them yet.
+    /// The journal and sequence of each new snapshot in the frame. The index does not have them
+    /// yet.
     snapshots: Vec<(u64, u64)>,
     /// The journals that the frame creates. The index does not find their names yet.
     created: HashMap<Arc<str>, u64>,

@@ -147,7 +147,8 @@ impl Cursor {
         self.next
     }
 
-    /// Adds events to `batch` until it has `bytes_max` bytes of payload or `events_max` events, or the journal ends.
+    /// Adds events to `batch` until it has `bytes_max` bytes of payload or `events_max` events, or
+    /// the journal ends.
     pub(crate) async fn read(
         &mut self,
         shared: &Shared,

@@ -1,7 +1,8 @@
 //! [`Recent`]: the latest events that one journal handle has committed, kept in memory.
 //!
 //! The writer adds events after their sync, and while it holds the lock of the index that publishes
-//! them. So they are durable, and a replay would return the same events. Any of them can be missing.
+//! them. So they are durable, and a replay would return the same events. Any of them can be
+//! missing.
 //!
 //! Lock order: the index, and then the recent events.
 

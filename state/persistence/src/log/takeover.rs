@@ -1,7 +1,7 @@
 //! Distinguishes a takeover from damage.
 //!
-//! A new owner moves the last frame to its own segment unless a seal follows it. The previous owner's
-//! index still names the old offset, so that owner reads bytes that appear to be corrupt.
+//! A new owner moves the last frame to its own segment unless a seal follows it. The previous
+//! owner's index still names the old offset, so that owner reads bytes that appear to be corrupt.
 
 use super::format::header::{self, Header};
 use super::{ReadError, Shared, file_of};

@@ -200,8 +200,9 @@ fn census(shared: &Shared) -> Vec<Census> {
     let usage = shared.usage();
     let census = finished.into_iter().map(|(segment, bytes)| {
         let needed = usage.0.get(&segment).copied().unwrap_or_default();
-        // Without its overhead, a segment of many small journals would look like garbage again after
-        // each compaction. A few names alone do not keep a segment. A name is also in the table.
+        // Without its overhead, a segment of many small journals would look like garbage again
+        // after each compaction. A few names alone do not keep a segment. A name is also in the
+        // table.
         let overhead = needed.entries * ENTRY_OVERHEAD + 2 * needed.name_bytes;
         let needed = needed.bytes + if overhead > bytes / 8 { overhead } else { 0 };
         Census {

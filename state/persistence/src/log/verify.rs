@@ -29,7 +29,8 @@ pub(crate) enum VerifyError {
     Damaged(Damage),
 }
 
-/// Reads a segment up to `bound`, the first position of the next one. A `pacer` counts the bytes and limits the rate.
+/// Reads a segment up to `bound`, the first position of the next one. A `pacer` counts the bytes
+/// and limits the rate.
 pub(crate) async fn verify(
     reader: &Arc<dyn Reader>,
     header: &Header,

@@ -13,17 +13,18 @@ use super::options::SenderOptions;
 use super::record::{Letter, time};
 use crate::actor::Stored;
 
-/// What came of an attempt.
+/// The result of an attempt.
 pub enum Outcome {
     Delivered,
     Failed(NotDelivered),
-    /// The breaker wanted to know whether the receiver works again, and it does not. That says nothing about the message.
+    /// The attempt was a probe of the circuit breaker, and the receiver is still failing. This is
+    /// not the fault of the message.
     ProbeFailed(NotDelivered),
-    /// The breaker is open, for so long if it knows. Nothing was sent.
+    /// The breaker is open, so nothing was sent. The value is the remaining time, if it is known.
     HeldBack(Option<Duration>),
 }
 
-/// Delivers a letter once.
+/// Makes one attempt to deliver a letter.
 pub async fn attempt<T, F, Fut>(
     bytes: &[u8],
     attempt: u32,
@@ -47,7 +48,8 @@ where
     let outcome = match &options.breaker {
         None => call.await,
         Some(breaker) => {
-            // A message that nobody could accept says nothing about the receiver.
+            // A permanent error is caused by the message, so it does not count against the
+            // receiver.
             let is_failure = |outcome: &Result<(), NotDelivered>| matches!(outcome, Err(error) if error.failed.class != Class::Permanent);
             let is_probe = matches!(breaker.state(), State::Open | State::HalfOpen);
             match breaker.call_with(is_failure, call).await {

@@ -1,4 +1,5 @@
-//! [`DeadLetter`]: a message that failed for good. It stays until somebody sends it again or discards it.
+//! [`DeadLetter`]: a message whose delivery has failed permanently. It is kept until it is resent
+//! or discarded.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,7 +50,7 @@ impl DeadLetter {
         T::decode(&self.format.0, self.format.1, &self.payload)
     }
 
-    /// The letter as it is written to the outbox once more.
+    /// Returns the payload of the `queued` event that resends this letter.
     fn queued_again(&self) -> Vec<u8> {
         let letter = Letter {
             id: 0,
@@ -85,7 +86,7 @@ impl DeadLetter {
     }
 }
 
-/// The payload of a `dead` event. The text of the reason is cut at 1 KiB.
+/// Returns the payload of a `dead` event. The reason is truncated to 1 KiB.
 pub(super) fn dead(letter: &Letter<'_>, reason: &str) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(letter.payload.len() + 128);
     varint::put(&mut bytes, now_ms());
@@ -163,7 +164,7 @@ impl Inner {
         OutboxError::Unreadable(unreadable(self.dead.name(), event))
     }
 
-    /// The sequences of all dead letters, and the last event that was read for that.
+    /// Returns the sequence numbers of all dead letters, and that of the journal's last event.
     pub(super) async fn dead_now(&self) -> Result<(BTreeSet<u64>, u64), OutboxError> {
         let last = self.dead.last_sequence();
         let mut letters = BTreeSet::new();
@@ -184,7 +185,7 @@ impl Inner {
         Ok((letters, last))
     }
 
-    /// Takes letters off the list, and queues them again in the same transactions if that is wanted.
+    /// Removes dead letters. If `again` is set, the same transactions queue them again.
     async fn take(&self, letters: &[DeadLetter], again: bool) -> Result<usize, OutboxError> {
         let identity = self.identity();
         if let Some(foreign) = letters.iter().find(|letter| letter.origin != identity) {
@@ -213,7 +214,7 @@ impl Inner {
                     }
                     rest = later;
                 }
-                // Somebody else has changed the list.
+                // Another writer has changed the dead letters, so read them again.
                 Err(AppendError::Conflict { .. }) => (dead, last) = self.dead_now().await?,
                 Err(error) => return Err(error.into()),
             }
@@ -250,7 +251,7 @@ impl Inner {
     }
 }
 
-/// How many of these fit into one transaction.
+/// Returns how many of these letters fit into one transaction.
 fn together(letters: &[DeadLetter]) -> usize {
     let mut bytes = 0;
     let fits = |letter: &&DeadLetter| {

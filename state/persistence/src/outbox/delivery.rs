@@ -1,4 +1,4 @@
-//! [`Delivery`]: one attempt, as the function sees it that makes it; and [`NotDelivered`], how it says that it failed.
+//! The argument and the error of a delivery function: [`Delivery`] and [`NotDelivered`].
 
 use std::error::Error;
 use std::fmt;

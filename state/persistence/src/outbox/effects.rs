@@ -1,4 +1,4 @@
-//! What a persistent actor wants done elsewhere, written together with its events.
+//! Lets a persistent actor queue outbox messages atomically with its events.
 
 use treewarden_resilience::IdempotencyKey;
 

@@ -1,4 +1,4 @@
-//! What the sender writes, in order, and one append at a time.
+//! Writes the sender's events to the outbox journals, in order and with one append in flight.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use super::outbox::Inner;
 use super::record::{DEAD, DONE, Letter, VERSION, numbers};
 use crate::{AppendError, Appending, Expected, Journal, NewEvent, ReadError};
 
-/// An append has at most so many events, or so many bytes and one more event.
+/// An append has at most `EVENTS` events, and exceeds `BYTES` by at most one event.
 const EVENTS: usize = 1024;
 const BYTES: usize = 1 << 20;
 
@@ -17,7 +17,7 @@ const BYTES: usize = 1 << 20;
 #[derive(Debug, Default)]
 pub struct Unwritten {
     events: VecDeque<Record>,
-    /// An append on its way, with how many of the events.
+    /// The append in flight, with the number of `events` that it covers.
     writing: Option<(Appending, usize)>,
     not_before: Option<Instant>,
 }
@@ -26,7 +26,7 @@ pub struct Unwritten {
 struct Record {
     name: &'static str,
     payload: Vec<u8>,
-    /// For the list of dead letters, in the same transaction.
+    /// An event for the dead-letter journal, which is written in the same transaction.
     dead: Option<Vec<u8>>,
 }
 
@@ -40,7 +40,7 @@ impl Unwritten {
         });
     }
 
-    /// The letter is done, because it is a dead letter.
+    /// Adds the events that mark a letter as done and record it as a dead letter.
     pub fn push_dead(&mut self, id: u64, letter: &Letter<'_>, reason: &str) {
         self.events.push_back(Record {
             name: DONE,
@@ -49,7 +49,7 @@ impl Unwritten {
         });
     }
 
-    /// Begins to write, unless it does already.
+    /// Starts an append, unless one is in flight or a retry is not due yet.
     pub(super) fn write(&mut self, journals: &Inner, now: Instant) {
         if self.writing.is_some() || self.events.is_empty() || self.next_at() > Some(now) {
             return;
@@ -78,12 +78,14 @@ impl Unwritten {
         self.writing = Some((transaction.commit(), now.len()));
     }
 
-    /// Whether anything is on its way. What waits for room on the disk is not.
+    /// Returns whether events are in flight or ready to be written. Events that wait for disk space
+    /// do not count.
     pub fn is_writing(&self) -> bool {
         self.writing.is_some() || (!self.events.is_empty() && self.not_before.is_none())
     }
 
-    /// Resolves when an append has ended; never if there is none. Cancel safe. After an error the events are kept.
+    /// Waits for the append in flight, or forever if there is none. After an error, the events are
+    /// kept for a retry. This is cancel safe.
     pub async fn written(&mut self) -> Result<(), AppendError> {
         let Some((appending, count)) = &mut self.writing else {
             return std::future::pending().await;
@@ -96,18 +98,19 @@ impl Unwritten {
         Ok(())
     }
 
-    /// Writes nothing before this.
+    /// Delays the next append until `at`.
     pub fn wait_until(&mut self, at: Instant) {
         self.not_before = Some(at);
     }
 
-    /// When it can write again, if it has to wait.
+    /// Returns when the next append may start, if it is delayed.
     pub fn next_at(&self) -> Option<Instant> {
         self.not_before
     }
 }
 
-/// The first event that a journal has, or will have.
+/// Returns the sequence number of a journal's first remaining event, or of its next event if it has
+/// none.
 pub(super) async fn follow_from(journal: &Journal) -> Result<u64, ReadError> {
     match journal.replay(1..=1).next().await {
         Ok(_) => Ok(1),

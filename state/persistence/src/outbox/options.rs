@@ -1,4 +1,4 @@
-//! [`SenderOptions`]: how an outbox is emptied.
+//! [`SenderOptions`]: the configuration of an outbox's sender.
 
 use std::future::Future;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! [`Outbox`]: the end that is written to.
+//! [`Outbox`]: the handle through which messages are queued.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -15,7 +15,8 @@ use crate::actor::Stored;
 use crate::{Expected, Journal, NewEvent, Store, Transaction};
 use treewarden_base::sync::MutexExt;
 
-/// The size of a message, with its order and some bytes more. Several copies have to fit into one transaction.
+/// The maximum size of a message, including its ordering key and a small header. Several copies
+/// must fit into one transaction.
 const LETTER_MAX: usize = 4 << 20;
 
 /// A durable queue of messages that are delivered at least once. Clones refer to the same outbox.
@@ -29,9 +30,9 @@ pub struct Outbox<T> {
 
 pub(super) struct Inner {
     pub(super) name: Arc<str>,
-    /// What waits.
+    /// The journal of pending messages.
     pub(super) letters: Journal,
-    /// What failed for good.
+    /// The journal of dead letters.
     pub(super) dead: Journal,
     pub(super) backlog: Mutex<Option<Backlog>>,
     /// Held by the sender.

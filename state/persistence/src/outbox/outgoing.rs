@@ -1,4 +1,4 @@
-//! [`Outgoing`]: a message with what an outbox should know about it.
+//! [`Outgoing`]: an outbox message with its delivery options.
 
 use treewarden_resilience::IdempotencyKey;
 

@@ -1,10 +1,13 @@
-//! Which letter is sent when: decisions only. It is told what the journal says and how attempts ended.
+//! Decides which letter is sent when. Sans-I/O. Its inputs are the events of the journal and the
+//! outcomes of attempts.
 //!
-//! - At most `concurrency` letters are under way, and right after a start only one; each success admits one more. A pause, when the breaker is open,
-//!   begins that anew.
-//! - Letters with the same order are under way one at a time, by age. The next one begins when it is durable that the one before is done.
-//! - First attempts and retries take turns, and retries leave a quarter of the slots free.
-//! - A retry needs leave from the budget; without it the letter waits as after a failure, but that counts as no attempt.
+//! - At most `concurrency` letters are in flight. The limit starts at one, and each success raises
+//!   it by one. A pause for an open breaker resets it to one.
+//! - Letters with the same ordering key are sent one at a time, oldest first. The next one starts
+//!   once the completion of the previous one is durable.
+//! - First attempts and retries alternate, and retries leave a quarter of the slots free.
+//! - A retry needs a token from the budget. Without one, the letter waits as after a failure, but
+//!   this does not count as an attempt.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -16,23 +19,25 @@ use treewarden_resilience::retry::{Class, Failed};
 
 use super::record::Letter;
 
-/// The journal may have so many events more than `SPAN_RATIO` times the letters that wait, before the oldest are carried forward.
+/// The oldest letters are *carried forward* (rewritten at the end of the journal) once the journal
+/// retains this many events more than `SPAN_RATIO` times the number of pending letters.
 const SPAN_SLACK: u64 = 4096;
 const SPAN_RATIO: u64 = 4;
-/// So many are carried forward at a time.
+/// The number of letters that are carried forward at a time.
 const CARRIED: usize = 256;
 
-/// A receiver can ask for so much time at most.
+/// The longest delay that a receiver can request.
 const ASKED_MAX: Duration = Duration::from_secs(24 * 3600);
-/// A budget that refuses is asked for about so many letters in each such time, however many wait.
+/// An exhausted budget is asked for about this many letters per interval, however many are waiting.
 const ASKED: (usize, Duration) = (16, Duration::from_millis(100));
 
-/// The rules of one sender.
+/// The configuration of one sender's queue.
 #[derive(Clone, Debug)]
 pub struct Rules {
     pub concurrency: usize,
     pub attempts_max: u32,
-    /// Payloads are kept in memory up to so many bytes altogether; the others are read again when it is their turn.
+    /// The total size of the payloads that are kept in memory, in bytes. Other payloads are read
+    /// from the journal when they are needed.
     pub memory: usize,
     pub backoff: Backoff,
     pub budget: Option<Arc<Budget>>,
@@ -42,7 +47,8 @@ pub struct Rules {
 pub struct Queue {
     rules: Rules,
     letters: BTreeMap<u64, Waiting>,
-    /// Which letter an event of the journal is still needed for.
+    /// Maps the sequence number of each `queued` event that is still needed to the ID of its
+    /// letter.
     places: BTreeMap<u64, u64>,
     /// The letters that are ready for their first attempt.
     ready: BTreeSet<u64>,
@@ -53,20 +59,20 @@ pub struct Queue {
     /// Whether the last attempt that began was a retry.
     has_retried: bool,
     later: BTreeSet<(Instant, u64)>,
-    /// By order: the letter whose turn it is, and those behind it.
+    /// For each ordering key, the current letter and the letters that wait behind it.
     orders: HashMap<Arc<str>, (u64, BTreeSet<u64>)>,
-    /// Begun, and not yet done or put back.
+    /// The number of letters that have started, and are not yet done or rescheduled.
     under_way: usize,
     admitted: usize,
     paused_until: Option<Instant>,
     in_memory: usize,
-    /// Letters whose events are not in memory.
+    /// The number of letters whose events are not in memory.
     on_disk: usize,
 }
 
 #[derive(Debug)]
 struct Waiting {
-    /// Where it lies in the journal.
+    /// The sequence number of its `queued` event.
     place: u64,
     queued_ms: u64,
     attempts: u32,
@@ -77,7 +83,7 @@ struct Waiting {
     tag: u64,
     order: Option<Arc<str>>,
     stage: Stage,
-    /// The event, if there is memory for it.
+    /// The payload of its event, unless that would exceed the memory limit.
     bytes: Option<Arc<[u8]>>,
 }
 
@@ -87,7 +93,7 @@ enum Stage {
     Ready,
     Later(Instant),
     UnderWay,
-    /// What came of it is being written.
+    /// The outcome of its last attempt is being written.
     Ended,
 }
 
@@ -99,7 +105,7 @@ pub struct Begin {
     pub attempt: u32,
 }
 
-/// What follows a failed attempt, to be written.
+/// The decision after a failed attempt, which the sender must write to the journal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AfterFailure {
     Retry { attempts: u32 },
@@ -132,7 +138,8 @@ impl Queue {
         }
     }
 
-    /// The journal has a letter, or has it once more, further on. `None`: it cannot be read.
+    /// Applies a `queued` event, which adds a letter or carries one forward. Returns `None` if the
+    /// event cannot be decoded.
     pub fn queued(&mut self, place: u64, bytes: &[u8]) -> Option<()> {
         let letter = Letter::take(bytes)?;
         let id = if letter.id == 0 { place } else { letter.id };
@@ -157,13 +164,13 @@ impl Queue {
         self.letters.insert(id, waiting);
         self.on_disk += 1;
         if self.on_disk == 1 {
-            // Otherwise the room is for older ones.
+            // Otherwise the memory is left for older letters.
             self.remember(place, bytes);
         }
         if let Some(order) = order {
             let (turn, behind) = self.orders.entry(order).or_insert((id, BTreeSet::new()));
             if *turn != id {
-                // One that was carried forward is read late.
+                // A letter that was carried forward is read after younger ones.
                 let is_open = matches!(self.letters[turn].stage, Stage::Ready | Stage::Later(_));
                 if id > *turn || !is_open {
                     behind.insert(id);
@@ -178,7 +185,7 @@ impl Queue {
         Some(())
     }
 
-    /// Keeps the event at this place in memory, if it is needed and there is room.
+    /// Keeps the event with the sequence number `place` in memory, if it is needed and fits.
     pub fn remember(&mut self, place: u64, bytes: &[u8]) {
         if self.in_memory + bytes.len() > self.rules.memory {
             return;
@@ -194,20 +201,20 @@ impl Queue {
         }
     }
 
-    /// The event of a letter if it is in memory, and its place in the journal.
+    /// Returns the sequence number of a letter's event, and its payload if that is in memory.
     pub fn find(&self, id: u64) -> Option<(u64, Option<Arc<[u8]>>)> {
         let letter = self.letters.get(&id)?;
         Some((letter.place, letter.bytes.clone()))
     }
 
-    /// The journal says that so many attempts failed.
+    /// Applies a `tried` event, which has the number of failed attempts.
     pub fn tried(&mut self, id: u64, attempts: u32) {
         if let Some(letter) = self.letters.get_mut(&id) {
             letter.attempts = letter.attempts.max(attempts);
         }
     }
 
-    /// The journal says that nothing is left to do for a letter.
+    /// Applies a `done` event, which removes the letter.
     pub fn done(&mut self, id: u64) {
         self.put(id, Stage::Ended);
         let Some(letter) = self.letters.remove(&id) else {
@@ -240,7 +247,7 @@ impl Queue {
         }
     }
 
-    /// The next attempt to make at `now`, if there is one.
+    /// Starts and returns the next attempt at `now`, if there is one.
     pub fn begin(&mut self, now: Instant, random: u64) -> Option<Begin> {
         if self.paused_until.is_some_and(|until| now < until) {
             return None;
@@ -314,13 +321,13 @@ impl Queue {
         self.letters.get(&id).map_or(0, |letter| letter.tag)
     }
 
-    /// It was delivered. To be written: that it is done.
+    /// Records a successful attempt. The caller must write the `done` event.
     pub fn delivered(&mut self, id: u64) {
         self.put(id, Stage::Ended);
         self.admitted = (self.admitted + 1).min(self.rules.concurrency);
     }
 
-    /// An attempt failed.
+    /// Records a failed attempt, and decides whether to retry it.
     pub fn failed(&mut self, id: u64, failed: Failed, now: Instant, random: u64) -> AfterFailure {
         let letter = self.letters.get_mut(&id).expect("it is under way");
         letter.attempts = letter.attempts.saturating_add(1);
@@ -333,7 +340,7 @@ impl Queue {
         AfterFailure::Retry { attempts }
     }
 
-    /// Its turn comes again after the usual wait. By itself that counts as no attempt.
+    /// Schedules a retry after the usual backoff, without counting an attempt.
     pub fn put_off(&mut self, id: u64, failed: Failed, now: Instant, random: u64) {
         let attempts = self.attempts(id).max(1);
         let asked = failed.retry_after.unwrap_or_default().min(ASKED_MAX);
@@ -349,7 +356,7 @@ impl Queue {
         }
     }
 
-    /// No attempt was made: its turn comes again.
+    /// Makes a letter ready again, because its attempt was not made.
     pub fn put_back(&mut self, id: u64) {
         self.put(id, Stage::Ready);
     }
@@ -364,13 +371,13 @@ impl Queue {
         self.admitted = self.rules.concurrency;
     }
 
-    /// Begins nothing before `until`, and gently then.
+    /// Starts no attempt before `until`, and then starts slowly, with one letter.
     pub fn pause(&mut self, until: Instant) {
         self.paused_until = self.paused_until.max(Some(until));
         self.admitted = 1;
     }
 
-    /// When [`begin`](Self::begin) may have something that it does not have now.
+    /// Returns when [`begin`](Self::begin) may next return an attempt that it does not return now.
     pub fn next_at(&self) -> Option<Instant> {
         if self.under_way >= self.admitted {
             return None;
@@ -383,7 +390,8 @@ impl Queue {
         }
     }
 
-    /// The letters to write again at the end of a journal that ends with the event `last`, so that the events before can go.
+    /// Returns the letters to carry forward, so that older events can be deleted. `last` is the
+    /// sequence number of the journal's last event.
     pub fn to_carry(&self, last: u64) -> Vec<u64> {
         let span = last + 1 - self.first_needed(last);
         if span <= SPAN_SLACK + SPAN_RATIO * self.letters.len() as u64 {
@@ -401,12 +409,13 @@ impl Queue {
         places.map(|(_, &id)| id).collect()
     }
 
-    /// The first event that is still needed.
+    /// Returns the sequence number of the first event that is still needed.
     pub fn first_needed(&self, last: u64) -> u64 {
         self.places.keys().next().copied().unwrap_or(last + 1)
     }
 
-    /// Attempts of a letter so far, for its copy.
+    /// Returns the number of attempts of a letter so far, which is stored when it is carried
+    /// forward.
     pub fn attempts(&self, id: u64) -> u32 {
         self.letters.get(&id).map_or(0, |letter| letter.attempts)
     }
@@ -425,7 +434,7 @@ impl Queue {
         self.letters.get(&id)?.order.as_ref()
     }
 
-    /// Returns when a letter was queued, in Unix time.
+    /// Returns when a letter was queued, in Unix milliseconds.
     pub fn queued_ms(&self, id: u64) -> Option<u64> {
         Some(self.letters.get(&id)?.queued_ms)
     }
@@ -442,7 +451,7 @@ impl Queue {
         self.under_way
     }
 
-    /// How many wait for their next attempt.
+    /// Returns the number of letters that wait for their next attempt.
     pub fn retrying(&self) -> usize {
         self.later.len()
     }
@@ -451,7 +460,7 @@ impl Queue {
         self.paused_until.is_some()
     }
 
-    /// When the oldest letter was queued, in Unix time.
+    /// Returns when the oldest letter was queued, in Unix milliseconds.
     pub fn oldest_ms(&self) -> Option<u64> {
         let (_, oldest) = self.letters.first_key_value()?;
         Some(oldest.queued_ms)
@@ -543,9 +552,9 @@ mod tests {
     }
 
     #[test]
-    fn letters_that_were_carried_forward_keep_their_place_in_the_order() {
+    fn letters_that_were_carried_forward_keep_their_order() {
         let mut queue = queue();
-        // What is left of the journal: the letters 1 and 3 were written again behind 5.
+        // The rest of a journal in which the letters 1 and 3 were carried forward past letter 5.
         for (place, id) in [(5, 0), (8, 3), (9, 1)] {
             queue
                 .queued(place, &letter(id, "customer"))
@@ -563,7 +572,7 @@ mod tests {
     }
 
     #[test]
-    fn old_letters_are_carried_forward_when_they_hold_back_too_much() {
+    fn old_letters_are_carried_forward_if_they_retain_many_events() {
         let mut queue = queue();
         queue.queued(1, &letter(0, "")).expect("it reads");
         assert!(queue.to_carry(SPAN_SLACK).is_empty());
@@ -572,7 +581,8 @@ mod tests {
         queue.queued(last + 1, &letter(1, "")).expect("it reads");
         assert_eq!(queue.first_needed(last + 1), last + 1);
         assert!(queue.to_carry(last + 1).is_empty());
-        // Once it has ended, a copy behind the record of that would bring it back.
+        // A letter that has ended is not carried forward. A copy after its `done` event would bring
+        // it back.
         assert_eq!(begin(&mut queue), [1]);
         queue.delivered(1);
         assert!(queue.to_carry(3 * last).is_empty());

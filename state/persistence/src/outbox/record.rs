@@ -1,14 +1,18 @@
-//! What the two journals of an outbox contain, as bytes.
+//! The encoding of the events in the two journals of an outbox.
 //!
-//! | journal | event | payload |
-//! |---|---|---|
-//! | `$outbox/name` | `queued` | a [`Letter`]; written again, with its first sequence as `id`, to carry it forward |
-//! | | `tried` | `id`, attempts so far |
-//! | | `done` | `id`: it was delivered, or is in the other journal now |
-//! | `$dead-letters/name` | `dead` | time, reason, a [`Letter`] |
-//! | | `taken` | the sequence of a `dead` one: it was sent again, or discarded |
+//! The journal `$outbox/name` has these events:
 //!
-//! Numbers are varints, times are Unix time in milliseconds.
+//! - `queued` has a [`Letter`]. To carry the letter forward, the event is written again with its
+//!   first sequence number as `id`.
+//! - `tried` has the `id` and the number of attempts so far.
+//! - `done` has the `id` of a letter that was delivered or has become a dead letter.
+//!
+//! The journal `$dead-letters/name` has these events:
+//!
+//! - `dead` has a time, a reason and a [`Letter`].
+//! - `taken` has the sequence number of a `dead` event whose letter was resent or discarded.
+//!
+//! Numbers are varints, and times are Unix milliseconds.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -21,18 +25,19 @@ pub const TRIED: &str = "tried";
 pub const DONE: &str = "done";
 pub(super) const DEAD: &str = "dead";
 pub(super) const TAKEN: &str = "taken";
-/// The version of them all.
+/// The format version of all these events.
 pub const VERSION: u32 = 1;
 
-/// A message on its way.
+/// A queued message with its delivery metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Letter<'a> {
-    /// The sequence with which it was first written; 0 in that event itself.
+    /// The sequence number of the event that first queued it, or 0 in that event itself.
     pub id: u64,
     pub key: u128,
     pub queued_ms: u64,
     pub attempts: u32,
-    /// Those with the same text are delivered one after the other. Empty: in any order.
+    /// The ordering key. Letters with the same key are delivered one at a time. If it is empty, the
+    /// letter is unordered.
     pub order: &'a str,
     /// The format of the payload.
     pub name: &'a str,
@@ -68,7 +73,7 @@ impl<'a> Letter<'a> {
     }
 }
 
-/// An event of a journal that this version cannot read.
+/// Returns the error for an event that this version cannot decode.
 pub(super) fn unreadable(journal: &str, event: &Event<'_>) -> CodecError {
     let Event {
         sequence,
@@ -100,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_letter_comes_back_as_it_was_and_a_cut_one_does_not() {
+    fn letter_round_trips_and_truncated_letter_is_rejected() {
         let letter = Letter {
             id: 300,
             key: u128::MAX / 3,

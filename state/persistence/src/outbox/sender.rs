@@ -1,7 +1,8 @@
-//! The task that empties an outbox.
+//! The task that delivers the messages of an outbox.
 //!
-//! It follows the journal, makes the attempts that [`Queue`] asks for, and writes what came of them. What the journal says counts: a letter is
-//! done when `done` has been read back. If the store's answers wait for a copy, it reads nothing that no copy has.
+//! It follows the journal, makes the attempts that [`Queue`] selects, and writes their outcomes.
+//! The journal is authoritative: a letter is done only once its `done` event has been read back.
+//! With synchronous replication, the sender reads only events that a standby has too.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -28,14 +29,14 @@ use crate::actor::Stored;
 use crate::log::format::varint;
 use crate::{AppendError, Appending, Event, Replay};
 
-/// How long a breaker is left alone that doesn't say for how long.
+/// The pause for an open breaker that does not provide a retry delay.
 const HELD_BACK: Duration = Duration::from_secs(1);
-/// How long a full disk is left alone.
+/// The pause before a write is retried on a full disk.
 const FULL: Duration = Duration::from_secs(1);
-/// Events are deleted in steps of at least so many.
+/// The minimum number of events that are deleted at a time.
 const DELETED: u64 = 1024;
 
-/// Letters are carried forward until they have so many bytes.
+/// One round stops carrying letters forward once they exceed this many bytes.
 const CARRIED: usize = 1 << 20;
 
 pub(super) struct Sender<T, F> {
@@ -50,10 +51,10 @@ pub(super) struct Sender<T, F> {
     replay: Replay,
     /// The last event that was read.
     last: u64,
-    /// Resolves when a copy has the events up to this one.
+    /// A future that resolves when a standby has the events up to this sequence number.
     copying: Option<(Appending, u64)>,
     deleted: u64,
-    /// Letters that were given up.
+    /// The number of letters that have become dead letters.
     died: u64,
     reported: Arc<Reported>,
     _only: OwnedMutexGuard<()>,
@@ -65,7 +66,7 @@ where
     F: Fn(Delivery<T>) -> Fut + Send + Sync + 'static,
     Fut: Future<Output = Result<(), NotDelivered>> + Send + 'static,
 {
-    /// Reads what waits, and delivers it until it is told to stop.
+    /// Reads the pending messages, and delivers messages until the task is told to stop.
     pub(super) async fn run(
         outbox: Outbox<T>,
         options: SenderOptions,
@@ -75,7 +76,7 @@ where
         let inner = outbox.inner.clone();
         let only = inner.sending.clone().try_lock_owned();
         let only = only.map_err(|_| HasSender(inner.letters.name().clone()))?;
-        // An earlier incarnation may have appends on their way: their fate comes first.
+        // An earlier incarnation may have appends in flight, so wait for their outcome first.
         inner.letters.store().transaction().commit().await?;
         let first = follow_from(&inner.letters).await?;
         let mut sender = Self {
@@ -141,7 +142,7 @@ where
                 }
                 changed = durable.changed(), if is_reading => {
                     if changed.is_err() {
-                        // The store is closed: nothing can be written down, so nothing more is sent.
+                        // The store is closed. No outcome could be recorded, so stop sending.
                         return Err(AppendError::Closed.into());
                     }
                     self.look().await?;
@@ -155,7 +156,7 @@ where
         &self.outbox.inner
     }
 
-    /// Begins all attempts that may begin now.
+    /// Starts all attempts that are allowed now.
     async fn begin(&mut self) -> Result<(), Failure> {
         while let Some(begin) = self
             .queue
@@ -171,7 +172,7 @@ where
         Ok(())
     }
 
-    /// An attempt has ended.
+    /// Handles the outcome of an attempt.
     async fn ended(&mut self, ended: Result<(Id, Outcome), JoinError>) -> Result<(), Failure> {
         let (task, outcome) = match ended {
             Ok(ended) => ended,
@@ -229,13 +230,13 @@ where
         Ok(())
     }
 
-    /// The event of a letter.
+    /// Returns the payload of a letter's event, from memory or from the journal.
     async fn bytes_of(&mut self, id: u64) -> Result<Arc<[u8]>, Failure> {
         let (place, bytes) = self.queue.find(id).expect("it is not done");
         if let Some(bytes) = bytes {
             return Ok(bytes);
         }
-        // Those behind it are next, probably.
+        // The following letters are probably needed next, so keep them in memory too.
         let mut replay = self.inner().letters.replay(place..);
         let mut found = None;
         if let Some(events) = replay.next().await? {
@@ -249,7 +250,8 @@ where
         Ok(found.expect("a letter that is not done is not deleted"))
     }
 
-    /// Reads what is new in the journal, or begins to wait until a copy has it. Attempts go on meanwhile.
+    /// Reads the new events of the journal, or starts waiting until a standby has them. Attempts
+    /// continue in the meantime.
     async fn look(&mut self) -> Result<(), Failure> {
         let letters = &self.inner().letters;
         let last = letters.last_sequence();
@@ -285,7 +287,7 @@ where
         Ok(())
     }
 
-    /// Lets old events go, and writes letters again that hold them back.
+    /// Deletes old events, and carries forward the letters that prevent their deletion.
     async fn tidy(&mut self) -> Result<(), Failure> {
         if self.unwritten.is_writing() {
             return Ok(());
@@ -334,7 +336,8 @@ where
     }
 }
 
-/// The last event that a copy has, when it has it; never if none is waited for. Cancel safe.
+/// Waits until a standby has the awaited events, and returns the sequence number of the last one.
+/// Waits forever if none are awaited. This is cancel safe.
 async fn copied(copying: &mut Option<(Appending, u64)>) -> Result<u64, AppendError> {
     let Some((appending, last)) = copying else {
         return std::future::pending().await;
@@ -344,7 +347,7 @@ async fn copied(copying: &mut Option<(Appending, u64)>) -> Result<u64, AppendErr
     copied
 }
 
-/// Tells the queue what an event says. `None`: it cannot be read.
+/// Applies an event to the queue. Returns `None` if the event cannot be decoded.
 fn apply(queue: &mut Queue, event: &Event<'_>) -> Option<()> {
     let mut payload = event.payload;
     match (event.name, event.version) {

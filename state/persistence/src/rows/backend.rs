@@ -199,8 +199,8 @@ pub(crate) enum Select {
 #[derive(Debug, Default)]
 pub struct Found {
     pub(crate) header: Option<Vec<u8>>,
-    /// The end of the positions that were searched. A backend bounds the entries that it visits, but
-    /// always finishes a position.
+    /// The end of the positions that were searched. A backend bounds the entries that it visits,
+    /// but always finishes a position.
     pub(crate) reached: u64,
     pub(crate) journals: Vec<JournalRow>,
     pub(crate) entries: Vec<Entry>,

@@ -1,13 +1,14 @@
-//! The row engine: a store whose journals are indexed rows of a database. Not part of the public API.
+//! The row engine: a store whose journals are indexed rows of a database. Not part of the public
+//! API.
 //!
 //! Each event, state, snapshot and deletion is one *entry*. The store's only writer assigns the
-//! positions, and has one commit in flight, so entries become visible in the order of their positions.
-//! Entries never change. A reader can therefore see the store as it was at any retained position,
-//! without keeping a transaction open.
+//! positions, and has one commit in flight, so entries become visible in the order of their
+//! positions. Entries never change. A reader can therefore see the store as it was at any retained
+//! position, without keeping a transaction open.
 //!
 //! The positions are divided into *segments*, which take the place of a log's files in holds and
-//! bookmarks. The first position of the oldest segment is the *floor*. The sweep deletes the entries
-//! that were replaced or deleted below the floor.
+//! bookmarks. The first position of the oldest segment is the *floor*. The sweep deletes the
+//! entries that were replaced or deleted below the floor.
 //!
 //! The claim, the fencing token and the [`MARKER`] are those of the store's [`Storage`].
 //!

@@ -133,7 +133,8 @@ impl RowWriter {
             fenced: Default::default(),
         });
         shared.rows = Some(table.clone());
-        // The conversion has verified the rows before it created the marker. A small log goes at once.
+        // The conversion has verified the rows before it created the marker. A small log goes at
+        // once.
         let mut old_log = OldLog::new(storage, files.into_iter().filter(is_of_log).collect());
         old_log
             .remove(4 * table.backend.options().segment_bytes)

@@ -1,8 +1,8 @@
 //! [`Table`]: what the readers and the writer of a store share.
 //!
 //! A journal's head is in memory while a handle holds it, or always if the journal is resident. A
-//! handle holds the name before it reads the head, and the writer loads a head before it changes it.
-//! So if a head is still missing when a read returns, the result of that read is current.
+//! handle holds the name before it reads the head, and the writer loads a head before it changes
+//! it. So if a head is still missing when a read returns, the result of that read is current.
 //!
 //! Lock order: the heads, and then the index, which has only the position and the segments.
 

@@ -1,7 +1,8 @@
-//! The files of a copy: the same bytes as those of its source, checked before they are written.
+//! The files of a standby replica. They have the same bytes as those of the source, verified before
+//! they are written.
 //!
-//! After each answer the files are a log that can take over, with everything that they ever had. So nothing is cut or removed before what takes its
-//! place is durable here.
+//! After each response, the files form a log that can take over, with all data that the replica has
+//! ever had. Nothing is therefore truncated or removed before its replacement is durable here.
 
 use std::fmt;
 use std::time::Duration;
@@ -29,21 +30,22 @@ use crate::storage::{DurableEnd, Epoch, FileName, Storage};
 /// Its methods block on the storage. In an async program, call them in `spawn_blocking`.
 pub struct StoreReplica {
     storage: Box<dyn Storage>,
-    /// Random bits, so that a source can tell copies apart.
+    /// A random ID, so that a source can distinguish its replicas.
     id: u64,
     at: Option<Current>,
-    /// Its files of the log.
+    /// The numbers of its log files.
     segments: Vec<u64>,
-    /// Where its log ends, as long as the current segment does not count: it has no frame, is behind a gap, or ends with a void frame.
+    /// The end of the replica's log while the current segment is not part of it. That is the case
+    /// while the segment has no frame, follows a gap, or ends with a void frame.
     had: Option<u64>,
-    /// Of the last segment that counts.
+    /// The epoch of the last segment that is part of the log.
     epoch: u64,
     gap: Option<Gap>,
     source: Option<SourceSeen>,
-    /// When it last had everything, or was opened.
+    /// When the replica was last up to date, or when it was opened.
     level_at: Instant,
-    /// The high-water mark that was found on opening. A copy that lost files fetches them again.
-    /// It keeps this mark until then, so that it cannot take over without them.
+    /// The high-water mark that was found on opening. A replica that has lost files fetches them
+    /// again. It keeps this mark until then, so that it cannot take over without them.
     mark: Option<DurableEnd>,
     recorder: Recorder,
 }
@@ -53,21 +55,21 @@ pub struct StoreReplica {
 struct Current {
     header: Header,
     file: FileName,
-    /// Where the next frame goes.
+    /// The expected location of the next frame.
     expected: Expected,
     is_finished: bool,
 }
 
-/// Segments that the source had retired before the copy had them. See [`gap`].
+/// Segments that the source retired before the replica had them. See [`gap`].
 #[derive(Clone, Copy, Debug)]
 struct Gap {
-    /// The segments from this one on are behind it.
+    /// The first segment after the gap.
     behind: u64,
-    /// The last one that is missing.
+    /// The last missing segment.
     missing: u64,
 }
 
-/// What the source said last.
+/// The state of the source in its last response.
 #[derive(Clone, Copy, Debug)]
 struct SourceSeen {
     position: u64,
@@ -136,7 +138,7 @@ impl StoreReplica {
             recorder: Recorder::default(),
             storage,
         };
-        // A segment that was begun and never used would stand in the way.
+        // A segment that was created but never used would conflict with the next one to be fetched.
         let last = members.headers.last().map_or(0, |last| last.segment);
         copy.remove(|segment| segment > last)?;
         if let Some(header) = members.headers.into_iter().next_back() {
@@ -146,7 +148,8 @@ impl StoreReplica {
         Ok(copy)
     }
 
-    /// Where the last segment ends. What a crash may have left in the cache alone is written again.
+    /// Finds the end of the last segment. A last frame that a crash may have left only in the page
+    /// cache is written again.
     fn go_on(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
         let (place, file) = (header.place(), file_of(header.segment));
         let mut source = Buffered::new(self.storage.reader(), file.clone(), PIECE);
@@ -156,7 +159,8 @@ impl StoreReplica {
         let behind = block_on(frame_at(place, &mut source, expected.offset))?;
         let is_finished = behind.is_some_and(|frame| frame.head.holds == Holds::Table);
         if !is_finished {
-            // A frame that the mark covers is durable, and a crash while rewriting it would lose it.
+            // A frame that the mark covers is durable, and a crash while rewriting it would lose
+            // it.
             let marked = self.mark.as_ref().filter(|mark| mark.file == file);
             let synced = marked.map_or(0, |mark| mark.length);
             let last = end.unproven.as_ref().filter(|_| synced != expected.offset);
@@ -207,14 +211,15 @@ impl StoreReplica {
     ///
     /// Fails if the storage fails.
     pub fn hand_over(mut self, term: u64) -> Result<(), StandbyError> {
-        // An epoch also rises whenever files are opened, on each machine by itself. So each term has room for many.
+        // The epoch also rises with each open, independently on each machine. Each term therefore
+        // gets a range of 2^20 epochs.
         let spaced = term.min(1 << 42);
         self.storage
             .claim(Epoch((spaced << 20).saturating_add(term - spaced)))?;
         Ok(())
     }
 
-    /// Where it goes on.
+    /// Returns the position of the next entry to fetch.
     fn fetched(&self) -> u64 {
         self.at.as_ref().map_or(0, |at| at.expected.position)
     }
@@ -296,7 +301,7 @@ impl StoreReplica {
         Ok(())
     }
 
-    /// Records the end of the current segment, once that segment counts.
+    /// Records the end of the current segment, once that segment is part of the log.
     fn record_end(&mut self) {
         let Some(at) = self.at.as_ref().filter(|_| self.had.is_none()) else {
             return;
@@ -312,7 +317,8 @@ impl StoreReplica {
         }
     }
 
-    /// The current segment has durable frames, and the log needs no segment before `oldest`. It counts now, unless a gap is still open.
+    /// Makes the current segment part of the log, unless a gap is still open. The segment must have
+    /// durable frames, and the log must need no segment before `oldest`.
     fn count(&mut self, oldest: u64, oldest_of_source: u64) -> Result<(), StandbyError> {
         if let Some(Gap { behind, missing }) = self.gap {
             if missing > 0 && oldest <= missing {
@@ -324,12 +330,13 @@ impl StoreReplica {
         }
         self.had = None;
         self.epoch = self.at.as_ref().map_or(0, |at| at.header.epoch);
-        // Not by an entry: the source may have sent it before its sync, and lose it.
+        // Use the header and not a `Retired` entry. The source may have sent that entry before its
+        // sync, and could still lose it.
         let by_header = self.at.as_ref().map_or(0, |at| at.header.oldest);
         self.remove(|segment| segment < by_header.min(oldest_of_source))
     }
 
-    /// Notes it if the segment with this header does not go on where the copy ends.
+    /// Records a gap if the segment with this header does not continue the replica's log.
     fn note_gap(&mut self, header: &Header) -> Result<(), StandbyError> {
         let missing = header.previous;
         let first = self.gap.map_or(0, |gap| gap.behind);
@@ -339,7 +346,8 @@ impl StoreReplica {
             return Ok(());
         }
         let behind = match self.gap {
-            // What was fetched behind the last gap will never be whole.
+            // The segments that were fetched after the previous gap can never become a complete
+            // log.
             Some(Gap { behind, .. }) => {
                 self.at = None;
                 self.remove(|segment| segment >= behind)?;
@@ -347,7 +355,7 @@ impl StoreReplica {
                 behind
             }
             None => {
-                // A first segment without a frame is nothing to go back to.
+                // A first segment without a frame is not a log to fall back to.
                 let has_log =
                     self.segments.len() > 1 || self.at.as_ref().is_some_and(Current::is_used);
                 if !has_log {
@@ -390,7 +398,8 @@ impl StoreReplica {
         Ok(())
     }
 
-    /// Returns the oldest segment that the log needs, as far as that was seen, if the current one has a frame.
+    /// Verifies and appends frames. If the current segment has a frame, returns the oldest segment
+    /// that the log is known to need.
     fn add(&mut self, bytes: &[u8], is_end: bool) -> Result<Option<u64>, StandbyError> {
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
@@ -410,7 +419,8 @@ impl StoreReplica {
         });
         let end = end.ok_or_else(|| damaged(at.header.segment, from))?;
         let (frames, table) = bytes.split_at((end.offset - from) as usize);
-        // A frame proves those before it, and a table all of them: none may reach the disk before those.
+        // A frame proves all earlier frames, and so does a table. Neither may reach the disk before
+        // the frames that it proves.
         match ends[..] {
             [] => {}
             [_] => self.storage.append(&at.file, from, frames)?,
@@ -424,9 +434,10 @@ impl StoreReplica {
         }
         if is_end {
             self.storage.sync()?;
-            // What was reserved behind it would hide the table.
+            // Preallocated space after the table would hide its trailer.
             self.storage.truncate(&at.file, end.offset)?;
-            // One that a later process has added can tell of entries in the next segment, which the copy may never get.
+            // Skip a table that a later writer has added. It can describe entries of the next
+            // segment, which the replica may never receive.
             let head = FrameHead::length_claimed(table).and_then(|length| {
                 FrameHead::check(at.header.place(), end.offset, table.get(..length)?)
             });
@@ -439,7 +450,8 @@ impl StoreReplica {
         Ok(at.is_used().then_some(oldest))
     }
 
-    /// The segment ends at this position. What is behind it stays: it may have been answered, and counts until the next segment has it again.
+    /// Ends the current segment at `position`. The entries after it are kept, because they may have
+    /// been acknowledged. They remain valid until the next segment has them again.
     fn end_at(&mut self, position: u64) -> Result<(), StandbyError> {
         let (reader, had) = (self.storage.reader(), self.position());
         let Some(at) = &mut self.at else {
@@ -466,13 +478,14 @@ impl StoreReplica {
 }
 
 impl Current {
-    /// Whether it has a frame.
+    /// Returns whether the segment has a frame.
     fn is_used(&self) -> bool {
         self.expected.offset > header::LENGTH
     }
 }
 
-/// Where the frames in `bytes` end; `visit` gets the entries and the end of each. `None`: they are not those that follow.
+/// Verifies that `bytes` are the next frames of the segment, and returns their end, or `None` if
+/// they are not. `visit` gets the entries and the end offset of each frame.
 fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8], u64)) -> Option<Expected> {
     let (place, mut expected) = (at.header.place(), at.expected);
     while !bytes.is_empty() {

@@ -14,8 +14,8 @@ pub enum StandbyError {
     #[error("{0}")]
     Open(#[source] OpenError),
     /// The replica and the source have different events. Either one of them continued without the
-    /// other, or they are different stores. Keep the replica's files if it may have accepted writes,
-    /// and start a new replica in an empty directory.
+    /// other, or they are different stores. Keep the replica's files if it may have accepted
+    /// writes, and start a new replica in an empty directory.
     #[error(
         "the replica and the store differ from position {position} on; keep the replica's files, \
          and start a new replica in an empty directory"

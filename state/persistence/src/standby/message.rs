@@ -1,4 +1,5 @@
-//! What a copy and a source say to each other. Numbers are little-endian; the first byte is the version.
+//! The messages between a replica and its source. Numbers are little-endian, and the first byte is
+//! the protocol version.
 
 use super::StandbyError;
 use crate::log::StoreId;
@@ -9,52 +10,54 @@ const VERSION: u8 = 1;
 const ASK_EMPTY: usize = 17;
 const ASK: usize = ASK_EMPTY + 16 + 5 * 8 + 4 + 1;
 
-/// "This is what I have; what comes next?"
+/// A replica's request for the next part of the log, with its current position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ask {
-    /// Which copy asks: random bits, for as long as it is open.
+    /// The random ID of the replica, which lasts as long as the replica is open.
     pub(super) copy: u64,
-    /// Everything before this position is durable there.
+    /// Everything before this position is durable on the replica.
     pub(super) synced: u64,
-    /// `None`: it has nothing yet.
+    /// `None` if the replica has no segment yet.
     pub(super) at: Option<At>,
 }
 
-/// How far a copy is.
+/// The position of a replica in its current segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct At {
     pub(super) store: StoreId,
     pub(super) segment: u64,
-    /// Of whoever began the segment, and the history that he wrote.
+    /// The epoch of the writer that created the segment. `history` is that writer's history.
     pub(super) epoch: u64,
     pub(super) history: u64,
-    /// Where the next frame goes.
+    /// The expected location of the next frame.
     pub(super) expected: Expected,
-    /// Nothing more belongs to the segment.
+    /// Whether the replica has the whole segment.
     pub(super) is_finished: bool,
 }
 
-/// What comes next.
+/// The next part of the log for a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Nothing, for so long.
+    /// There is no new data yet.
     Nothing,
-    /// Another segment begins, with this header.
+    /// A new segment starts with this header.
     Segment(Vec<u8>),
-    /// Bytes that follow in the segment. `is_end`: nothing more belongs to it; its table is the last frame, if it has one.
+    /// The next bytes of the segment. If `is_end` is set, they complete the segment, and their last
+    /// frame is its table, if it has one.
     Frames { bytes: Vec<u8>, is_end: bool },
-    /// The segment ends at this position. What the copy has behind it was never durable, or was written again in the next one.
+    /// The segment ends at this position. The replica's later entries were never durable on the
+    /// source, or were written again in the next segment.
     Void { position: u64 },
-    /// They have different events from here on.
+    /// The replica and the source have different events from this position on.
     Diverged { position: u64 },
 }
 
-/// An answer, with what is true of the source.
+/// A response, with the current state of the source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Answer {
-    /// Behind the last entry.
+    /// The position after the last entry.
     pub(super) position: u64,
-    /// Segments before this one are needed no more.
+    /// Segments before this one are no longer needed.
     pub(super) oldest: u64,
     pub(super) next: Next,
 }
@@ -102,7 +105,7 @@ impl Ask {
     }
 }
 
-/// Version, kind, position, oldest.
+/// The size of a response's header: the version, the kind, `position` and `oldest`.
 const ANSWER: usize = 18;
 
 impl Answer {
@@ -155,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_is_understood_and_nothing_else_is() {
+    fn messages_round_trip_and_malformed_ones_are_rejected() {
         let at = At {
             store: StoreId(1 << 100 | 7),
             segment: 3,
@@ -177,7 +180,8 @@ mod tests {
             let bytes = ask.encode();
             assert_eq!(Ask::decode(&bytes).unwrap(), ask);
             for length in 0..bytes.len() {
-                // Without its place an ask is that of an empty copy, and nothing in between is one.
+                // The only valid prefix of a request is the request of an empty replica, which has
+                // no `at`.
                 assert_eq!(Ask::decode(&bytes[..length]).is_ok(), length == ASK_EMPTY);
             }
         }

@@ -1,4 +1,4 @@
-//! Tells copies what comes next in a log.
+//! Serves the next part of a log to its standby replicas.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,9 +19,9 @@ use crate::pool::block_on;
 use crate::storage::{Epoch, Reader, StorageError, StorageErrorKind};
 use crate::store::{Inner, Store};
 
-/// About so many bytes are sent at a time; one frame at least.
+/// The approximate size of a response, in bytes. A response has at least one frame.
 const BYTES: usize = 1 << 20;
-/// And so many are read at a time.
+/// The number of bytes that are read at a time.
 const PIECE: usize = 64 << 10;
 
 /// Serves the log of a store to its replicas. It does not keep the store open.
@@ -110,7 +110,8 @@ impl fmt::Debug for Source {
     }
 }
 
-/// What comes next, the oldest segment that is needed, and how far the copy is known to have the same entries.
+/// Returns the next part of the log, the oldest segment that is needed, and the position up to
+/// which the replica is known to have the same entries.
 fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64, u64), StandbyError> {
     loop {
         let log = Log {
@@ -120,7 +121,7 @@ fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64, u64), StandbyErr
             segments: shared.index().begun().clone(),
         };
         match log.next(at) {
-            // A segment was removed meanwhile that nobody needs any more. Otherwise it is really missing.
+            // Retry if a segment was retired in the meantime. Otherwise the file is really missing.
             Err(StandbyError::Storage(error))
                 if error.kind == StorageErrorKind::NotFound
                     && *shared.index().begun() != log.segments => {}
@@ -134,7 +135,7 @@ fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64, u64), StandbyErr
     }
 }
 
-/// What a copy answers to another one: what it has itself, from these segments.
+/// Returns the response of one replica to another, from the segments with these `headers`.
 pub(super) fn answer(
     reader: &Arc<dyn Reader>,
     headers: &[Header],
@@ -164,12 +165,12 @@ pub(super) fn answer(
     Ok(answer.encode())
 }
 
-/// A log as it is at one moment.
+/// A log at one point in time.
 struct Log<'l> {
     store: StoreId,
     reader: &'l Arc<dyn Reader>,
     histories: &'l [History],
-    /// With the first position of each.
+    /// The segments, with the first position of each.
     segments: BTreeMap<u32, u64>,
 }
 
@@ -183,7 +184,7 @@ impl Log<'_> {
         }
         let segment = at.segment as u32;
         if !self.segments.contains_key(&segment) {
-            // Nothing in it is needed any more.
+            // The replica's segment has been retired, so continue with the next one.
             return self.begin(segment + 1);
         }
         let header = self.header(segment)?;
@@ -213,7 +214,8 @@ impl Log<'_> {
         }
     }
 
-    /// Before this position the copy has the entries of this log, if `next` is what it is told. Its own position says nothing of that.
+    /// Returns the position before which the replica has the same entries as this log, given that
+    /// its response is `next`. The replica's own position does not prove that.
     fn common(&self, at: &At, next: &Next) -> u64 {
         if matches!(next, Next::Diverged { .. }) {
             return 0;
@@ -226,7 +228,7 @@ impl Log<'_> {
         }
     }
 
-    /// From where on the copy has other events than this log, if it does.
+    /// Returns the position from which the replica has different events than this log, if any.
     fn parted(&self, at: &At) -> Option<u64> {
         if at.store != self.store {
             return Some(0);
@@ -239,7 +241,7 @@ impl Log<'_> {
         (next.first < at.expected.position).then_some(next.first)
     }
 
-    /// The first segment from this one on.
+    /// Returns the header of the first segment from `from` on.
     fn begin(&self, from: u32) -> Result<Next, StandbyError> {
         match self.segments.range(from..).next() {
             Some((&segment, _)) => Ok(Next::Segment(self.header(segment)?.encode())),
@@ -261,7 +263,7 @@ impl Log<'_> {
         })
     }
 
-    /// The frames that follow, as they are in the file, and whether the table is among them.
+    /// Returns the raw bytes of the next frames, and whether they include the table.
     fn frames(
         &self,
         header: &Header,

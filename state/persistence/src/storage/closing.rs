@@ -1,8 +1,8 @@
 //! Work in this process that still holds a storage, although its owner is gone.
 //!
 //! Dropping a store, or a future that opens or reads one, does not block. The storage therefore
-//! stays in use for a moment. A caller that opens it again at once, as a restarted child does, waits
-//! for that moment instead of being refused.
+//! stays in use for a moment. A caller that opens it again at once, as a restarted child does,
+//! waits for that moment instead of being refused.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
@@ -70,7 +70,8 @@ pub(crate) async fn spawn<T: Send + 'static>(
 }
 
 /// Keeps a paused tokio clock from jumping ahead until the result is dropped. Otherwise a timeout
-/// around an open or a read would expire at once in a test. Only a blocking task of tokio does that.
+/// around an open or a read would expire at once in a test. Only a blocking task of tokio does
+/// that.
 fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
     let runtime = Handle::try_current()
         .ok()

@@ -1,4 +1,4 @@
-//! What a storage reports when it cannot do something.
+//! The errors of storage operations.
 
 use std::io;
 use std::sync::Arc;

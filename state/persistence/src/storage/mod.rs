@@ -299,7 +299,8 @@ pub trait Reader: Send + Sync + 'static {
         None
     }
 
-    /// Returns the claim of this reader's storage, if it can be revoked. Not part of the public API.
+    /// Returns the claim of this reader's storage, if it can be revoked. Not part of the public
+    /// API.
     #[doc(hidden)]
     fn revocable(&self) -> Option<&dyn Revocable> {
         None

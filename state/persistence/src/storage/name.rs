@@ -1,4 +1,4 @@
-//! Names that every storage can hold.
+//! `FileName`: a file name that is valid in every storage.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! [`Appending`]: an append on its way.
+//! [`Appending`]: the future of an append.
 
 use std::fmt;
 use std::future::Future;
@@ -44,7 +44,7 @@ enum Stage {
     Refused(Option<AppendError>),
 }
 
-/// There was no room in the queue.
+/// An append that waits for capacity in the queue.
 struct Waiting {
     queueing: Pin<Box<dyn Future<Output = ()> + Send>>,
     outcome: Option<oneshot::Receiver<Outcome>>,

@@ -1,7 +1,8 @@
-//! Bookmarks: which files of the log are still needed by those who follow it.
+//! Bookmarks, which record the log files that each follower still needs.
 //!
-//! A follower with a name has its bookmark in a journal, so that files are kept for it while it is away, and after a restart. That is written once
-//! for each file of the log, not for each event: the follower itself knows where exactly it is.
+//! The bookmark of a named follower is stored in a journal, so that its files are retained while it
+//! is stopped and across restarts. The bookmark is written once per log file and not per event,
+//! because the follower keeps its exact position itself.
 
 use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -18,11 +19,11 @@ const PREFIX: &str = "$follower/";
 const NAME: &str = "bookmark";
 const VERSION: u32 = 1;
 
-/// The bookmarks that have names.
+/// The bookmarks of the named followers.
 #[derive(Debug, Default)]
 pub(crate) struct Bookmarks(Mutex<HashMap<Arc<str>, Arc<Bookmark>>>);
 
-/// Keeps the log for one follower, from a segment on.
+/// Retains the log for one follower, from one segment on.
 #[derive(Debug)]
 pub(crate) struct Bookmark(Mutex<Kept>);
 
@@ -32,9 +33,9 @@ struct Kept {
     /// The first segment that is needed.
     segment: u32,
     bytes_max: u64,
-    /// What the journal says.
+    /// The segment and the limit that are stored in the journal.
     written: Option<(u32, u64)>,
-    /// What the follower has left for the next one with its name.
+    /// The read state that a follower has left for the next follower with the same name.
     parked: Option<Box<dyn Any + Send>>,
 }
 
@@ -94,7 +95,8 @@ impl Store {
         Ok(())
     }
 
-    /// The bookmark of a follower that needs the segments from this one on. Without a name it ends with the follower.
+    /// Returns the bookmark of a follower that needs the segments from `segment` on. An unnamed
+    /// bookmark lasts only as long as its follower.
     pub(crate) fn bookmark(
         &self,
         name: Option<&Arc<str>>,
@@ -107,14 +109,14 @@ impl Store {
         };
         let mut named = self.inner.bookmarks.named();
         let bookmark = named.entry(name.clone()).or_insert_with(|| {
-            // It is written when the follower goes on.
+            // The bookmark is stored at the follower's next read.
             Arc::new(Bookmark::new(shared, segment, bytes_max))
         });
         bookmark.move_to(shared, segment, bytes_max);
         bookmark.clone()
     }
 
-    /// Has the store remember a bookmark that was moved.
+    /// Stores a bookmark if it has changed.
     pub(crate) async fn remember(&self, name: &str, bookmark: &Bookmark) {
         let Some((segment, bytes_max)) = bookmark.unwritten() else {
             return;
@@ -135,7 +137,7 @@ impl Store {
         journal.put(Expected::Any, state).await.map(drop)
     }
 
-    /// Takes over the bookmarks of a store that was just opened, before any file can go.
+    /// Loads the bookmarks of a store that was just opened, before any file can be retired.
     pub(super) async fn load_bookmarks(&self) {
         for name in self.resident_journals(PREFIX) {
             let found = match self.journal(name.clone()).load_snapshot(u64::MAX).await {
@@ -151,7 +153,7 @@ impl Store {
             };
             let mut payload = &bookmark.payload[..];
             let parsed = varint::take_u32(&mut payload).zip(varint::take(&mut payload));
-            // An empty one was forgotten.
+            // An empty payload means that the follower was forgotten.
             if let Some((segment, bytes_max)) = parsed {
                 let bookmark = Bookmark::new(&self.inner.shared, segment, bytes_max);
                 bookmark.kept().written = Some((segment, bytes_max));
@@ -184,10 +186,11 @@ impl Bookmark {
         }))
     }
 
-    /// From now on the segments from this one on are kept.
+    /// Retains the segments from `segment` on.
     pub(crate) fn move_to(&self, shared: &Shared, segment: u32, bytes_max: u64) {
         let mut kept = self.kept();
-        // A hold only goes forward, and ends for good when it was cut.
+        // A hold can only advance, and cannot be revived once it is cut, so these cases need a new
+        // one.
         if segment < kept.segment || bytes_max != kept.bytes_max || kept.hold.is_cut() {
             kept.hold = shared.hold(segment, bytes_max);
         }
@@ -203,7 +206,7 @@ impl Bookmark {
         self.kept().parked.take()
     }
 
-    /// What the journal does not say yet.
+    /// Returns the segment and the limit, if they differ from the stored ones.
     fn unwritten(&self) -> Option<(u32, u64)> {
         let kept = self.kept();
         let now = (kept.segment, kept.bytes_max);

@@ -1,4 +1,5 @@
-//! Answers that wait until a copy has what they are about, so that nothing which was answered is lost with this machine.
+//! Synchronous replication. It holds back each acknowledgement until a standby replica has the
+//! write, so that the loss of this machine loses no acknowledged write.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -16,48 +17,50 @@ use crate::log::{AppendError, Outcome};
 use crate::pool::Alarm;
 use crate::storage::{StorageError, StorageErrorKind};
 
-/// Whom to tell what.
+/// The reply channel and the outcome of each transaction.
 pub(super) type Answers = Vec<(oneshot::Sender<Outcome>, Outcome)>;
 
-/// Whether answers wait for a copy.
+/// Whether acknowledgements wait for a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Waiting {
     #[default]
     No,
-    /// At most so long, if there is a limit.
+    /// They wait for at most this time, or indefinitely for `None`.
     Yes(Option<Duration>),
 }
 
-/// What the store knows of its copies.
+/// The progress of a store's replicas, and the acknowledgements that wait for them.
 pub(crate) struct Copies {
     waiting: Waiting,
     queue: Arc<Queue>,
-    /// The position behind the last entry that was answered. `None`: others tell that, or nothing is answered any more, and whoever waits is to hear
-    /// of it.
+    /// Publishes the position after the last acknowledged entry. It is `None` if the writer
+    /// publishes that itself. It is also `None` after the close, which tells the receivers that
+    /// nothing more will be acknowledged.
     durable: Mutex<Option<watch::Sender<u64>>>,
     state: Mutex<State>,
-    /// Notified when held answers were sent.
+    /// Notified when held acknowledgements were sent.
     answered: Notify,
 }
 
-/// How long a store that is closed waits for a copy, if it has no limit of its own.
+/// How long a closing store waits for a replica, if it has no configured limit.
 const CLOSING_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 struct State {
-    /// Some copy has, or had, everything before this position. `None`: none has ever asked.
+    /// Some replica has, or had, everything before this position. `None` if no replica has ever
+    /// sent a request.
     copied: Option<u64>,
     held: VecDeque<Held>,
-    /// No copy had what was written for too long.
+    /// Whether the store has stopped waiting, because no replica caught up in time.
     is_alone: bool,
 }
 
-/// The answers of one commit.
+/// The held acknowledgements of one commit.
 struct Held {
-    /// Behind its last entry.
+    /// The position after its last entry.
     position: u64,
     since: Instant,
-    /// How much of the queue it takes.
+    /// The capacity that it occupies in the write queue.
     weight: usize,
     answers: Answers,
 }
@@ -77,12 +80,14 @@ impl Copies {
         self.waiting != Waiting::No
     }
 
-    /// Whether what is before this position may not be told to anybody yet.
+    /// Returns whether the entries before `position` must not be exposed yet, because no replica
+    /// has them all.
     pub(super) fn lack(&self, position: u64) -> bool {
         self.are_awaited() && self.state.locked().copied.unwrap_or_default() < position
     }
 
-    /// Everything before this position is durable here. Answers when a copy has it as well.
+    /// Holds the acknowledgements of a locally durable commit until a replica has everything before
+    /// `position`.
     pub(super) fn hold(&self, position: u64, weight: usize, answers: Answers) {
         let mut state = self.state.locked();
         state.held.push_back(Held {
@@ -96,7 +101,7 @@ impl Copies {
         self.answer(released);
     }
 
-    /// A copy has everything before this position.
+    /// Records that a replica has everything before `position`.
     pub(super) fn have(&self, position: u64, written: u64) {
         let mut state = self.state.locked();
         state.copied = state.copied.max(Some(position));
@@ -112,7 +117,7 @@ impl Copies {
         self.answer(released);
     }
 
-    /// When [`expire`](Self::expire) has something to do.
+    /// Returns the time until [`expire`](Self::expire) is due.
     pub(super) fn patience(&self) -> Option<Duration> {
         let Waiting::Yes(Some(limit)) = self.waiting else {
             return None;
@@ -122,7 +127,7 @@ impl Copies {
         Some(limit.saturating_sub(env::since(oldest.since)))
     }
 
-    /// Goes on alone if no copy has had the oldest answer for too long.
+    /// Stops waiting for replicas if the oldest held acknowledgement has timed out.
     pub(super) fn expire(&self) {
         if self.patience() != Some(Duration::ZERO) {
             return;
@@ -139,7 +144,7 @@ impl Copies {
         self.answer(released);
     }
 
-    /// The store is closed: waits for the answers that are left.
+    /// Waits for the remaining acknowledgements when the store is closed.
     pub(super) async fn settle(&self) {
         let limit = match self.waiting {
             Waiting::Yes(limit) => limit.unwrap_or(CLOSING_MAX),
@@ -162,7 +167,8 @@ impl Copies {
         self.durable.locked().take();
     }
 
-    /// Somebody else writes the store now: what no copy has is not answered.
+    /// Fails the held acknowledgements, because another writer has taken over and no replica has
+    /// their entries.
     pub(super) fn refuse(&self, error: &StorageError) {
         self.end(&AppendError::Fenced(error.clone()));
     }
@@ -181,7 +187,8 @@ impl Copies {
         }
     }
 
-    /// What a copy has, and whether the store went on without one.
+    /// Returns the highest position that a replica has reached, and whether the store has stopped
+    /// waiting for replicas.
     pub(super) fn seen(&self) -> (Option<u64>, bool) {
         let state = self.state.locked();
         (state.copied, state.is_alone)
@@ -201,7 +208,7 @@ impl Copies {
         for held in released {
             self.queue.release(held.weight);
             for (answer, outcome) in held.answers {
-                // Whoever has gone away has no use for the answer.
+                // The caller may have stopped waiting.
                 let _ = answer.send(outcome);
             }
         }
@@ -209,7 +216,7 @@ impl Copies {
 }
 
 impl State {
-    /// Takes what need not wait any longer.
+    /// Takes the acknowledgements that no longer need to wait.
     fn release(&mut self) -> Vec<Held> {
         let copied = self.copied.unwrap_or_default();
         let is_due = |held: &Held| self.is_alone || held.position <= copied;

@@ -43,9 +43,9 @@ impl Store {
     /// Exports the store's metrics through `system` until its last handle is dropped.
     ///
     /// The metrics are named `treewarden_store_*`, with `name` as the label `store`. The alerts
-    /// `StoreNotWriting` and `StoreDamaged` use them. Stores that share a name are summed, and count
-    /// as writable only if all of them are. The system's health is degraded while
-    /// [compaction fails](Self::compaction_error).
+    /// `StoreNotWriting` and `StoreDamaged` use them. Stores that share a name are summed, and
+    /// count as writable only if all of them are. The system's health is degraded while [compaction
+    /// fails](Self::compaction_error).
     pub fn register_metrics(&self, system: &System, name: impl Into<Arc<str>>) {
         let name = name.into();
         let mut memberships = self.inner.memberships.locked();

@@ -1,20 +1,24 @@
-//! Whether the writer waits a moment for those whom it has just answered (pure).
+//! Decides whether the writer briefly waits for the callers of the last commit to append again.
+//! Sans-I/O.
 //!
-//! Writers that wait for each answer are back within microseconds. If the next sync begins with the first of them, the others miss it, and from then on two halves
-//! take turns, each waiting for two syncs. So the writer stays awake until as many are there as before, for a small part of what a sync takes. Where that is in vain,
-//! as with writers that come at random, it tries less and less often.
+//! Callers that await each acknowledgement append again within microseconds. If the next sync
+//! starts with the first of them, the others miss it. From then on two groups alternate, and each
+//! waits for two syncs. The writer therefore spins until the previous callers are back, for at most
+//! a fraction of a sync's duration. If that does not help, as with callers that arrive at random,
+//! it tries less and less often.
 
 use std::time::Duration;
 
-/// It keeps a processor busy meanwhile.
+/// The longest wait. It is short, because the writer spins while it waits.
 const WAIT_MAX: Duration = Duration::from_micros(200);
-/// So many groups lie between two attempts that were in vain, at most.
+/// The maximum number of commits that skip the wait between two unsuccessful waits.
 const SKIPS_MAX: u32 = 128;
 
 /// Decides how long group commit waits for more appends. The benchmarks use it for other databases.
 #[derive(Debug, Default)]
 pub struct Gathering {
-    /// Rises with each wait in vain, and falls with each other one.
+    /// The number of commits to skip after the next unsuccessful wait. It doubles with each
+    /// unsuccessful wait, and halves with each successful one.
     skips: u32,
     skips_left: u32,
 }
@@ -46,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_waits_each_time_while_that_helps_and_seldom_while_it_does_not() {
+    fn wait_backs_off_while_it_does_not_help() {
         let mut gathering = Gathering::default();
         let mut waits = |helps| {
             let mut group = || {

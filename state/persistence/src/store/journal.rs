@@ -1,4 +1,4 @@
-//! [`Journal`]: the events of one name.
+//! [`Journal`]: the events and snapshots, or the state, under one name.
 
 use std::fmt;
 use std::ops::{Bound, RangeBounds};
@@ -22,8 +22,8 @@ use crate::storage::StorageError;
 /// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
 /// journal.
 ///
-/// Each event has a *sequence number*. The numbers start at 1 and have no gaps. They start again only
-/// after the whole journal is [deleted](Self::delete).
+/// Each event has a *sequence number*. The numbers start at 1 and have no gaps. They start again
+/// only after the whole journal is [deleted](Self::delete).
 #[derive(Clone)]
 pub struct Journal {
     store: Store,
@@ -247,8 +247,8 @@ impl Journal {
         })
     }
 
-    /// Raises the last sequence number to `last`, for a restore. With `is_deleted`, the events up to
-    /// there count as deleted. The store must be opened again if the write fails.
+    /// Raises the last sequence number to `last`, for a restore. With `is_deleted`, the events up
+    /// to there count as deleted. The store must be opened again if the write fails.
     #[cfg(feature = "service-backup")]
     pub(crate) fn skip_to(&self, last: u64, is_deleted: bool) -> Appending {
         self.submit(self.target().map(|target| Write {
@@ -338,7 +338,7 @@ impl Journal {
         Ok(None)
     }
 
-    /// Where the newest snapshot up to this sequence is now.
+    /// Returns the current location of the newest snapshot up to this sequence number.
     pub(super) fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
         let index = self.store.inner.shared.index();
         let journal = index.journal(index.find(self.name())?)?;
@@ -348,13 +348,13 @@ impl Journal {
             .copied()
     }
 
-    /// Whether it has this event, or had it.
+    /// Returns whether the journal has this event, or had it before a deletion.
     pub(super) fn has_event(&self, sequence: u64) -> bool {
         self.numbers()
             .is_some_and(|it| it.last >= sequence.max(1) && it.state.is_none())
     }
 
-    /// The number that stands for it in the log, if it has one.
+    /// Returns the journal's number in the log, if it has one.
     pub(super) fn find(&self) -> Option<u64> {
         self.numbers().map(|it| it.journal)
     }

@@ -2,23 +2,23 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `options` | how a store is opened |
+//! | `options` | the configuration and the opening of a store |
 //! | `journal` | the events of one name: append, replay, snapshots |
-//! | `transaction` | writes to several journals that become durable together |
-//! | `appending` | an append on its way |
+//! | `transaction` | atomic writes to several journals |
+//! | `appending` | the future of an append |
 //! | `replay` | reading events |
 //! | `scan` | pages of names |
 //! | `reads` | where reads run |
-//! | `bookmarks` | what is kept for those who follow the log |
-//! | `copies` | answers that wait for a copy on another machine |
+//! | `bookmarks` | retains the log for followers |
+//! | `copies` | acknowledgements that wait for a standby replica |
 //! | `purge` | removes deleted data from the files at once |
 //! | `validity` | whether state that was read from this opening is still valid |
-//! | `figures` | its metrics |
-//! | `queue` | what waits to be written |
-//! | `gathering` | whether a group waits a moment for more (pure) |
+//! | `figures` | the metrics of a store |
+//! | `queue` | the queue of pending writes |
+//! | `gathering` | whether a group commit waits for more appends (pure) |
 //! | `writer` | the task that writes |
-//! | `engine` | the log or the rows that it writes to |
-//! | `tidier` | the task that frees the space of old segments |
+//! | `engine` | the log or the rows that the writer writes to |
+//! | `tidier` | the compaction task |
 //! | `budget` | one limit for the garbage of many stores |
 
 mod appending;
@@ -113,7 +113,7 @@ pub(crate) struct Inner {
     pub(crate) convertible: Option<Arc<dyn crate::rows::RowBackend>>,
     pub(crate) queue: Arc<Queue>,
     durable: watch::Receiver<u64>,
-    /// The same, whether it was answered yet or not.
+    /// The position after the last locally durable entry, whether or not it was acknowledged.
     written: watch::Sender<u64>,
     copies: Arc<Copies>,
     fence: Arc<OnceLock<StorageError>>,
@@ -122,7 +122,7 @@ pub(crate) struct Inner {
     scrubbed: Arc<Scrubbed>,
     scrubber: std::sync::Mutex<Option<AbortOnDrop>>,
     reads: Reads,
-    /// Who may recover from this store now.
+    /// Limits the number of concurrent actor recoveries.
     #[cfg_attr(
         not(feature = "actors"),
         expect(dead_code, reason = "only actors recover")
@@ -134,7 +134,7 @@ pub(crate) struct Inner {
     mode: Mode,
 }
 
-/// Who writes.
+/// Where the writer runs.
 enum Mode {
     /// A task on the shared pool or on a tokio runtime.
     Task {
@@ -142,7 +142,7 @@ enum Mode {
         began_on_runtime: bool,
         ended: Ended,
     },
-    /// Whoever appends, at once. For simulations.
+    /// On the thread of each caller, during the append. This is for simulations.
     Inline(Box<Mutex<Writer>>),
 }
 
@@ -284,7 +284,7 @@ impl Store {
         self.inner.durable.clone()
     }
 
-    /// The position behind the last entry that is durable here, and a way to wait for the next ones.
+    /// Returns a receiver of the position after the last locally durable entry.
     pub(crate) fn written(&self) -> watch::Receiver<u64> {
         self.inner.written.subscribe()
     }
@@ -295,8 +295,9 @@ impl Store {
         *self.inner.written.borrow()
     }
 
-    /// For those who act on what they read. If answers wait for a copy, and none has all that can be read now: what resolves when an answer could be
-    /// given for it.
+    /// With synchronous replication, returns a future that resolves once the entries that are
+    /// readable now could be acknowledged. Returns `None` if there is nothing to wait for. Readers
+    /// that act on what they read must await it.
     pub(crate) fn copying(&self) -> Option<Appending> {
         let copies = &self.inner.copies;
         let position = copies
@@ -331,7 +332,7 @@ impl Store {
         self.inner.queue.is_closed()
     }
 
-    /// A copy has everything before this position.
+    /// Records that a replica has everything before `position`.
     pub(crate) fn has_copy(&self, position: u64) {
         self.inner.copies.have(position, self.position());
     }
@@ -458,7 +459,7 @@ impl Store {
         }
     }
 
-    /// Whether reads happen where they are asked for, for simulations.
+    /// Returns whether reads run on the caller's thread, as in simulations.
     pub(crate) fn is_inline(&self) -> bool {
         matches!(self.inner.mode, Mode::Inline(_))
     }

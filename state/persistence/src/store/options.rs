@@ -1,4 +1,4 @@
-//! How a store is opened.
+//! The configuration and the opening of a store.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -176,7 +176,8 @@ impl StoreOptions {
         self
     }
 
-    /// Keeps the index of the journals in the storage, behind this cache. Not part of the public API.
+    /// Keeps the index of the journals in the storage, behind this cache. Not part of the public
+    /// API.
     ///
     /// The synchronous methods that list journals, or inspect one that has not been
     /// [loaded](crate::Journal::load), may then block, and panic if the storage fails. After damage

@@ -1,4 +1,5 @@
-//! What waits to be written: bounded in bytes, and taken as a whole by the writer.
+//! The queue of pending writes. It is bounded in bytes, and the writer takes all its requests at
+//! once.
 
 use std::borrow::Borrow;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,11 +11,11 @@ use tokio::sync::{Semaphore, oneshot};
 use crate::log::{AppendError, Outcome, Transaction};
 use treewarden_base::sync::MutexExt;
 
-/// A transaction, and whom to tell what became of it.
+/// A transaction, and the channel for its outcome.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) transaction: Transaction,
-    /// How many bytes of the queue it takes.
+    /// The capacity that it occupies in the queue, in bytes.
     pub(crate) weight: u32,
     pub(crate) answer: oneshot::Sender<Outcome>,
 }
@@ -28,9 +29,9 @@ impl Borrow<Transaction> for Request {
 #[derive(Debug)]
 pub(crate) struct Queue {
     waiting: Mutex<Waiting>,
-    /// How many wait, for a writer that looks again and again.
+    /// The number of pending requests, which a spinning writer can read without the lock.
     length: AtomicUsize,
-    /// Free bytes. Whoever finds none waits here, in order.
+    /// The free capacity in bytes. Callers wait for it in order.
     room: Semaphore,
     bytes_max: u32,
     /// The writer holds this during a commit. A backup holds it to pause the writer.
@@ -45,12 +46,12 @@ struct Waiting {
     writer: Option<Waker>,
 }
 
-/// What the writer finds.
+/// The result of the writer's wait for requests.
 pub(crate) enum Taken {
     Requests,
-    /// Nothing came before a deadline.
+    /// No request arrived before the deadline.
     Nothing,
-    /// Nothing will come any more.
+    /// The queue is closed and empty.
     Closed,
 }
 
@@ -65,12 +66,13 @@ impl Queue {
         }
     }
 
-    /// How much of the queue a transaction takes. One that is larger than the queue takes all of it.
+    /// Returns the capacity that a transaction occupies. A transaction that is larger than the
+    /// queue occupies all of it.
     pub(crate) fn weight(&self, transaction: &Transaction) -> u32 {
         u32::try_from(transaction.size()).map_or(self.bytes_max, |size| size.min(self.bytes_max))
     }
 
-    /// Takes room for `weight` bytes, if there is room now.
+    /// Reserves `weight` bytes if they are available now.
     pub(crate) fn try_reserve(&self, weight: u32) -> bool {
         match self.room.try_acquire_many(weight) {
             Ok(permit) => {
@@ -81,7 +83,7 @@ impl Queue {
         }
     }
 
-    /// Takes room for `weight` bytes as soon as there is room. `false` if the queue was closed.
+    /// Waits for `weight` bytes and reserves them. Returns `false` if the queue was closed.
     pub(crate) async fn reserve(&self, weight: u32) -> bool {
         match self.room.acquire_many(weight).await {
             Ok(permit) => {
@@ -92,12 +94,12 @@ impl Queue {
         }
     }
 
-    /// Gives room back.
+    /// Releases reserved capacity.
     pub(crate) fn release(&self, weight: usize) {
         self.room.add_permits(weight);
     }
 
-    /// Adds a request for which room was reserved.
+    /// Adds a request whose capacity was reserved.
     pub(crate) fn push(&self, request: Request) {
         let mut waiting = self.waiting();
         if waiting.is_closed {
@@ -137,7 +139,7 @@ impl Queue {
         self.waiting().requests.shrink_to_fit();
     }
 
-    /// Refuses new requests. What waits is still written.
+    /// Refuses new requests. Pending requests are still written.
     pub(crate) fn close(&self) {
         self.room.close();
         let mut waiting = self.waiting();

@@ -1,4 +1,4 @@
-//! [`Replay`]: reads the events of a journal, some at a time.
+//! [`Replay`]: reads the events of a journal in batches.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use crate::log::read::{Batch, Cursor};
 use crate::pool::block_on;
 use crate::rows::Span;
 
-/// How much is read at a time.
+/// The limits of one batch, in bytes and in events.
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_EVENTS: usize = 8192;
 
@@ -74,10 +74,10 @@ pub struct Replay {
     journal: Journal,
     /// The number of the journal, once it is known. A deletion gives its name to another journal.
     number: Option<u64>,
-    /// The next sequence.
+    /// The sequence number of the next event.
     next: u64,
     end: u64,
-    /// Missing while events are read, and after a future that was dropped meanwhile.
+    /// `None` during a read, and after the future of a read was dropped.
     cursor: Option<Cursor>,
     memory: Events,
 }
@@ -94,7 +94,7 @@ impl Replay {
         }
     }
 
-    /// Ends behind this sequence from now on.
+    /// Moves the end of the range, so that `last` is its last event.
     #[cfg(feature = "actors")]
     pub(crate) fn end_behind(&mut self, last: u64) {
         self.end = last + 1;
@@ -178,9 +178,9 @@ impl Replay {
         outcome: Result<bool, ReadError>,
         cursor: Cursor,
     ) -> Result<Option<&Events>, ReadError> {
-        // After an error the cursor may be anywhere.
+        // After an error, the position of the cursor is unknown, so it is dropped.
         if outcome? {
-            // Entries are read as a whole, so it may have passed the end.
+            // Entries are read whole, so the cursor may have passed the end.
             self.next = cursor.next().min(self.end);
             self.cursor = Some(cursor).filter(|cursor| cursor.next() == self.next);
             return Ok(Some(&self.memory));

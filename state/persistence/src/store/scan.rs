@@ -111,7 +111,8 @@ impl Store {
 
     /// Returns the state or the newest snapshot of each journal, if it has one.
     ///
-    /// This costs less than a handle for each journal, because it loads none of them into the index.
+    /// This costs less than a handle for each journal, because it loads none of them into the
+    /// index.
     pub async fn states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
         if names.is_empty() {
             return Ok(Vec::new());
@@ -130,7 +131,8 @@ impl Store {
     /// Returns the resident journals that start with `prefix`, in byte order, without any I/O.
     ///
     /// A journal is resident if its name starts with `$`, unless it starts with `$range/` and has
-    /// four or more slashes. A resident journal never needs [`Journal::load`](super::Journal::load).
+    /// four or more slashes. A resident journal never needs
+    /// [`Journal::load`](super::Journal::load).
     #[must_use]
     pub fn resident_journals(&self, prefix: &str) -> Vec<Arc<str>> {
         if let Some(table) = self.rows() {

@@ -1,4 +1,5 @@
-//! [`Transaction`]: writes that become durable together; and what is written: [`NewEvent`], [`Expected`].
+//! [`Transaction`]: an atomic write to several journals, with its inputs [`NewEvent`] and
+//! [`Expected`].
 
 use std::fmt;
 
@@ -63,7 +64,7 @@ pub struct Transaction {
     refused: Option<AppendError>,
 }
 
-/// Names of journals and events are not longer than this.
+/// The maximum length of the name of a journal or an event, in bytes.
 pub(crate) const NAME_MAX: usize = 1024;
 
 impl Transaction {
@@ -130,11 +131,13 @@ impl Transaction {
         }
     }
 
-    /// Queues it behind the others of a series: it is written only if they all were.
+    /// Submits the transaction as part of a series. It is written only if all earlier transactions
+    /// of the series were.
     #[cfg(feature = "actors")]
     pub(crate) fn commit_in(self, series: &mut log::Series) -> Appending {
         if let Some(error) = self.refused {
-            // For later ones alone: those that are queued do not build on it.
+            // Only later transactions fail. Those that are already queued do not depend on this
+            // one.
             *series = log::Series::ended(error.clone());
             return Appending::refused(error);
         }

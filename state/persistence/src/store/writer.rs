@@ -1,6 +1,8 @@
-//! The task that writes: takes all that waits, one write, one sync, answers, again.
+//! The writer task. In a loop, it takes all pending requests, writes them with one append and one
+//! sync, and acknowledges them.
 //!
-//! While one sync runs, the next group gathers by itself. Those who were just answered may [join it](super::gathering).
+//! During a sync, the next group accumulates in the queue. The callers that were just acknowledged
+//! may [join it](super::gathering).
 
 use std::future::poll_fn;
 use std::ops::RangeInclusive;
@@ -30,7 +32,7 @@ const IDLE_AFTER: Duration = Duration::from_secs(2);
 const SMALL_GROUP: RangeInclusive<usize> = 2..=16;
 const YIELDS_MAX: usize = 10;
 
-/// What the writer counts, for [`Store::stats`](super::Store::stats).
+/// The writer's counters for [`Store::stats`](super::Store::stats).
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     pub(crate) appends: AtomicU64,
@@ -39,22 +41,22 @@ pub(crate) struct Counters {
     pub(crate) bytes: AtomicU64,
     pub(crate) commit_ns: AtomicU64,
     pub(crate) index_rebuilds: u64,
-    /// Set before the first writer hears of it.
+    /// Set before the first caller gets the error.
     pub(crate) has_failed: AtomicBool,
-    /// From an append that found no room to the next one that is written.
+    /// Set from an append that found the disk full until the next successful write.
     pub(crate) is_full: AtomicBool,
 }
 
-/// The log, with what everybody may see of it.
+/// The log, and the state that the writer publishes about it.
 pub(crate) struct Writer {
     pub(crate) log: Engine,
     pub(crate) counters: Arc<Counters>,
-    /// The position behind the last entry that is durable here.
+    /// The position after the last locally durable entry.
     pub(crate) written: watch::Sender<u64>,
-    /// The position behind the last entry that was answered.
+    /// The position after the last acknowledged entry.
     pub(crate) durable: watch::Sender<u64>,
     pub(crate) copies: Arc<Copies>,
-    /// Somebody else writes the store now.
+    /// Set when this store must stop writing, as when another writer has taken over.
     pub(crate) fence: Arc<OnceLock<StorageError>>,
     pub(crate) tidier: Tidier,
     pub(crate) budget: Option<CompactionBudget>,
@@ -175,8 +177,8 @@ impl Writer {
         }
     }
 
-    /// Writes and answers all `requests`, in one frame if they are not too many. Returns how many
-    /// requests will be pending if the callers of the last frame all append again.
+    /// Writes and acknowledges all `requests`, in one frame if they fit. Returns how many requests
+    /// will be pending if the callers of the last frame all append again.
     pub(crate) async fn write(&mut self, requests: &mut Vec<Request>, queue: &Arc<Queue>) -> usize {
         let mut expected = 0;
         while !requests.is_empty() {
@@ -219,18 +221,20 @@ impl Writer {
         if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
             let answers = answers.zip(outcomes).collect();
             self.copies.hold(position, size, answers);
-            // Whoever fenced the store during the commit did not find these.
+            // If the store was fenced during the commit, that call did not see these
+            // acknowledgements.
             if let Some(error) = self.fence.get() {
                 self.copies.refuse(error);
             }
         } else {
-            // Otherwise all were refused, and what was written before may still wait for a copy.
+            // With synchronous replication, this branch means that all were refused. Earlier writes
+            // may still wait for a replica, so `durable` must not advance.
             if !self.copies.are_awaited() {
                 self.durable.send_if_modified(is_news);
             }
             queue.release(size);
             for (answer, outcome) in answers.zip(outcomes) {
-                // Whoever has gone away has no use for the answer.
+                // The caller may have stopped waiting.
                 let _ = answer.send(outcome);
             }
         }
@@ -242,11 +246,11 @@ impl Writer {
         }
         let shared = self.log.shared().clone();
         match &mut self.tidier {
-            // If it is at work, it looks again when it is done.
+            // If the task is compacting now, it checks again when it has finished.
             Tidier::Background(Some(tidier)) => tidier.send_replace(()),
             Tidier::Background(tidier) => *tidier = Some(tidier::start(shared, queue.clone())),
             Tidier::Inline => {
-                // Otherwise a purge is at work, and this commit may be one of its own.
+                // A purge holds the lock otherwise, and this may be one of its commits.
                 let Ok(_compacting) = shared.compacting.try_lock() else {
                     return;
                 };

@@ -1,4 +1,5 @@
-//! How a persistent actor sets, cancels and hears its timers: each time together with the events of the handler.
+//! Lets a persistent actor set, cancel and fire its timers, atomically with the events of a
+//! handler.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -9,7 +10,7 @@ use super::timers::{Due, Fired, TIMERS, Timers, VERSION};
 use crate::actor::{Effects, EventSourced};
 use crate::{Expected, NewEvent};
 
-/// Old versions of the timers are deleted after so many changes.
+/// Old versions of the timers are deleted after this many changes.
 const DELETED: u64 = 64;
 
 impl<A: EventSourced> Effects<'_, A> {
@@ -20,8 +21,9 @@ impl<A: EventSourced> Effects<'_, A> {
     ///
     /// # Errors
     ///
-    /// Fails with [`TimersError::TooMany`] or [`TimersError::OtherStore`]. The timers are unchanged.
-    /// If the handler returns the former, the message is rejected and the actor keeps running.
+    /// Fails with [`TimersError::TooMany`] or [`TimersError::OtherStore`]. The timers are
+    /// unchanged. If the handler returns the former, the message is rejected and the actor keeps
+    /// running.
     pub fn timer(
         &mut self,
         timers: &mut Timers<A::Msg>,
@@ -130,7 +132,7 @@ impl<A: EventSourced> Effects<'_, A> {
             let last = journal.last_sequence();
             if last >= shared.deleted.load(Ordering::Relaxed) + DELETED {
                 shared.deleted.store(last, Ordering::Relaxed);
-                // It is queued at once, or another time will do.
+                // If the deletion cannot be queued at once, a later one covers these events.
                 drop(journal.delete_to(last - 1));
             }
         });

@@ -71,8 +71,9 @@
 //!
 //! # Limits
 //!
-//! An actor has at most 1000 timers, whose names total at most 16 MiB. A message that changes a timer
-//! rewrites all of them, which takes a few dozen bytes each. Delays are rounded up to milliseconds.
+//! An actor has at most 1000 timers, whose names total at most 16 MiB. A message that changes a
+//! timer rewrites all of them, which takes a few dozen bytes each. Delays are rounded up to
+//! milliseconds.
 
 mod effects;
 mod error;

@@ -1,9 +1,11 @@
-//! The timers of one actor: which is due when. It is told the time, and neither sleeps nor writes.
+//! The timers of one actor and their due times. Sans-I/O: the caller passes in the time.
 //!
-//! The wall clock is read when timers are read from the disk: nothing else knows how long the process was away. From then on real time counts, by the
-//! monotonic clock. So no jump of the wall clock has a timer fire early, or never.
+//! The wall clock is used when timers are loaded, because nothing else shows how long the process
+//! was down. From then on, the monotonic clock is used. A jump of the wall clock therefore cannot
+//! make a timer fire early, or keep it from firing.
 //!
-//! The format: the next id, and for each timer its id, name, due time, delay and period. Numbers are varints, times are milliseconds.
+//! The stored format is the next ID, followed by each timer's ID, name, due time, delay and period.
+//! Numbers are varints, and times are milliseconds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,19 +13,19 @@ use std::time::{Duration, Instant};
 
 use crate::log::format::varint;
 
-/// A timer that is due is offered again after so much time, if nobody took it.
+/// A due timer is offered to the actor again after this time, if the actor has not taken it.
 const OFFERED: Duration = Duration::from_secs(30);
-/// After a crash of the actor, timers are offered after so much time: one whose handler always fails must not use up the restarts that a supervisor
-/// allows, and take others down with it.
+/// After a crash of the actor, no timer is offered for this long. Otherwise a timer whose handler
+/// always fails would exhaust the supervisor's restart intensity, and stop other children too.
 const AFTER_A_CRASH: Duration = Duration::from_secs(10);
-/// An actor has at most so many timers: each change writes them all.
+/// The maximum number of timers of an actor. It is limited because each change writes them all.
 pub(crate) const TIMERS_MAX: usize = 1000;
 
-/// Both clocks.
+/// A reading of the monotonic clock and the wall clock.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Now {
     pub(super) at: Instant,
-    /// Unix time.
+    /// The wall clock, in Unix milliseconds.
     pub(super) wall_ms: u64,
 }
 
@@ -37,18 +39,19 @@ pub(super) struct Schedule {
 pub(super) struct Timer {
     id: u64,
     due_ms: u64,
-    /// From when it was set, or from the tick before, to `due_ms`.
+    /// The time from when it was set, or from the previous tick, to `due_ms`.
     delay_ms: u64,
-    /// 0: it fires once.
+    /// The period, or 0 for a timer that fires once.
     period_ms: u64,
-    /// When it is due by the monotonic clock; if it was late by then, how late.
+    /// When it is due on the monotonic clock. `late` is how overdue it already was at that instant.
     at: Instant,
     late: Duration,
-    /// It is not offered before. Later than `at` after an offer that nobody has taken, and after a crash.
+    /// The earliest time of the next offer. It is later than `at` after an offer that was not
+    /// taken, and after a crash.
     offer_at: Instant,
 }
 
-/// What a timer was when it fired.
+/// The details of a timer that has fired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ring {
     pub(super) name: Arc<str>,
@@ -58,7 +61,7 @@ pub(super) struct Ring {
 }
 
 impl Schedule {
-    /// `None`: they cannot be read.
+    /// Decodes stored timers. Returns `None` if the bytes are malformed.
     pub(super) fn decode(mut bytes: &[u8], now: Now, is_after_crash: bool) -> Option<Self> {
         let next_id = varint::take(&mut bytes)?;
         let mut timers = BTreeMap::new();
@@ -68,7 +71,7 @@ impl Schedule {
             let due_ms = varint::take(&mut bytes)?;
             let delay_ms = varint::take(&mut bytes)?;
             let period_ms = varint::take(&mut bytes)?;
-            // A clock that is behind must not make anybody wait longer than at first.
+            // A wall clock that is behind must not extend the wait beyond the original delay.
             let left_ms = due_ms.saturating_sub(now.wall_ms).min(delay_ms);
             let at = later(now.at, Duration::from_millis(left_ms));
             let offer_at = match is_after_crash {
@@ -102,7 +105,8 @@ impl Schedule {
         bytes
     }
 
-    /// Sets a timer; one with the same name is replaced. `false`: there are too many.
+    /// Sets a timer, and replaces any timer with the same name. Returns `false` if there are too
+    /// many timers.
     pub(super) fn set(
         &mut self,
         name: Arc<str>,
@@ -128,7 +132,7 @@ impl Schedule {
         true
     }
 
-    /// `false`: there is none with this name.
+    /// Cancels a timer. Returns `false` if there is none with this name.
     pub(super) fn cancel(&mut self, name: &str) -> bool {
         self.timers.remove(name).is_some()
     }
@@ -150,7 +154,7 @@ impl Schedule {
         };
     }
 
-    /// Those that are due, to be offered to the actor now; and when to look again.
+    /// Returns the IDs of the timers to offer to the actor now, and the time of the next offer.
     pub(super) fn offer(&mut self, now: Instant) -> (Vec<u64>, Option<Instant>) {
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
@@ -165,7 +169,8 @@ impl Schedule {
         (due.into_iter().map(|(_, id)| id).collect(), next)
     }
 
-    /// The actor handles an offer. `None`: the timer was cancelled, replaced, or has fired already.
+    /// Fires a timer that was offered. Returns `None` if it was cancelled or replaced, or has
+    /// already fired.
     pub(super) fn take(&mut self, id: u64, now: Instant) -> Option<Ring> {
         let (name, timer) = self.timers.iter_mut().find(|(_, timer)| timer.id == id)?;
         if now < timer.at {
@@ -203,13 +208,13 @@ impl Schedule {
         self.timers.is_empty()
     }
 
-    /// The names, with the times at which they are due.
+    /// Returns the name and the due time of each timer.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Arc<str>, u64)> {
         self.timers.iter().map(|(name, timer)| (name, timer.due_ms))
     }
 }
 
-/// Rounded up: no timer is early.
+/// Converts to milliseconds, rounding up so that no timer fires early.
 fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
@@ -218,7 +223,7 @@ fn millis_down(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// An instant cannot hold all times: one in a hundred years will do.
+/// Adds a delay of at most a hundred years, because `Instant` could overflow.
 fn later(now: Instant, delay: Duration) -> Instant {
     const FAR: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
     now + delay.min(FAR)
@@ -230,7 +235,7 @@ mod tests {
 
     const HOUR: Duration = Duration::from_secs(3600);
 
-    /// Both clocks, which can differ.
+    /// A monotonic clock and a wall clock that can diverge.
     struct Clocks(Now);
 
     impl Clocks {
@@ -261,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_jumps_fires_no_timer_early_and_none_late() {
+    fn wall_clock_jump_does_not_move_a_timer() {
         for jump in [-24, -1, 1, 24] {
             let mut clocks = Clocks::new();
             let mut schedule = Schedule::default();
@@ -278,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_behind_after_a_restart_makes_nobody_wait_longer_than_at_first() {
+    fn slow_clock_after_a_restart_does_not_extend_the_delay() {
         let mut clocks = Clocks::new();
         let mut schedule = Schedule::default();
         schedule.set("unpaid".into(), HOUR, None, clocks.0);
@@ -288,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn missed_ticks_are_one_with_a_count_and_the_next_keeps_the_beat() {
+    fn missed_ticks_fire_once_and_keep_the_period_aligned() {
         let mut clocks = Clocks::new();
         let mut schedule = Schedule::default();
         schedule.set("report".into(), HOUR, Some(HOUR), clocks.0);
@@ -311,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn an_offer_that_nobody_takes_is_made_again() {
+    fn untaken_offer_is_repeated() {
         let clocks = Clocks::new();
         let mut schedule = Schedule::default();
         schedule.set("unpaid".into(), Duration::ZERO, None, clocks.0);
@@ -322,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timer_replaces_one_of_its_name_and_the_old_offer_is_worth_nothing() {
+    fn replacing_a_timer_invalidates_its_old_offer() {
         let clocks = Clocks::new();
         let mut schedule = Schedule::default();
         schedule.set("unpaid".into(), Duration::ZERO, None, clocks.0);

@@ -17,7 +17,7 @@ use super::schedule::{Now, Ring, Schedule};
 use crate::{Journal, Store};
 use treewarden_base::{clock, sync::MutexExt};
 
-/// The one event of the journal that counts is the last: it has all timers.
+/// The name of the journal's events. Each event has all timers, so only the last one is needed.
 pub(super) const TIMERS: &str = "timers";
 pub(super) const VERSION: u32 = 1;
 
@@ -36,11 +36,11 @@ pub struct Timers<M> {
 pub(super) struct Shared {
     schedule: Mutex<Schedule>,
     pub(super) changed: Notify,
-    /// Events of the journal up to about here are deleted.
+    /// The approximate sequence number up to which the journal's events are deleted.
     pub(super) deleted: AtomicU64,
 }
 
-/// It ends with the timers, and they with the incarnation.
+/// Aborts the task when the timers are dropped, which happens at the end of the incarnation.
 struct Task(JoinHandle<()>);
 
 impl Drop for Task {
@@ -106,7 +106,7 @@ impl<M: Send + 'static> Timers<M> {
         actor: ActorRef<M>,
         message: fn(Due) -> M,
     ) -> Result<Self, TimersError> {
-        // An earlier incarnation may have appends on their way: their fate comes first.
+        // An earlier incarnation may have appends in flight, so wait for their outcome first.
         store.transaction().commit().await?;
         let journal = store.journal(format!("$timers/{name}"));
         let mut timers = Self {
@@ -155,7 +155,7 @@ impl<M: Send + 'static> Timers<M> {
         }
     }
 
-    /// Has the task look at the timers again. There is none before the first timer.
+    /// Wakes the task to check the timers again. The task is started with the first timer.
     pub(super) fn changed(&mut self) {
         if self.task.is_some() {
             self.shared.changed.notify_one();
@@ -184,7 +184,7 @@ impl From<Ring> for Fired {
     }
 }
 
-/// Tells the actor what is due, until its address ends.
+/// Notifies the actor of due timers until its address is gone.
 async fn ring<M: Send + 'static>(shared: Arc<Shared>, actor: ActorRef<M>, message: fn(Due) -> M) {
     loop {
         let (due, next) = shared.schedule().offer(Instant::now().into_std());

@@ -14,7 +14,8 @@ pub(crate) fn times() -> u64 {
     std::env::var("TREEWARDEN_KILLS").map_or(12, |kills| kills.parse().expect("a number"))
 }
 
-/// In the process that will be killed: the directory of its store, and how many ran before it. `None` in a plain run of the tests.
+/// In the process that will be killed: the directory of its store, and how many ran before it.
+/// `None` in a plain run of the tests.
 pub(crate) fn order() -> Option<(PathBuf, u64)> {
     let directory = std::env::var_os(DIRECTORY)?;
     let run = std::env::var(RUN).expect("it comes with the directory");
@@ -28,7 +29,8 @@ pub(crate) fn say(what: impl std::fmt::Display) {
     said.expect("somebody listens");
 }
 
-/// Runs the test `name` as a process, kills it once it has said `enough` things, and returns all that it has said.
+/// Runs the test `name` as a process, kills it once it has said `enough` things, and returns all
+/// that it has said.
 pub(crate) fn run_and_kill(name: &str, directory: &Path, run: u64, enough: u64) -> Vec<String> {
     let program = std::env::current_exe().expect("this program");
     let mut child = Command::new(program)

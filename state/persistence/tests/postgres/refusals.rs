@@ -1,4 +1,5 @@
-//! Rejected servers and addresses. Each error has the place, the cause and a remedy, but no password.
+//! Rejected servers and addresses. Each error has the place, the cause and a remedy, but no
+//! password.
 
 use treewarden_persistence::storage::{Postgres, StorageErrorKind};
 use treewarden_persistence::{DamageKind, Expected, OpenError, StoreOptions};

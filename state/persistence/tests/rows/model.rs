@@ -1,4 +1,5 @@
-//! One model for every engine: random writes, compared through replays, scans, followers and backups.
+//! One model for every engine: random writes, compared through replays, scans, followers and
+//! backups.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -100,7 +100,8 @@ impl Frozen {
         };
         let (mark, view) = if let Some(table) = &live.rows {
             let rows = FrozenRows::new(live, table, range.is_none());
-            // Another history keeps these segments from being compared with those of a converted log.
+            // Another history keeps these segments from being compared with those of a converted
+            // log.
             (
                 mark(!store.history(), rows.position, age_class(rows.position)),
                 View::Rows(rows),

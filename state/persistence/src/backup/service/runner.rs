@@ -274,7 +274,8 @@ impl Inner {
             self.refresh(config).await;
             if Instant::now() >= measure_at {
                 self.measure(config, is_scheduler).await;
-                // The interval grows with the uptime, so a process that often restarts saves most of its time.
+                // The interval grows with the uptime, so a process that often restarts saves most
+                // of its time.
                 measure_at = Instant::now() + (started.elapsed() / 4).min(MEASURE_EVERY);
             }
             let age = self.status.locked().age();

@@ -1,4 +1,4 @@
-//! [`Host`]: what runs a projection.
+//! [`Host`]: the environment in which a projection runs.
 
 use std::sync::Arc;
 

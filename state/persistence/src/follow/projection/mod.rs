@@ -40,8 +40,9 @@ use crate::actor::Stored;
 /// recovers, the projection is reported as failing in the log, in the system's health and in the
 /// metric `treewarden_projection_failing`.
 ///
-/// The events of a failed batch are retried one transaction at a time, to find the event that causes
-/// the failure. An operator can skip that event or rebuild the read model; see [`ProjectionHandle`].
+/// The events of a failed batch are retried one transaction at a time, to find the event that
+/// causes the failure. An operator can skip that event or rebuild the read model; see
+/// [`ProjectionHandle`].
 pub trait Projection: Send + 'static {
     /// The type of the events that it reads.
     type Event: Stored + Send + 'static;
@@ -57,8 +58,8 @@ pub trait Projection: Send + 'static {
     ///
     /// This is called when the store no longer has the events after the cursor, because it was
     /// restored from an older backup ([`FollowError::OtherHistory`]) or the reader fell too far
-    /// behind ([`FollowError::Gone`]). It is also called on a new instance, before `resume`, when an
-    /// operator requests a rebuild ([`FollowError::RebuildRequested`]), and after `resume` has
+    /// behind ([`FollowError::Gone`]). It is also called on a new instance, before `resume`, when
+    /// an operator requests a rebuild ([`FollowError::RebuildRequested`]), and after `resume` has
     /// returned [`FollowError::Outdated`]. It is not called if deleted events prevent a rebuild.
     ///
     /// The default implementation fails with `why`.

@@ -69,8 +69,8 @@ impl FrameHead {
         (HEADER..=LENGTH_MAX).contains(&length).then_some(length)
     }
 
-    /// Returns whether `bytes`, which reach to the end of their file, are a proper prefix of a frame
-    /// with this position and this predecessor.
+    /// Returns whether `bytes`, which reach to the end of their file, are a proper prefix of a
+    /// frame with this position and this predecessor.
     pub(crate) fn is_cut_short(
         place: ChecksumSeed,
         offset: u64,

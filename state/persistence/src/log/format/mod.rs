@@ -14,8 +14,8 @@
 //! All later versions can read version 1. A change that older versions would misread raises the
 //! minimum reader version.
 //!
-//! Version 2 adds the deletion of journals. A store writes version 1 until its first deletion. It then
-//! starts a segment of version 2, and all later segments have that version too.
+//! Version 2 adds the deletion of journals. A store writes version 1 until its first deletion. It
+//! then starts a segment of version 2, and all later segments have that version too.
 
 pub(crate) mod entry;
 pub(crate) mod frame;

@@ -258,7 +258,8 @@ impl Index {
         })
     }
 
-    /// Returns how memory differs from the files. The tables of all segments must have been encoded.
+    /// Returns how memory differs from the files. The tables of all segments must have been
+    /// encoded.
     pub(super) fn changes(&self) -> Changes {
         assert!(self.touched.journals.is_empty(), "the segment is finished");
         let mut changes = Changes::default();

@@ -1,8 +1,8 @@
 //! [`Pinned`]: the index of a running log as it was at one moment.
 //!
 //! Pinning copies nothing. The index saves a journal before it first changes or removes it, so the
-//! memory grows only with the journals that are written while the pin exists. A pin also retains the
-//! index files of its moment, and needs no further journals after the next checkpoint.
+//! memory grows only with the journals that are written while the pin exists. A pin also retains
+//! the index files of its moment, and needs no further journals after the next checkpoint.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

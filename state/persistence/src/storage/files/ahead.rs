@@ -1,12 +1,16 @@
-//! Files made ahead of need.
+//! Preallocates the next log file in the background.
 //!
-//! Appending to a file that has its final length, and has been written once, is the fastest way to make bytes durable: the file system has nothing to record
-//! but the bytes. So a background task writes zeros into the next file while the one before is in use: piece by piece, and no faster than that one fills, because each
-//! sync waits for what else is on its way to the disk.
+//! The fastest way to make bytes durable is to write them into a file that already has its final
+//! length and has been written once, because the file system then has no metadata to update. A
+//! background task therefore fills the next file with zeros while the current one is in use. It
+//! writes in pieces, paced by the growth of the current file, because each sync also waits for
+//! other pending writes to the disk.
 //!
-//! Whoever writes as much as the disk can take has no use for that: each byte would be written twice. His next file gets its length, and no zeros.
+//! This does not help a writer that saturates the disk, because each byte would be written twice.
+//! Its next file only gets its length, and no zeros.
 //!
-//! The files have the epoch of their owner in their name, and are never used by a later one: an owner that was fenced may not know it yet, and go on writing.
+//! The name of a preallocated file has the epoch of its owner, and a later owner never uses the
+//! file. A fenced owner may not have noticed yet, and may still be writing to it.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,14 +23,14 @@ use super::Mode;
 use crate::pool::{self, Lane, Task};
 use crate::storage::{Epoch, StorageError};
 
-/// No caller can choose a name that begins so.
+/// A prefix that is not valid in a `FileName`, so it cannot collide with a caller's file.
 const AHEAD: &str = "AHEAD";
-/// What is written between two syncs.
+/// The number of bytes that are written between two syncs.
 const PIECE: u64 = 1 << 20;
-/// From this average on, appends are limited by how many bytes the disk takes, and not by how often it syncs.
+/// From this average append size on, the limit is the disk's bandwidth and not its sync rate.
 const LARGE_APPEND: u64 = 256 << 10;
 
-/// A durable file of zeros, under a name of its own.
+/// A durable file of zeros, under a temporary name.
 #[derive(Debug)]
 pub(super) struct Made {
     pub(super) path: PathBuf,
@@ -34,7 +38,7 @@ pub(super) struct Made {
     pub(super) length: u64,
 }
 
-/// How far the file in use is filled.
+/// The fill level of the current file.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Filled {
     pub(super) bytes: u64,
@@ -47,7 +51,8 @@ impl Filled {
         self.bytes >= LARGE_APPEND * self.appends.max(1)
     }
 
-    /// How many bytes of the next file may be written by now: all when this one is half full.
+    /// Returns how many bytes of the next file may have been written by now. The whole file is
+    /// allowed once the current one is half full.
     fn allows(self, next: u64) -> u64 {
         if self.is_in_bulk() || self.length == 0 {
             return 0;
@@ -63,14 +68,14 @@ impl Filled {
     }
 }
 
-/// Makes the next file. That file is removed when this is dropped.
+/// Preallocates the next file. That file is removed when this is dropped.
 #[derive(Debug)]
 pub(super) struct Ahead {
     directory: PathBuf,
     owner: Epoch,
     mode: Mode,
     work: Arc<Work>,
-    /// The length of the file that was ordered.
+    /// The length of the requested file.
     ordered: u64,
     allowed: u64,
     is_in_bulk: bool,
@@ -88,7 +93,7 @@ struct Work {
 
 #[derive(Debug, Default)]
 struct Order {
-    /// 0 if there is nothing to do.
+    /// The requested length, or 0 if there is nothing to do.
     length: u64,
     allowed: u64,
     made: Option<Result<Made, StorageError>>,
@@ -96,7 +101,7 @@ struct Order {
 }
 
 impl Ahead {
-    /// Removes what earlier owners have left.
+    /// Creates the preallocator, and removes the files that earlier owners have left.
     pub(super) fn start(directory: &Path, owner: Epoch, mode: Mode) -> Result<Self, StorageError> {
         remove_others(directory)?;
         let work = Arc::new(Work {
@@ -116,7 +121,8 @@ impl Ahead {
         })
     }
 
-    /// Orders the next file, unless one is on its way. The one before must have got another name by now: the next is made under the same.
+    /// Requests the next file, unless one is already requested. The previous file must have been
+    /// renamed, because the next one uses the same temporary name.
     pub(super) fn order(&mut self, length: u64) {
         if self.ordered == 0 {
             (self.ordered, self.allowed) = (length, 0);
@@ -125,7 +131,7 @@ impl Ahead {
         }
     }
 
-    /// The file in use has grown.
+    /// Records that the current file has grown, and lets the preallocation advance accordingly.
     pub(super) fn filled(&mut self, filled: Filled) {
         self.is_in_bulk = filled.is_in_bulk();
         let allowed = filled.allows(self.ordered);
@@ -144,25 +150,25 @@ impl Ahead {
         }
     }
 
-    /// Removes what there is of the next file. It is made again when the file in use grows.
+    /// Removes the next file, finished or not. It is created again when the current file grows.
     pub(super) fn release(&mut self) {
         self.allowed = 0;
         self.work.order.locked().allowed = 0;
-        // At most one piece is under way.
+        // This waits for at most one piece.
         let mut begun = self.work.begun.locked();
         *begun = None;
         let mut order = self.work.order.locked();
         (order.length, order.made) = (self.ordered, None);
         drop(order);
-        // The next owner removes a file that is left.
+        // If the removal fails, the next owner removes the file.
         let _ = fs::remove_file(&self.work.path);
     }
 
-    /// The file that was ordered, if it is ready.
+    /// Takes the requested file, if it is ready.
     ///
     /// # Errors
     ///
-    /// Why there is none. Another one can be ordered.
+    /// Returns the error of a failed preallocation. Another file can then be requested.
     pub(super) fn take(&mut self) -> Result<Option<Made>, StorageError> {
         let made = self.work.order.locked().made.take();
         if made.is_some() {
@@ -171,7 +177,8 @@ impl Ahead {
         made.transpose()
     }
 
-    /// A file that is needed at once: a short one, unless so much is written that zeros would only be in the way.
+    /// Creates a file that is needed immediately. It is short and filled with zeros, unless the
+    /// write rate is so high that zeros would only slow it down.
     pub(super) fn make_now(&self, length: u64, short: u64) -> Result<Made, StorageError> {
         let path = name(&self.directory, self.owner, "now");
         match self.is_in_bulk {
@@ -290,16 +297,17 @@ fn make(
     }
 }
 
-/// Gives back the room that it took.
+/// Removes the partial file to free its space, and returns the error.
 fn not_made(path: &Path, length: u64, error: io::Error) -> StorageError {
-    // What matters is the first error.
+    // Only the first error is reported.
     let _ = fs::remove_file(path);
     let attempt = format!("reserve {length} bytes as {}", path.display());
     StorageError::io(attempt, error)
 }
 
 pub(super) fn write_zeros(file: &File, from: u64, to: u64) -> io::Result<()> {
-    // Linux caches a file in units as large as the write that made them, and each later append and sync goes through all blocks of its unit.
+    // Linux caches a file in units as large as the write that created them. Each later append and
+    // sync processes all blocks of its unit, so the writes here are kept small.
     const UNIT: u64 = 32 << 10;
     static ZEROS: [u8; UNIT as usize] = [0; UNIT as usize];
     let mut offset = from;
@@ -326,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_file_grows_with_the_one_in_use_and_is_whole_when_that_is_half_full() {
+    fn next_file_is_complete_when_the_current_one_is_half_full() {
         assert_eq!(filled(100, 1).allows(LENGTH), 0);
         assert_eq!(filled(10 << 20, 100_000).allows(LENGTH), 20 << 20);
         assert_eq!(filled(32 << 20, 300_000).allows(LENGTH), LENGTH);
@@ -341,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_writes_as_much_as_the_disk_takes_gets_no_zeros() {
+    fn bulk_writer_gets_no_preallocated_zeros() {
         assert_eq!(filled(32 << 20, 32).allows(LENGTH), 0);
     }
 }

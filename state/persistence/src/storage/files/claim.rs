@@ -1,10 +1,12 @@
-//! Who may write.
+//! Ensures that a directory has a single writer.
 //!
-//! Two guards, because each fails where the other holds:
+//! There are two mechanisms, because each covers a case in which the other fails:
 //!
-//! - The lock of a file refuses a second process of the same machine at once, and ends with the process that holds it.
-//! - The epoch is the *name* of an empty file, `EPOCH.<number>`. To claim is to create the next one, which only one process can do,
-//!   and to remove the others. Whoever finds its own gone is fenced. It needs no lock, so it also holds where locks lie.
+//! - A file lock immediately refuses a second process on the same machine, and is released when its
+//!   process exits.
+//! - The epoch is the *name* of an empty file, `EPOCH.<number>`. A claim creates the next such
+//!   file, which only one process can do, and removes the others. A writer whose file is missing
+//!   has been fenced. This needs no lock, so it also works where locks are unreliable.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,7 +21,7 @@ use crate::storage::{Epoch, StorageError, StorageErrorKind};
 pub(super) const LOCK: &str = "LOCK";
 const EPOCH: &str = "EPOCH.";
 
-/// The right to write. The lock ends with it.
+/// The right to write. Dropping it releases the lock.
 #[derive(Debug)]
 pub(super) struct Claim {
     lock: Lock,
@@ -66,7 +68,7 @@ impl Claim {
         Self::with_lock(Lock(lock), directory, floor, mode)
     }
 
-    /// The same owner, with a higher epoch.
+    /// Claims again with a higher epoch, and keeps the lock.
     pub(super) fn again(
         self,
         directory: &Path,
@@ -89,7 +91,7 @@ impl Claim {
             let token = directory.join(format!("{EPOCH}{epoch}"));
             match mode.writing().create_new(true).open(&token) {
                 Ok(_) => break token,
-                // Somebody else claims at the same time, and was first.
+                // A concurrent claim has taken this epoch first.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => epoch.0 += 1,
                 Err(error) => {
                     let attempt = format!("create {}", token.display());
@@ -97,7 +99,7 @@ impl Claim {
                 }
             }
         };
-        // Durable before the older ones go: there is always one.
+        // Make the new file durable before removing the older ones, so that one always exists.
         sync_directory(directory)?;
         for (_, older) in found {
             match fs::remove_file(&older) {
@@ -116,8 +118,8 @@ impl Claim {
         self.epoch
     }
 
-    /// Whether somebody else has claimed since. Opens the file instead of asking for its attributes, because network file systems
-    /// ask their server then.
+    /// Returns whether another process has claimed the directory since. It opens the file instead
+    /// of reading its attributes, because an open makes a network file system query its server.
     pub(super) fn is_lost(&self) -> bool {
         matches!(File::open(&self.token), Err(error) if error.kind() == io::ErrorKind::NotFound)
     }

@@ -1,8 +1,10 @@
-//! Finds out whether a directory is a copy of another one.
+//! Detects whether a directory is a copy of another one.
 //!
-//! Two copies of one store would both do what it has to do. So the directory has a file, `HOME`, which names its own inode and time of creation: a copy has
-//! another inode, however it was made. Moving a store, and putting one back by hand, look the same. So a copy is refused only while the original is in use.
-//! Otherwise it is taken as it is, and begins a history of its own, which does no harm to one that was only moved.
+//! Two running copies of one store would both do its work. The directory therefore has a file
+//! `HOME`, which records its own inode and creation time. A copy has another inode, however it was
+//! made. But moving a store, or putting it back by hand, looks the same as copying it, so a copy is
+//! refused only while the original is in use. Otherwise it is accepted and starts a new history,
+//! which is harmless for a store that was only moved.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -17,22 +19,22 @@ use crate::storage::{StorageError, StorageErrorKind};
 const HOME: &str = "HOME";
 const HOME_NEW: &str = "HOME.new";
 
-/// What only one file has, and no copy of it.
+/// The attributes that distinguish a file from its copies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Identity {
     inode: u64,
-    /// In nanoseconds since 1970; 0 where file systems don't say.
+    /// The creation time in Unix nanoseconds, or 0 if the file system does not provide it.
     created: u128,
 }
 
-/// What a directory says of itself.
+/// The content of the file `HOME`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Record {
     identity: Identity,
     directory: PathBuf,
 }
 
-/// What is in the directory that the record names.
+/// The state of the directory that the record names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Original {
     identity: Identity,
@@ -41,23 +43,23 @@ struct Original {
     is_in_use: bool,
 }
 
-/// What is known of a directory that was claimed.
+/// Whether a claimed directory is the original or a copy.
 #[derive(Debug, PartialEq, Eq)]
 enum Residence {
-    /// It is where it was.
+    /// It is the original.
     Home,
-    /// It was moved or copied, and nobody uses the original.
+    /// It was moved or copied, and the original is not in use.
     Copy,
-    /// The original is in use.
+    /// It is a copy, and the original is in use.
     Twin,
 }
 
 fn judge(record: Option<&Record>, here: Option<Identity>, original: Option<Original>) -> Residence {
     let Some(record) = record else {
-        // New, or put together by hand.
+        // The directory is new, or was assembled by hand.
         return Residence::Home;
     };
-    // A file system that copies by snapshots gives both the same inode.
+    // A file system snapshot gives the copy the same inode as the original.
     let other = original.filter(|found| found.identity == record.identity && !found.is_here);
     match (here == Some(record.identity), other) {
         (_, Some(other)) if other.is_in_use => Residence::Twin,
@@ -75,7 +77,7 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Looks whether a directory that was claimed is a copy.
+    /// Checks whether a claimed directory is a copy.
     pub(super) fn find(directory: &Path) -> Result<Self, StorageError> {
         let record = fs::read_to_string(directory.join(HOME))
             .ok()
@@ -109,7 +111,7 @@ impl Home {
         }
     }
 
-    /// From now on this is where the directory belongs.
+    /// Records the current location as the original location of the directory.
     pub(super) fn settle(&mut self, directory: &Path, mode: Mode) -> Result<(), StorageError> {
         if self.is_stale {
             write(directory, mode).map_err(|error| {
@@ -183,7 +185,7 @@ fn is_same(a: &Metadata, b: &Metadata) -> bool {
     a.id() == b.id()
 }
 
-/// Other systems don't say which file it is, so copies are not recognised there.
+/// Other systems provide no file identity, so copies are not detected there.
 #[cfg(not(unix))]
 fn identity_of(_: &Metadata) -> Option<Identity> {
     let _ = UNIX_EPOCH;
@@ -228,7 +230,8 @@ mod tests {
         check(A, original(A, true, false), Residence::Home);
         // Moved within a file system, or seen under another path.
         check(A, None, Residence::Home);
-        // Copied: the original runs, is there, was replaced by this copy, or by something else.
+        // A copy whose original is running, is stopped, was replaced by this copy, was replaced by
+        // another store, or is gone.
         check(B, original(A, false, true), Residence::Twin);
         check(B, original(A, false, false), Residence::Copy);
         check(B, original(B, true, false), Residence::Copy);
@@ -241,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_is_read_as_it_was_written() {
+    fn home_record_is_parsed() {
         let text = "inode 7\ncreated 9\ndirectory /srv/my data\n";
         let record = Record {
             identity: Identity {

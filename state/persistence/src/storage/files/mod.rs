@@ -1,19 +1,19 @@
-//! [`Files`]: a directory of this machine.
+//! [`Files`]: a storage in a local directory.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | the verbs |
-//! | `claim` | who may write: the lock of this machine, and the epoch, which is a file name |
+//! | `mod` | the storage operations |
+//! | `claim` | ensures a single writer, with a file lock and an epoch file |
 //! | `home` | whether the directory is a copy of another one |
 //! | `end` | the high-water mark of the log |
 //! | `mode` | the permissions of new files |
-//! | `ahead` | files that are made ahead of need, in the background |
+//! | `ahead` | preallocates the next file in the background |
 //! | `resumed` | preallocation after an idle period |
-//! | `writing` | the few files that are open |
-//! | `reading` | the same files for readers |
+//! | `writing` | the files that are open for writing |
+//! | `reading` | the files that are open for reading |
 //!
-//! Rules: each result is checked, `fdatasync` makes bytes durable, `fsync` of the directory makes names durable, and after a failed
-//! sync nothing is synced again.
+//! Every result is checked. `fdatasync` makes bytes durable, and an `fsync` of the directory makes
+//! names durable. After a failed sync, nothing is synced again.
 
 mod ahead;
 mod claim;
@@ -42,9 +42,10 @@ use super::{
     DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
 
-/// How long files get. Each is twice as long as the one before, so that a store with little in it takes little room.
+/// The default maximum length of a file. Each file is twice as long as the previous one, up to this
+/// limit, so that a small store takes little space.
 const LENGTH: u64 = 64 << 20;
-/// How long the first one is.
+/// The length of the first file.
 const FIRST_LENGTH: u64 = 4 << 20;
 
 /// A storage in a local directory.
@@ -64,7 +65,7 @@ pub struct Files {
     directory: PathBuf,
     length: u64,
     pub(crate) mode: Mode,
-    /// Goes before the right to write does.
+    /// Declared before `claim`, so that it is dropped while the claim is still held.
     ahead: Option<Ahead>,
     end: Option<EndFile>,
     claim: Option<Claim>,
@@ -231,7 +232,8 @@ impl Storage for Files {
         for entry in fs::read_dir(&self.directory).map_err(failed)? {
             let entry = entry.map_err(failed)?;
             let name = entry.file_name();
-            // Everything that is not for the caller has a name that it could not have chosen.
+            // The storage's own files have names that are not a valid `FileName`, so they are
+            // skipped.
             let Some(name) = name.to_str().and_then(FileName::new) else {
                 continue;
             };
@@ -254,7 +256,7 @@ impl Storage for Files {
     fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
         self.check_right(file)?;
         let path = self.path(file);
-        // Never over a file that exists: whoever numbers files twice must hear of it.
+        // Never replace an existing file. A caller that reuses a file number must get an error.
         if fs::exists(&path) {
             let attempt = format!("create {}, which exists already", path.display());
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
@@ -269,13 +271,13 @@ impl Storage for Files {
                 .map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
             self.is_directory_dirty = true;
             self.open.add(file, created, 0);
-            // Also one that stays empty has to be synced.
+            // A file that stays empty must be synced too.
             self.opened(file)?;
             self.close_unless_cached();
             return Ok(self.length);
         };
         let made = match ahead.take() {
-            // It found no room some time ago. Whether there is some now shows when a file is made now.
+            // The disk was full during the preallocation. There may be space now, so try again.
             Err(error) if error.kind == StorageErrorKind::Full => None,
             made => made?,
         };
@@ -287,7 +289,8 @@ impl Storage for Files {
         let renamed = fs::rename(&made.path, &path);
         ahead.order((2 * length).min(self.length));
         renamed.map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
-        // Before anything is written to it: a power cut must not give the file back its old name with bytes in it.
+        // Sync the rename before any write. Otherwise a power cut could leave data in the file
+        // under its temporary name.
         if let Err(error) = sync_directory(&self.directory) {
             self.has_failed = true;
             return Err(error);
@@ -335,14 +338,14 @@ impl Storage for Files {
             return Err(StorageError::new(StorageErrorKind::Fenced, attempt()));
         }
         if let Err(error) = self.sync_all() {
-            // What is dirty now may be taken for clean by the next sync.
+            // The next sync could treat the unwritten pages as clean, and report success.
             self.has_failed = true;
             return Err(StorageError {
                 kind: StorageErrorKind::Failed,
                 ..error
             });
         }
-        // After the sync: a claimant that has not shown up by now will see what was synced.
+        // Check the claim after the sync. A process that claims later will see the synced data.
         let claim = self.claim.as_ref().expect("checked above");
         if claim.is_lost() {
             self.claim = None;
@@ -353,7 +356,7 @@ impl Storage for Files {
     }
 
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
-        // No zeros may follow what is appended now: it may be the table, which ends the file.
+        // Do not resume preallocation. The next append may be the table, which must end the file.
         self.resumed.take_if(|resumed| resumed.file == *file);
         let cut = self.opened(file)?.file.set_len(length);
         self.close_unless_cached();
@@ -408,10 +411,11 @@ impl Storage for Files {
         if let Some(end) = &mut self.end {
             end.close();
         }
-        // No file is closed with unsynced changes, and a fenced writer cuts nothing.
+        // Sync first, so that no file is closed with unsynced changes, and a fenced writer
+        // truncates nothing.
         self.sync()?;
         let cut = self.cut_reserved(file, length);
-        // A crash may undo the cut, which only brings back zeros.
+        // A crash may undo the truncation, which only brings back zeros.
         self.open = OpenFiles::default();
         cut
     }
@@ -421,7 +425,7 @@ impl Storage for Files {
     }
 }
 
-/// Creates the directory and those above it, each durably.
+/// Durably creates the directory and its missing ancestors.
 fn create_directory(directory: &Path, mode: Mode) -> Result<(), StorageError> {
     if fs::is_dir(directory) {
         return Ok(());
@@ -444,7 +448,7 @@ fn create_directory(directory: &Path, mode: Mode) -> Result<(), StorageError> {
 
 /// Makes the names in a directory durable.
 fn sync_directory(directory: &Path) -> Result<(), StorageError> {
-    // Windows has no handle for that; its file systems write names in order.
+    // Windows cannot open a directory to sync it, but its file systems write names in order.
     if cfg!(not(unix)) {
         return Ok(());
     }

@@ -1,4 +1,4 @@
-//! The files of a directory for readers.
+//! Reads the files of a directory, and keeps a few of them open.
 
 use std::io;
 use std::path::PathBuf;
@@ -35,7 +35,7 @@ impl FileReader {
         }
     }
 
-    /// The file will be removed.
+    /// Closes a file that is about to be removed.
     pub(super) fn forget(&self, name: &FileName) {
         if let Some(open) = &mut *self.open.locked() {
             open.remove(name);
@@ -71,7 +71,7 @@ impl FileReader {
         }
         let file = Arc::new(File::open(self.directory.join(name.as_str()))?);
         if open.len() >= OPEN_MAX {
-            // Opening one again costs little, so it does not matter which one goes.
+            // Reopening a file is cheap, so it does not matter which one is closed.
             let one = open.keys().next().cloned();
             one.and_then(|one| open.remove(&one));
         }

@@ -1,4 +1,4 @@
-//! The files that are open for writing: a few, however many were written.
+//! Keeps a bounded number of files open for writing.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
@@ -8,15 +8,19 @@ use treewarden_base::env::fs::{File, OpenOptions};
 use super::ahead::Filled;
 use crate::storage::{FileName, StorageError};
 
-/// A process may have 1024 files open, as a rule, and hundreds of directories like this one.
+/// A process can typically have 1024 open files, and may use hundreds of these directories.
 const OPEN_MAX: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct OpenFiles {
-    /// The one that was used last is the last.
+    /// The most recently used file is last.
     open: VecDeque<OpenFile>,
-    /// Closed with changes. A sync opens them again: it is for the file, whichever handle has written. Linux keeps an error of a write in the background only as long as
-    /// the inode is cached, so one can be missed here. The alternative is a sync before each close, which volumes would pay for many of their writes.
+    /// The files that were closed with unsynced changes. A sync reopens them, which works because
+    /// it covers the whole file, whichever handle has written to it.
+    ///
+    /// Linux keeps a background write error only while the inode is cached, so such an error can be
+    /// missed here. The alternative is a sync before each close, which would slow down many of the
+    /// writes of volumes.
     unsynced: BTreeSet<FileName>,
 }
 
@@ -25,7 +29,7 @@ pub(super) struct OpenFile {
     name: FileName,
     pub(super) file: File,
     is_dirty: bool,
-    /// Known of those that were created by this owner.
+    /// Known only for the files that this owner has created.
     pub(super) filled: Filled,
 }
 
@@ -46,7 +50,7 @@ impl OpenFiles {
         });
     }
 
-    /// A file that is about to be changed.
+    /// Returns a file that is about to be changed, opening it if necessary, and marks it as dirty.
     pub(super) fn change(
         &mut self,
         directory: &Path,
@@ -72,7 +76,7 @@ impl OpenFiles {
         self.unsynced.extend(dirty.map(|dirty| dirty.name));
     }
 
-    /// The file will be removed.
+    /// Forgets a file that is about to be removed.
     pub(super) fn forget(&mut self, name: &FileName) {
         self.take(name);
         self.unsynced.remove(name);

@@ -22,8 +22,9 @@ impl Postgres {
         Self::script(schema, role, TABLES)
     }
 
-    /// Like [`schema_sql`](Self::schema_sql), for a schema of format 2 that lacks the tables in which
-    /// an app keeps rows. The script changes no data, and earlier releases can still use the schema.
+    /// Like [`schema_sql`](Self::schema_sql), for a schema of format 2 that lacks the tables in
+    /// which an app keeps rows. The script changes no data, and earlier releases can still use the
+    /// schema.
     ///
     /// # Errors
     ///
@@ -64,7 +65,8 @@ impl Postgres {
     ///
     /// # Errors
     ///
-    /// Fails with [`NotFound`](StorageErrorKind::NotFound) if the schema or its tables do not exist.
+    /// Fails with [`NotFound`](StorageErrorKind::NotFound) if the schema or its tables do not
+    /// exist.
     pub async fn store_names(&self) -> Result<Vec<String>, StorageError> {
         let names = |Attempt { link, .. }| async move {
             match link.layout.current(&link).await? {

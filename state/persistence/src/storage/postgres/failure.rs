@@ -114,12 +114,12 @@ impl Failure {
         }
     }
 
-    /// Whether the server refused it with this code.
+    /// Returns whether the server rejected the request with this code.
     pub(super) fn is(&self, code: &SqlState) -> bool {
         matches!(self, Self::Server(error) if error.code() == Some(code))
     }
 
-    /// Whether something of that name or key is there already.
+    /// Returns whether an object with that name, or a row with that key, already exists.
     pub(super) fn is_duplicate(&self) -> bool {
         let codes = [
             SqlState::UNIQUE_VIOLATION,
@@ -159,7 +159,7 @@ impl Failure {
         }
     }
 
-    /// For a log.
+    /// Describes the failure for a log message.
     pub(super) fn text(&self) -> String {
         match self {
             Self::Found(_, text) | Self::Refused(text) => text.clone(),

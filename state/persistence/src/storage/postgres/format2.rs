@@ -164,7 +164,8 @@ pub(super) async fn append_outcome(
         Err(failure) if attempt.is_again && failure.is_duplicate() => {}
         Err(failure) => return Err(failure),
     }
-    // The check locks the store's row, so its commit also waits until an earlier attempt is durable.
+    // The check locks the store's row, so its commit also waits until an earlier attempt is
+    // durable.
     let check = Action::new("check", "", id).call(link, right, right.stamp);
     let end: i64 = done(link.call(check).await?, right)?.try_get("file_length")?;
     if end == offset {

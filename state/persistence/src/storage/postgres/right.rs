@@ -103,7 +103,7 @@ pub(super) async fn terminate_stuck_writer(
     client.watch(terminate).await
 }
 
-/// The server does not have what it had confirmed.
+/// Returns the failure for a server that has lost acknowledged data.
 pub(super) fn lost(what: &str) -> Failure {
     let text = format!(
         "the server has lost {what}, that it had acknowledged: it was restored, or replaced by a standby that was behind"
@@ -111,7 +111,7 @@ pub(super) fn lost(what: &str) -> Failure {
     Failure::Lost(text)
 }
 
-/// A number that no other change has.
+/// Returns a random stamp that identifies one change.
 pub(super) fn new_stamp() -> Result<i64, Failure> {
     let random = getrandom::u64().map_err(|error| {
         let text = format!("failed to get a random number from the operating system: {error}");

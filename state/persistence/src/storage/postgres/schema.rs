@@ -97,17 +97,17 @@ impl Layout {
     }
 }
 
-/// The name of a schema, which is safe in a statement as it is.
+/// A validated schema name, which is safe to use in a statement without escaping.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Schema(Arc<str>);
 
 impl Schema {
-    /// How long PostgreSQL allows a name to be.
+    /// The maximum length of a name in PostgreSQL.
     const LENGTH_MAX: usize = 63;
 
     /// # Errors
     ///
-    /// What is wrong with the name.
+    /// Returns a description of why the name is invalid.
     pub(super) fn new(name: &str) -> Result<Self, String> {
         let is_allowed = |c: u8| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'_');
         let is_good = (1..=Self::LENGTH_MAX).contains(&name.len())
@@ -168,8 +168,8 @@ impl Schema {
     /// Creates the tables, and returns their format.
     ///
     /// While the database has stores of format 1, an older release may still be running, or may be
-    /// deployed again. It must be able to open a new range's store, so that store gets format 1 too.
-    /// No such release can address a named store.
+    /// deployed again. It must be able to open a new range's store, so that store gets format 1
+    /// too. No such release can address a named store.
     async fn create(&self, client: &Client, is_named: bool) -> Result<Format, Failure> {
         let facts = format!(
             "SELECT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1), EXISTS ({})",

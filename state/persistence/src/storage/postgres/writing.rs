@@ -171,7 +171,8 @@ impl AsyncStorage for Postgres {
 
     fn truncate<'a>(&'a mut self, file: &'a FileName, length: u64) -> StorageFuture<'a, ()> {
         Box::pin(async move {
-            // A rejected append leaves no bytes, and no space is reserved, so there is nothing to do.
+            // A rejected append leaves no bytes, and no space is reserved, so there is nothing to
+            // do.
             if self.writer.lengths.get(file) == Some(&length) {
                 return Ok(());
             }

@@ -1,13 +1,14 @@
-//! [`SimulatedDisk`]: a disk in memory that fails as real ones do, driven by a seed.
+//! [`SimulatedDisk`]: an in-memory disk that fails like a real one, driven by a seed.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | the disk, as a test uses it |
-//! | `storage` | the disk, as a process uses it |
-//! | `state` | what is in the cache, what is on the disk, and what a power cut leaves |
+//! | `mod` | the interface for tests |
+//! | `storage` | the interface for a simulated process |
+//! | `state` | the contents of the cache and the disk, and the effect of a power cut |
 //!
-//! Bytes reach the disk in sectors. What was not synced when the power is cut survives in part, sector by sector, in any order. Names
-//! and lengths do the same. What was synced stays, unless a fault says otherwise.
+//! Bytes reach the disk in sectors. In a power cut, any subset of the unsynced sectors survives,
+//! regardless of their write order. The same holds for unsynced names and lengths. Synced data
+//! survives, unless an injected fault destroys it.
 
 mod state;
 mod storage;
@@ -203,7 +204,7 @@ impl SimulatedDisk {
     }
 }
 
-/// A panic of a test while it holds the lock changes nothing for the others.
+/// Ignores poisoning, so that a test that panics with the lock does not affect other users.
 fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
     state.locked()
 }

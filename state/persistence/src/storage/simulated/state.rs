@@ -1,4 +1,4 @@
-//! What is in the cache of the operating system, what is on the disk, and what a power cut leaves.
+//! The contents of the page cache and of the disk, and the effect of a power cut on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -67,7 +67,8 @@ impl SimulatedEnd {
 pub(super) struct SimulatedFile {
     pub(super) cache: Vec<u8>,
     disk: Vec<u8>,
-    /// Sectors whose next sync writes them. A failed sync clears this, although the disk has them not.
+    /// The sectors that the next sync writes. A failed sync clears the set, even though some of
+    /// them have not reached the disk.
     dirty: BTreeSet<usize>,
     is_name_durable: bool,
 }
@@ -103,7 +104,7 @@ impl State {
             .sum()
     }
 
-    /// The fault that this operation has, if one was ordered.
+    /// Returns the fault that was injected into this operation, if any.
     pub(super) fn next_fault(&mut self, operation: Operation) -> Option<Fault> {
         let mut hit = None;
         self.faults.retain_mut(|(kind, skip, fault)| {
@@ -132,7 +133,8 @@ impl State {
         }
     }
 
-    /// A part reaches the disk, and the rest is forgotten: the next sync has nothing to write.
+    /// Simulates a failed sync. Some dirty sectors reach the disk, and the others are marked as
+    /// clean, so the next sync has nothing to write.
     pub(super) fn sync_badly(&mut self) {
         for file in self.files.values_mut() {
             file.is_name_durable = true;
@@ -165,7 +167,7 @@ impl State {
     pub(super) fn cut_power(&mut self) {
         self.kill();
         self.end.cut_power();
-        // Some cuts lose all that was not synced, some lose nothing.
+        // Some power cuts lose all unsynced data, and some lose none.
         let lost_of_four = self.random.up_to(4);
         let random = &mut self.random;
         let mut survives = || random.up_to(3) >= lost_of_four;
@@ -226,7 +228,8 @@ impl State {
     }
 }
 
-/// [`Vec::resize`] with zeros. Without optimization, that would take most of the time of a simulation.
+/// Like [`Vec::resize`] with zeros, which would dominate the run time of a simulation in an
+/// unoptimized build.
 fn resize(bytes: &mut Vec<u8>, length: usize) {
     match length.checked_sub(bytes.len()) {
         Some(missing) => bytes.extend_from_slice(&vec![0; missing]),
@@ -235,7 +238,7 @@ fn resize(bytes: &mut Vec<u8>, length: usize) {
 }
 
 impl SimulatedFile {
-    /// New, with zeros up to this length.
+    /// Creates a file of `length` zeros.
     pub(super) fn reserved(length: usize) -> Self {
         Self {
             cache: vec![0; length],
@@ -266,7 +269,8 @@ impl SimulatedFile {
     pub(super) fn cut(&mut self, length: usize) {
         self.cache.truncate(length);
         self.dirty.retain(|sector| sector * SECTOR < length);
-        // What is behind the end in its last sector goes as well, should the file grow again.
+        // Rewrite the last sector too, so that its old tail does not reappear if the file grows
+        // again.
         self.dirty
             .extend((!length.is_multiple_of(SECTOR)).then_some(length / SECTOR));
     }

@@ -1,4 +1,4 @@
-//! The disk, as one process uses it.
+//! One process's handle on a simulated disk.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -39,7 +39,7 @@ impl SimulatedStorage {
         }
     }
 
-    /// Begins an operation that changes something, and says what will go wrong.
+    /// Starts an operation that changes the disk, and returns its failure, if one is due.
     fn begin(
         &self,
         operation: Operation,
@@ -59,7 +59,7 @@ impl SimulatedStorage {
     }
 }
 
-/// What happens to an operation that does not simply succeed.
+/// The way in which an operation fails.
 enum Fate {
     Cut,
     Fault(Fault),
@@ -69,7 +69,7 @@ fn no_power(operation: Operation, on: &dyn std::fmt::Display) -> StorageError {
     StorageError::new(Kind::Failed, format!("{operation:?} {on}: no power"))
 }
 
-/// Ends an operation that does not succeed, after it has done a part of its work.
+/// Completes a failing operation, after it has done part of its work.
 fn end(
     mut state: MutexGuard<'_, State>,
     fate: Fate,

@@ -197,8 +197,9 @@ impl Postgres {
     /// `cluster` is the name of the app's cluster, or `None` for a single process. It blocks the
     /// thread.
     ///
-    /// The previous owner can no longer write. The new owner accepts the stores as they are, even if
-    /// they are older than it remembers or another cluster has fenced them. No entity is changed.
+    /// The previous owner can no longer write. The new owner accepts the stores as they are, even
+    /// if they are older than it remembers or another cluster has fenced them. No entity is
+    /// changed.
     ///
     /// # Errors
     ///

@@ -35,8 +35,8 @@ pub(in super::super) const GUARD_SETTING: &str = "treewarden.database_was_restar
 /// Identifies a copy of the tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Place {
-    /// The system identifier, the WAL timeline, and the IDs of the database, the schema and a table.
-    /// It survives a restart, and is empty if the server does not reveal it.
+    /// The system identifier, the WAL timeline, and the IDs of the database, the schema and a
+    /// table. It survives a restart, and is empty if the server does not reveal it.
     location: String,
     /// The start of the server process and the file of a table, which are cheap to check.
     pub(super) instance: String,
