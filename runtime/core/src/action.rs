@@ -1,7 +1,9 @@
-//! What people can do to parts of a system while it runs: take a node out of service, resize a pool, open a breaker.
+//! Operator actions on a running system, such as taking a node out of service, resizing a pool or
+//! opening a breaker.
 //!
-//! Like [figures](crate::metric), it is asked for when somebody looks, and nothing runs in between. Whoever shows it to people says first what
-//! it will do, has them confirm it, and writes down who did it: `treewarden-operate` does. Nothing here asks who may.
+//! Like [metrics](crate::metric), actions are collected on demand, and nothing runs in between. The
+//! user interface must show an action's effect, ask for confirmation and record the operator, as
+//! `treewarden-operate` does. This module does not check authorization.
 
 use std::{
     fmt,
@@ -86,7 +88,7 @@ pub struct Action {
     pub effect: String,
     /// The value that it needs.
     pub input: Option<ActionInput>,
-    /// Only programs use it: see [`for_programs`](Self::for_programs).
+    /// Whether only programs use the action; see [`for_programs`](Self::for_programs).
     pub is_for_programs: bool,
     act: Arc<Act>,
     home: Home,
@@ -170,7 +172,7 @@ impl Actions {
 
     /// Returns all available actions, in the order of their registration.
     pub fn all(&self) -> Vec<Action> {
-        // Others' code runs without the lock.
+        // Call the sources outside the lock, because they are foreign code.
         let offers = self.offers.locked().clone();
         let mut actions = Vec::new();
         let mut over = Vec::new();
@@ -199,7 +201,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_offer_lasts_as_long_as_its_subject_and_is_given_the_value() {
+    async fn action_receives_its_value_and_is_removed_with_its_subject() {
         let actions = Actions::default();
         let workers = Arc::new(3);
         let weak = Arc::downgrade(&workers);

@@ -26,9 +26,9 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum AskError {
-    /// The request was not handled, for one of three reasons. The mailbox was full and its policy
-    /// is to refuse or drop. Or it sheds load, and did not expect to reach a request of this class
-    /// in time. Or waiting for capacity would have deadlocked a cycle of actors.
+    /// The request was not handled, for one of three reasons: the mailbox was full and its policy
+    /// refuses or drops messages, the mailbox sheds load and did not expect to reach a request of
+    /// this class in time, or waiting for capacity would have deadlocked a cycle of actors.
     Refused,
     /// The deadline passed while the request waited in the mailbox, or for mailbox capacity. It was
     /// dropped and not handled.
@@ -147,26 +147,27 @@ impl std::error::Error for AskError {}
 #[must_use = "the request is sent only when the future is polled"]
 pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {
     target: &'a ActorRef<M>,
-    /// Until it is sent.
+    /// Present until the request is sent.
     question: Option<F>,
-    /// Since then, until the end. This and `more` are dropped by hand, so that the drop of an ask that was answered is no more than a look.
+    /// Present from the send until the ask ends. This field and `more` are dropped manually, so
+    /// that dropping a completed ask costs only a check.
     answer: ManuallyDrop<Option<Answer<T>>>,
     more: ManuallyDrop<Option<More>>,
 }
 
-/// What a bare ask that finds room does without.
+/// State that an ask needs only if it has a context or deadline, or must wait for capacity.
 #[derive(Default)]
 struct More {
-    /// In the wait list of the mailbox.
+    /// Set while the request is in the mailbox's wait list.
     wait_key: Option<WaitKey>,
     context: Option<Arc<MessageContext>>,
     deadline: Option<Instant>,
-    /// Made when the answer is not there at once.
+    /// Created if the reply is not immediately available.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl More {
-    /// What travels with the request. The ask's own deadline is set to the one that holds.
+    /// Returns the context to send with the request, and sets the ask's effective deadline.
     #[cold]
     fn make_context(&mut self) -> Option<Arc<MessageContext>> {
         let context = match self.context.take() {
@@ -211,7 +212,7 @@ where
 
     /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is dropped there too.
     pub fn timeout(self, timeout: Duration) -> Self {
-        // A sum past the end of time is no deadline.
+        // A timeout that overflows means no deadline.
         match Instant::now().checked_add(timeout) {
             Some(deadline) => self.deadline(deadline),
             None => self,
@@ -237,7 +238,7 @@ where
         self
     }
 
-    /// Puts the request on its way. The answer wakes the asker, who need not look for it before.
+    /// Sends the request. The reply wakes the asker, so no earlier poll of the slot is needed.
     #[inline]
     fn send(&mut self, question: F, cx: &mut Context<'_>) -> Result<(), AskError> {
         let cell = &self.target.cell;
@@ -260,13 +261,13 @@ where
         if let Err(rejected) = cell.push(envelope) {
             self.more.get_or_insert_default().wait_key = wait_for_room(cell, rejected, cx)?;
         }
-        // There was none.
+        // The field was `None`, so nothing is leaked.
         self.answer = ManuallyDrop::new(Some(answer));
         Ok(())
     }
 }
 
-/// What becomes of a request that found no room at once. `None`: it found some now.
+/// Handles a rejected request. Returns its wait key, or `None` if it was queued after all.
 #[cold]
 fn wait_for_room<M: Send + 'static>(
     cell: &Arc<Cell<M>>,
@@ -315,11 +316,12 @@ where
                 if let Some(taken) = this.answer.take() {
                     taken.end();
                 }
-                // Part by part, because the whole would be copied in pieces and then read at once, which processors are slow at.
+                // Rebuild the result by variant. Otherwise it is copied in pieces and then read as
+                // a whole, which is slow on processors.
                 return Poll::Ready(match answer {
                     Some(Ok(answer)) => Ok(answer),
                     Some(Err(error)) => Err(error),
-                    // A reply answers also when it is dropped, unless its thread is being torn down.
+                    // A dropped `Reply` also sends an error, unless its thread is exiting.
                     None => Err(AskError::NoReply),
                 });
             }
@@ -379,7 +381,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         })
     }
 
-    /// Ends the ask. Some: the request was taken back before it was queued.
+    /// Ends the ask. Returns `Some` if the request was withdrawn before it was queued.
     #[cold]
     fn give_up(&mut self) -> Option<()> {
         let answer = self.answer.take()?;

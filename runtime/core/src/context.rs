@@ -1,4 +1,4 @@
-//! What a handler can use: [`Context`]; and what a factory can use: [`Init`].
+//! [`Context`] for handlers, and [`Init`] for factories.
 
 use std::{fmt, sync::Arc};
 
@@ -15,10 +15,10 @@ use crate::{
     system::System,
 };
 
-/// What a handler can use besides its state: its own reference, the system, timers, monitors, and ways to stop.
+/// Gives a handler access to its own reference, the system, timers, monitors and ways to stop.
 pub struct Context<A: Actor> {
     pub(crate) cell: Arc<Cell<A::Msg>>,
-    /// What travelled with the message that is being handled.
+    /// The context of the current message.
     pub(crate) message: Option<Arc<MessageContext>>,
     /// The label of the message that is being handled.
     pub(crate) in_handler: Option<&'static str>,
@@ -33,7 +33,7 @@ impl<A: Actor> Context<A> {
         }
     }
 
-    /// The message has been handled: tells its receipt, if it has one.
+    /// Settles the current message's receipt as handled, if it has one.
     #[inline]
     pub(crate) fn settle_message(&self) {
         if let Some(context) = &self.message {
@@ -114,7 +114,7 @@ impl<A: Actor> Context<A> {
         F: Fn(MonitorEvent) -> A::Msg + Send + Sync + 'static,
     {
         let owner = Arc::downgrade(&self.cell);
-        // A handler that was given up monitors nothing any more: its incarnation is over.
+        // An abandoned handler cannot create a working monitor, because its incarnation has ended.
         let incarnation = match scope::is_given_up() {
             true => u64::MAX,
             false => self.incarnation(),
@@ -167,7 +167,8 @@ impl<A: Actor> fmt::Debug for Context<A> {
     }
 }
 
-/// What a factory can use while it builds an incarnation. It is owned, so the factory's future can keep it.
+/// The argument of a factory that builds an incarnation. It is owned, so the factory's future can
+/// keep it.
 pub struct Init<M> {
     pub(crate) myself: ActorRef<M>,
 }

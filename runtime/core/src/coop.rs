@@ -1,34 +1,37 @@
 //! Cooperative scheduling of tasks that tell: when such a task has to yield to others.
 //!
-//! A loop that tells, and always finds room or is always refused, never waits. tokio would leave it its worker for ever, so now and then a
-//! tell is pending once though its message is queued. Messages are counted for the thread and not for the task, which would cost as much as
-//! telling. So it may hit a task that told one message after many others; that one is polled again soon. The poll of an actor begins with a
-//! full budget.
+//! A loop of tells that always find capacity, or are always refused, never waits and would occupy
+//! its tokio worker forever. A tell therefore occasionally returns `Pending` once, even though its
+//! message is queued. Messages are counted per thread, because counting per task would cost as much
+//! as the tell. The yield may thus affect a task that sent only one message, but that task is
+//! polled again soon. Each poll of an actor starts with a full budget.
 
 use std::cell::Cell;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use treewarden_base::local::LocalExt;
 
-/// How many messages may be told in a row on a thread that is alone: any more would only pile up, and leave the caches.
+/// The number of consecutive tells allowed on a current-thread runtime. More messages would only
+/// accumulate and be evicted from the caches.
 const BUDGET: usize = 128;
-/// How many budgets may be spent in a row where others have other workers.
+/// The number of consecutive budgets allowed on a multi-threaded runtime.
 const BUDGETS: usize = 8;
 
 thread_local! {
-    /// How many messages of the budget were told.
+    /// The number of messages sent in the current budget.
     static SPENT: Cell<usize> = const { Cell::new(0) };
-    /// How many budgets were spent before it.
+    /// The number of budgets spent since the last yield.
     static BUDGETS_SPENT: Cell<usize> = const { Cell::new(0) };
 }
 
-/// Nothing has been told yet.
+/// Starts a new budget.
 #[inline]
 pub(crate) fn reset_budget() {
     SPENT.store(0);
 }
 
-/// `count` messages were told, or handed back at once. True: the budget is spent, and [`must_yield`] is to be asked.
+/// Counts `count` messages that were sent or immediately rejected. Returns `true` if the budget is
+/// spent, in which case the caller must check [`must_yield`].
 #[inline(always)]
 pub(crate) fn spend(count: usize) -> bool {
     let spent = SPENT.load() + count;
@@ -41,7 +44,7 @@ pub(crate) fn spend(count: usize) -> bool {
     is_spent
 }
 
-/// After a budget was spent: whether it is time to yield, once.
+/// Returns whether the caller must yield once. Called after a budget was spent.
 #[cold]
 pub(crate) fn must_yield() -> bool {
     let is_alone = Handle::try_current()
@@ -60,18 +63,18 @@ mod tests {
     use crate::{System, Task, TaskScheduler};
 
     #[tokio::test]
-    async fn on_one_thread_it_is_due_after_each_row() {
+    async fn current_thread_runtime_yields_after_each_budget() {
         assert!((0..3).all(|_| must_yield()));
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn with_workers_it_is_due_after_eight_rows() {
+    async fn multi_thread_runtime_yields_after_eight_budgets() {
         let due: Vec<_> = (1..=16).filter(|_| must_yield()).collect();
         assert_eq!(due, [8, 16]);
     }
 
     #[test]
-    fn what_was_told_before_does_not_matter_to_a_schedule_that_is_replayed() {
+    fn installing_a_task_scheduler_resets_the_budget() {
         #[derive(Debug)]
         struct AsItIs;
         impl TaskScheduler for AsItIs {

@@ -1,4 +1,5 @@
-//! Dead letters: every message that will not be handled, counted by reason and shown to whoever subscribes.
+//! Dead letters: messages that will not be handled. They are counted by reason and published to
+//! subscribers.
 //!
 //! A message that is handed back to its sender is not a dead letter: the sender has it.
 
@@ -33,7 +34,7 @@ pub enum DeadLetterReason {
     Gone,
     /// It was queued at a sibling of the child that crashed, and the group was restarted.
     GroupRestart,
-    /// It answers an ask whose caller had gone away. The request itself was handled.
+    /// It is the reply to an ask whose caller had stopped waiting. The request itself was handled.
     ReplyDiscarded,
     /// The message came from a cancelled timer, or from a monitor, timer or stream of an
     /// incarnation that has exited. Or an abandoned handler stashed it.
@@ -84,7 +85,7 @@ impl DeadLetterReason {
         }
     }
 
-    /// What an asker learns whose question was not handled for this reason.
+    /// Returns the error for an ask whose request was discarded for this reason.
     pub(crate) fn told_to_asker(self) -> AskError {
         match self {
             Self::DroppedNewest | Self::DroppedOldest => AskError::Refused,
@@ -124,7 +125,7 @@ pub struct DeadLetter {
 pub struct DeadLetters {
     /// By reason and class.
     counts: [[AtomicU64; 3]; DeadLetterReason::ALL.len()],
-    /// Made at the first subscription: without one a dead letter costs an increment.
+    /// Created by the first subscription. Until then, a dead letter costs only an increment.
     feed: OnceLock<broadcast::Sender<DeadLetter>>,
 }
 

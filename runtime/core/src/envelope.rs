@@ -1,4 +1,4 @@
-//! What lies in a slot of a mailbox: the message, and the context that travels with it.
+//! The contents of a mailbox slot: a message and its context.
 
 use std::{fmt, future::Future, num::NonZeroU64, sync::Arc};
 
@@ -8,7 +8,7 @@ use crate::{
     dead_letter::DeadLetterReason, mailbox::MessageHeader, receipt::Receipt, scope, scoped::Scoped,
 };
 
-/// A message, and what lies beside it. No context costs one word.
+/// A message and its header. Without a context, the header costs one word.
 pub(crate) struct Envelope<M> {
     pub(crate) message: M,
     pub(crate) header: MessageHeader<MessageContext>,
@@ -29,13 +29,13 @@ impl<M> Envelope<M> {
         }
     }
 
-    /// What the message matters.
+    /// Returns the criticality of the message.
     pub(crate) fn criticality(&self) -> Criticality {
         let context = self.header.get();
         context.map_or_else(Criticality::default, |context| context.criticality)
     }
 
-    /// Writes on it that it is to be discarded when it is taken out.
+    /// Marks the message to be discarded when it is dequeued.
     pub(crate) fn mark_discarded(&mut self, reason: DeadLetterReason) {
         // The context may be shared with asks that inherited it; then this makes a copy.
         let mut context = self.header.take().unwrap_or_default();
@@ -63,23 +63,25 @@ pub struct MessageContext {
     trace_parent: Option<Arc<str>>,
     trace_state: Option<Arc<str>>,
     sender: Sender,
-    /// Is told what became of the message.
+    /// Notified of the message's outcome.
     receipt: Option<Receipt>,
-    /// Set on the messages of monitors and timers alone: gives the reserved slot free when the message leaves the queue.
+    /// Set only on monitor and timer messages. Releases the reserved slot when the message is
+    /// dequeued.
     pub(crate) reservation: Option<ReservationGuard>,
-    /// Set by a mailbox that gave the message up: it is discarded when it is taken out.
+    /// Set by a mailbox that shed or displaced the message, which is then discarded when it is
+    /// dequeued.
     pub(crate) discard_reason: Option<DeadLetterReason>,
 }
 
-/// What the sender of a message does meanwhile, for the spans of both: one that waits has the other inside itself.
+/// Whether the sender waits for the message. If it does, its span encloses the handler's span.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Sender {
-    /// It goes on.
+    /// The sender does not wait.
     #[default]
     Tells,
-    /// It waits for the answer.
+    /// The sender waits for the reply.
     Asks,
-    /// It waits on another node.
+    /// The sender waits for the reply on another node.
     AsksFromElsewhere,
 }
 
@@ -93,7 +95,7 @@ pub(crate) trait Reservation: Send + Sync {
     fn release(self: Arc<Self>);
 }
 
-/// Lies in the context of such a message; its drop gives the slot free.
+/// Stored in the context of a message with a reserved slot. Dropping it releases the slot.
 pub(crate) struct ReservationGuard(pub(crate) Arc<dyn Reservation>);
 
 impl Drop for ReservationGuard {
@@ -192,7 +194,8 @@ impl MessageContext {
         Scoped::new(Some(Arc::new(self)), future)
     }
 
-    /// The context of a message that came from another node, and whether its sender waits for an answer.
+    /// Marks the message as coming from another node, and records whether its sender waits for a
+    /// reply.
     #[doc(hidden)]
     pub fn from_elsewhere(mut self, has_reply: bool) -> Self {
         self.sender = match has_reply {
@@ -202,7 +205,7 @@ impl MessageContext {
         self
     }
 
-    /// The same for another attempt to give the same message to its actor.
+    /// Returns a copy of the context for another delivery attempt of the same message.
     #[doc(hidden)]
     pub fn once_more(&self) -> Self {
         Self {
@@ -225,7 +228,8 @@ impl MessageContext {
         self.sender
     }
 
-    /// The context of an ask. It says so only if somebody may want to know, so that others need no copy.
+    /// Returns the context for an ask. It is marked as an ask only if it has a trace parent, so
+    /// that untraced asks need no copy.
     pub(crate) fn of_ask(self: Arc<Self>) -> Arc<Self> {
         if self.sender == Sender::Asks || self.trace_parent.is_none() {
             return self;
@@ -235,7 +239,8 @@ impl MessageContext {
         Arc::new(context)
     }
 
-    /// What is asked in a span whose trace parent is `span`, while this message is handled.
+    /// Returns the context for asks that this message's handler makes inside the span with trace
+    /// parent `span`.
     pub(crate) fn within(&self, span: Arc<str>) -> Arc<Self> {
         let mut context = self.clone();
         context.trace_parent = Some(span);
@@ -243,7 +248,8 @@ impl MessageContext {
         Arc::new(context)
     }
 
-    /// What the asks of the handler of this message inherit: all but the receipt, which hears of this message alone.
+    /// Returns the context that the handler's asks inherit. It omits the receipt, which applies
+    /// only to this message.
     pub(crate) fn inherited_context(self: &Arc<Self>) -> Arc<Self> {
         match self.receipt {
             None => self.clone(),
@@ -251,8 +257,8 @@ impl MessageContext {
         }
     }
 
-    /// The context of this message when it is put aside for another turn. Others may still hold this one, but what they say of
-    /// the message is not heard any more.
+    /// Returns the context for this message when it is deferred. The receipt moves to the result,
+    /// so other holders of the old context can no longer settle it.
     pub(crate) fn put_aside(self: Arc<Self>) -> Arc<Self> {
         match &self.receipt {
             None => self,
@@ -264,7 +270,7 @@ impl MessageContext {
         }
     }
 
-    /// What is said of the message, without a slot that was reserved for it; `None`: nothing is.
+    /// Returns the context without its reservation, or `None` if it held nothing but a reservation.
     pub(crate) fn without_reservation(self: Arc<Self>) -> Option<Arc<Self>> {
         if self.reservation.is_none() {
             return Some(self);
@@ -277,7 +283,7 @@ impl MessageContext {
         (!is_bare).then(|| Arc::new((*self).clone()))
     }
 
-    /// The same for a message that is to be handled however late it comes.
+    /// Returns a copy without the deadline, for a message that must be handled even if it is late.
     pub(crate) fn without_deadline(&self) -> Self {
         Self {
             deadline: None,
@@ -285,7 +291,7 @@ impl MessageContext {
         }
     }
 
-    /// Tells the receipt, if there is one and it was not told yet, what became of the message.
+    /// Reports the message's outcome to its receipt, if it has one that is not yet settled.
     pub(crate) fn settle(&self, handled: bool) {
         if let Some(receipt) = &self.receipt {
             receipt.settle(handled);

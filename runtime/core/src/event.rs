@@ -1,7 +1,9 @@
-//! What happens in a system, told to one listener: children that fail, links that are lost, members that leave, breakers that open.
+//! System events, such as a failed child, a lost link, a departed member or an opened breaker. They
+//! are delivered to one sink.
 //!
-//! Rules. Only what is rare is told: never a message, a tell or an ask. Without a listener telling costs the look at one pointer, and nothing
-//! is put into words. Whoever tells may hold locks, so a [listener](EventSink) is quick, does not call back, and lets no code of others run.
+//! Only rare events are emitted, never one for each message, tell or ask. Without a sink, emitting
+//! costs one pointer check and formats no text. The emitter may hold locks, so a [sink](EventSink)
+//! must be fast, must not call back into the system and must not run foreign code.
 
 use std::{any::Any, fmt, sync::Arc};
 
@@ -150,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_listener_nothing_is_put_into_words_and_the_first_listener_stays() {
+    fn events_are_not_built_without_a_sink_and_first_sink_stays() {
         let system = System::new("test");
         system.emit_event(|| unreachable!("there is no subscriber"));
         let kinds = Arc::new(Kinds::default());

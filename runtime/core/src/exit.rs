@@ -1,4 +1,5 @@
-//! How an incarnation ends: [`ExitReason`], and what is known of the message that ended it: [`Suspect`].
+//! [`ExitReason`] describes how an incarnation ended, and [`Suspect`] describes the message that it
+//! was handling.
 
 use std::{backtrace::Backtrace, fmt, sync::Arc};
 
@@ -145,7 +146,8 @@ impl fmt::Debug for Panic {
 
 /// The message that was in the handler when an incarnation crashed.
 ///
-/// The message has been moved into the handler and is gone; this is what is known of it. It is never delivered again.
+/// The handler has consumed the message, so only this metadata remains. The message is never
+/// delivered again.
 #[derive(Clone, Debug)]
 pub struct Suspect {
     /// The position of the message among all messages that this address has started to handle,

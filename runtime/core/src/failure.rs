@@ -1,8 +1,9 @@
 //! [`Failure`]: the error that ends an incarnation.
 //!
-//! It plays the part that `anyhow::Error` plays elsewhere: anything that is a standard error converts into it with `?`.
-//! It differs in being cheap to clone, because one failure is seen by many: the supervisor, the monitors, the history
-//! of the child, the log. It does not implement [`std::error::Error`] itself; that is what makes the conversion possible.
+//! Like `anyhow::Error`, it can be created from any standard error with `?`. Unlike that type, it
+//! is cheap to clone, because the supervisor, the monitors, the child's history and the log share
+//! one failure. It does not implement [`std::error::Error`], which is what allows the blanket
+//! conversion.
 
 use std::{backtrace::Backtrace, error::Error, fmt, panic::Location, sync::Arc};
 
@@ -28,7 +29,7 @@ pub struct Failure {
 
 struct Inner {
     error: Box<dyn Error + Send + Sync>,
-    /// What is shown instead of the error.
+    /// The text that is displayed instead of the error.
     text: Option<Box<str>>,
     location: &'static Location<'static>,
     backtrace: Backtrace,
@@ -54,7 +55,7 @@ impl Failure {
         }
     }
 
-    /// A failure that is shown as `text`, which knows more than its error.
+    /// Creates a failure that is displayed as `text`, which can be more specific than the error.
     #[track_caller]
     pub fn with_text(error: impl Error + Send + Sync + 'static, text: impl Into<Box<str>>) -> Self {
         Self::new(Box::new(error), Some(text.into()), false)
@@ -129,7 +130,7 @@ impl From<Failure> for Box<dyn Error> {
     }
 }
 
-/// A failure where a standard error is asked for.
+/// Wraps a failure as a standard error.
 struct AsError(Failure);
 
 impl Error for AsError {

@@ -1,7 +1,7 @@
-//! Process groups: sets of addresses under a name, for those who look for anybody of a kind (OTP: `pg`).
+//! Process groups: named sets of addresses, for finding any actor with a given role (OTP's `pg`).
 //!
-//! A group exists while it has members or somebody listens. Its members take messages of one type. An address stays a member across
-//! restarts, and leaves when it is gone.
+//! A group exists while it has members or subscribers. All its members have the same message type.
+//! An address remains a member across restarts, and leaves when it is gone.
 
 use std::any::{Any, type_name};
 use std::fmt;
@@ -46,18 +46,19 @@ const FEED_CAPACITY: usize = 1024;
 #[derive(Default)]
 pub struct Groups {
     groups: ShardedMap<Arc<str>, Group>,
-    /// The groups of each address, to be left when it ends. Never locked together with `groups`.
+    /// The groups of each address, which it leaves when it ends. Never locked together with
+    /// `groups`.
     groups_of: NamesByActor,
-    /// How many groups there may be before somebody looks for those that nobody listens to any more.
+    /// The number of groups at which unused groups are next removed.
     looked_through_at: AtomicUsize,
 }
 
 #[derive(Default)]
 struct Group {
-    /// Of the first that joined; `None` while only listeners are there.
+    /// The message type of the first member, or `None` while the group has only had subscribers.
     message_type: Option<&'static str>,
     members: InsertionMap<ActorId, Member>,
-    /// Made for the first listener.
+    /// Created for the first subscriber.
     feed: Option<broadcast::Sender<GroupEvent>>,
 }
 
@@ -116,7 +117,8 @@ impl Groups {
         }
         self.groups_of.add(member.id(), name);
         member.cell.core.set_registered();
-        // It may have ended before it was marked, and have had no group to leave then.
+        // The address may have ended before it was marked as registered, and then skipped the
+        // cleanup.
         if member.is_gone() {
             self.forget(member.id());
         }
@@ -161,7 +163,8 @@ impl Groups {
         feed.subscribe()
     }
 
-    /// Nobody says that a listener has gone. So those who come look, whenever there are twice as many groups as the last look left.
+    /// Removes groups without members or subscribers. Dropping a subscriber does not notify the
+    /// group, so `subscribe` sweeps whenever the number of groups has doubled.
     fn forget_the_unheard(&self) {
         if self.groups.len() >= self.looked_through_at.load(Ordering::Relaxed) {
             for mut groups in self.groups.write_all() {
@@ -182,7 +185,7 @@ impl Groups {
         names
     }
 
-    /// An address has ended.
+    /// Removes an ended address from all its groups.
     pub(crate) fn forget(&self, id: ActorId) {
         for group in self.groups_of.take(id) {
             self.remove(&group, id);
@@ -221,7 +224,7 @@ fn check_type<M>(name: &str, found: Option<&'static str>) -> Result<(), LookupEr
 impl Group {
     fn tell(&self, group: &Arc<str>, member: ActorId, path: Arc<str>, change: GroupChange) {
         if let Some(feed) = &self.feed {
-            // Fails only if nobody listens.
+            // Fails only if there are no subscribers.
             let _ = feed.send(GroupEvent {
                 group: group.clone(),
                 member,
@@ -251,7 +254,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn groups_that_nobody_joined_and_nobody_listens_to_do_not_pile_up() {
+    fn unused_groups_do_not_accumulate() {
         let groups = Groups::default();
         let heard = groups.subscribe("heard");
         for number in 0..1000 {

@@ -1,11 +1,14 @@
-//! The task of an address, and what it keeps from its first poll to its end.
+//! The task of an address, and the state that it keeps from its first poll until it ends.
 //!
-//! A run loop has room for the largest future of its actor: a handler's, the factory's, a hook's. That is often more than the state, and an actor that
-//! nobody writes to has no use for it. So the run loop lies in a box, and *rests* whenever it parks with a mailbox that holds no memory: after a start, and
-//! after the mailbox has [given its memory back](crate::idle). So it does between two incarnations. Then the box is dropped, and the next wake-up makes another. An actor that gets messages
-//! keeps its box, so nothing is allocated for them.
+//! A run loop's future is large enough for the actor's largest future: a handler, the factory or a
+//! hook. That is often larger than the actor's state, and an idle actor does not need it. The run
+//! loop is therefore boxed, and it *rests*: the box is dropped, and the next wake-up allocates a
+//! new one. It rests whenever it parks with a mailbox that holds no memory, which is after a start
+//! and after the mailbox has [freed its memory](crate::idle). It also rests between incarnations.
+//! An actor that keeps receiving messages keeps its box, so those messages cause no allocation.
 //!
-//! A run loop rests only when its signal has the waker of the task, and it has looked for orders and messages since.
+//! A run loop rests only after it has registered the task's waker with its signal, and has then
+//! checked for control requests and messages.
 
 use std::{
     future::Future,
@@ -29,29 +32,31 @@ use crate::{
     watchdog::Watch,
 };
 
-/// What outlasts a rest. Its drop ends the address, also when the task is dropped with its runtime.
+/// The state that survives a rest. Dropping it ends the address, even when the task is dropped with
+/// its runtime.
 pub(super) struct Address<A: Actor, S, W: Watch> {
     pub(super) cell: Arc<Cell<A::Msg>>,
-    /// The instance that runs, or that was made beforehand for the first incarnation.
+    /// The running instance, or one that was created in advance for the first incarnation.
     pub(super) actor: Option<A>,
     pub(super) starter: S,
     pub(super) watch: W,
     pub(super) phase: Phase,
 }
 
-/// What becomes of the incarnations of an address.
+/// The lifecycle phase of an address.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// None runs.
+    /// No incarnation is running.
     Between,
-    /// One has begun, and has not been reported.
+    /// An incarnation has started, and its exit has not been reported.
     Running,
     /// The address has ended, or the watchdog has given it to another run loop.
     Over,
 }
 
-/// The whole life of an address: a future that does not care who polls it. If the cell has an observer its incarnations are started by order; without one
-/// there is a single incarnation, and the address ends with it.
+/// Returns the future that runs an address for its whole life, on any executor. If the cell has an
+/// observer, incarnations start on request. Otherwise there is a single incarnation, and the
+/// address ends with it.
 ///
 /// The address also ends if the future is dropped, polled or not.
 pub(crate) fn host<A, S, W>(
@@ -97,25 +102,26 @@ where
     }
 }
 
-/// The task. The smallest has room for three words.
+/// The task's future. It is limited to three words, which fit into tokio's smallest task.
 ///
-/// Among thousands of actors all that it points to lies far away when it is woken. So it knows where the cell and the instance are, and has them fetched
-/// beside the run loop, and not after it.
+/// With thousands of actors, nothing that the task points to is cached when it wakes. It therefore
+/// stores the addresses of the cell and the instance, and prefetches them in parallel with the run
+/// loop's state.
 struct Host<T, F, R> {
     stage: Stage<T, F>,
     cell_at: usize,
-    /// Takes no room.
+    /// A zero-sized function.
     run: R,
 }
 
 enum Stage<T, F> {
-    /// `None`: it is over.
+    /// `None` once the address has ended.
     Resting(Option<Box<T>>),
-    /// The run loop has the address, and gives it back at its end.
+    /// The run loop owns the address, and returns it on completion.
     Running { run: Pin<Box<F>>, address_at: usize },
 }
 
-// All that must not move is in a box.
+// Everything that must stay pinned is boxed.
 impl<T, F, R> Unpin for Host<T, F, R> {}
 
 impl<A, S, W, F, R> Future for Host<Address<A, S, W>, F, R>
@@ -148,7 +154,8 @@ where
                     };
                 }
                 Stage::Resting(address) => {
-                    // A new run loop takes the queue and a reference, and whoever woke it has just written there.
+                    // A new run loop claims the queue and clones a reference, which writes to
+                    // memory that the waking thread has just written.
                     prefetch_all_to_write(cell);
                     let address = address.take().expect("a task is not polled after its end");
                     this.stage = Stage::Running {
@@ -161,12 +168,12 @@ where
     }
 }
 
-/// Not inlined, so that no poll but the first has a frame as large as the run loop.
+/// Boxes a run loop. Not inlined, so that only the first poll needs a stack frame of that size.
 #[inline(never)]
 fn run_in_box<A: Actor, S: Starter<A>, W: Watch>(
     address: Box<Address<A, S, W>>,
 ) -> Pin<Box<impl Future<Output = Box<Address<A, S, W>>> + Send>> {
-    // The memory first, so that the run loop is made in it and not copied there.
+    // Allocate first, so that the run loop is constructed in place and not copied.
     Box::into_pin(Box::write(Box::new_uninit(), run(address)))
 }
 
@@ -175,11 +182,13 @@ impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {
         if self.phase == Phase::Over {
             return;
         }
-        // It was given up, and a panic has ended the run loop before that could say so.
+        // The watchdog abandoned this run loop, and a panic ended it before it could report its
+        // return.
         if !self.watch.remains() {
             return self.watch.returned();
         }
-        // An instance is dropped before its end is told, and the end is told even if that drop panics.
+        // The instance is dropped before its exit is reported. The exit is reported even if that
+        // drop panics.
         drop_actor(self.actor.take(), ExitReason::Killed);
         ServeGuard::begin(&self.cell, &mut self.watch).end(self.phase == Phase::Running);
     }
@@ -210,10 +219,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_actor_that_became_idle_gives_the_memory_of_its_mailbox_back() {
+    async fn idle_actor_frees_its_mailbox_memory() {
         let actor = System::new("test").spawn(Small(0));
         let holds_memory = || async {
-            // The run loop parks, and its consumer is looked at in its place.
+            // Let the run loop park before the queue is inspected.
             tokio::task::yield_now().await;
             actor.cell.queue.holds_memory()
         };
@@ -230,7 +239,7 @@ mod tests {
         assert!(holds_memory().await);
     }
 
-    /// Adds, says its sum, and tells when it is stopped and dropped.
+    /// Replies with a running sum, and records when it is started, stopped and dropped.
     struct Sum(u64, Arc<Mutex<Vec<&'static str>>>);
 
     impl Actor for Sum {
@@ -263,14 +272,14 @@ mod tests {
         }
     }
 
-    /// Only a run loop that rests leaves the queue to others.
+    /// Returns whether the run loop rests, which is the only time that it releases the queue.
     async fn rests(actor: &ActorRef<(u64, Reply<u64>)>) -> bool {
         tokio::time::sleep(Duration::from_millis(1)).await;
         actor.cell.queue.consume().is_some()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_idle_actor_rests_and_goes_on_with_its_state() {
+    async fn idle_actor_drops_its_run_loop_and_keeps_its_state() {
         for mailbox in [
             Mailbox::default(),
             Mailbox::bounded(8).overflow(Overflow::DropOldest),
@@ -294,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn an_actor_that_rests_ends_like_any_other() {
+    fn resting_actor_exits_like_an_active_one() {
         type End = fn(&ActorRef<(u64, Reply<u64>)>);
         let ends: [(End, bool, &[&str]); 4] = [
             (
@@ -308,7 +317,7 @@ mod tests {
                 &["started", "stopped", "dropped"],
             ),
             (|actor| actor.kill(), false, &["started", "dropped"]),
-            // With its runtime.
+            // The actor is dropped with its runtime.
             (|_| (), false, &["started", "dropped"]),
         ];
         for (end, is_orderly, expected) in ends {
@@ -330,7 +339,8 @@ mod tests {
         }
     }
 
-    /// Tokio allocates tasks in steps of 128 bytes, of which it needs 104 itself. glibc then has 240 between two of them: one cell.
+    /// Tokio allocates tasks in multiples of 128 bytes, and uses 104 bytes itself. With glibc, that
+    /// leaves 240 bytes between two tasks, which fit one cell.
     #[tokio::test]
     async fn any_actor_fits_into_the_smallest_task() {
         let actor = System::new("test").spawn(Small(0));
@@ -342,7 +352,7 @@ mod tests {
         );
         assert!(size_of_val(&hosted) <= 24, "{}", size_of_val(&hosted));
         assert!(size_of::<Cell<u64>>() <= 216, "{}", size_of::<Cell<u64>>());
-        // It was never the host of that cell.
+        // Dropping the future would end a cell that it never hosted.
         std::mem::forget(hosted);
     }
 }

@@ -1,15 +1,17 @@
-//! What most addresses never have: watchers, an observer, resources of an incarnation, a stash, tasks, an exit to be told.
+//! Rarely used state of an address: watchers, an observer, an incarnation's resources, a stash,
+//! tasks and an unreported exit.
 //!
-//! It lies in a box behind a lock, made when it is first needed. An idle actor without it pays for a word, and its end for
-//! neither the box nor the lock: `marks` says what there is to know of a box that is not there.
+//! The state is boxed behind a lock and allocated on first use. An idle actor without it pays one
+//! word, and exits without allocating the box or taking the lock. `marks` records the few facts
+//! that are needed when there is no box.
 //!
-//! | who | does | then |
-//! |---|---|---|
-//! | whoever makes the box | sets [`mark::MADE`], under the lock | looks at `state` (see [`Cell::watch`](super::Cell::watch)) |
-//! | the run loop, at the end | sets `state` | looks at [`mark::MADE`] |
+//! * The thread that creates the box sets [`mark::MADE`] under the lock, and then reads `state`
+//!   (see [`Cell::watch`](super::Cell::watch)).
+//! * When the address ends, the run loop sets `state` and then reads [`mark::MADE`].
 //!
-//! All four are sequentially consistent, so a watcher is told by one side at least. Everything else in the box is put there
-//! by the supervisor before the address is hosted, or by the task that looks for it.
+//! All four operations are sequentially consistent, so at least one side notifies the watcher.
+//! Everything else in the box is stored by the supervisor before the address is hosted, or by the
+//! task that later reads it.
 
 use std::{
     any::Any,
@@ -34,23 +36,25 @@ use crate::{
 
 /// Bits of `Core::marks`.
 pub(super) mod mark {
-    /// There is a box.
+    /// The box exists.
     pub(super) const MADE: u8 = 1;
-    /// A timer wants to know since when there is nothing to do.
+    /// A timer needs to know since when the actor has been idle.
     pub(super) const IDLENESS_WATCHED: u8 = 1 << 1;
-    /// How the last incarnation ended, if there was no box then.
+    /// The exit reason of the last incarnation, if there was no box at that time.
     pub(super) const ENDED_NORMALLY: u8 = 1 << 2;
     pub(super) const ENDED_BY_SHUTDOWN: u8 = 1 << 3;
-    /// It has had tasks.
+    /// The address has had tasks.
     pub(super) const HAS_TASKS: u8 = 1 << 4;
-    /// It has had a stash.
+    /// The address has had a stash.
     pub(super) const HAS_STASH: u8 = 1 << 5;
 }
 
-/// See the [module](self). Each address in a tree has it, so what few of those need lies in a box of its own.
+/// See the [module](self). Every supervised address has this state, so the fields that few of them
+/// need are in a second box.
 #[derive(Default)]
 pub(super) struct ColdState {
-    /// Who starts its incarnations. It is let go when the address ends, because it knows the address in turn.
+    /// The supervisor that starts the incarnations. It refers back to the address, so it is
+    /// released when the address ends.
     observer: Option<Arc<dyn Observer>>,
     last_exit: Option<LastExit>,
     colder: Option<Box<ColderState>>,
@@ -59,27 +63,27 @@ pub(super) struct ColdState {
 #[derive(Default)]
 struct ColderState {
     watchers: Vec<Arc<dyn Watcher>>,
-    /// What ends with the incarnation.
+    /// The resources that end with the incarnation.
     resources: Slab<Arc<dyn Resource>>,
     /// Messages that were set aside; see [`crate::stash`].
     stash: Option<Box<dyn Any + Send>>,
     tasks: Option<Arc<Tasks>>,
-    /// When it last parked, and how many messages it had taken by then.
+    /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
-    /// Why an incarnation is to end, if it is to end as a failure.
+    /// A pending failure request: the incarnation number and the failure.
     failure: Option<(u64, Failure)>,
 }
 
 impl ColdState {
-    /// What few addresses have, made if it is not there.
+    /// Returns the second box, allocating it if necessary.
     fn colder(&mut self) -> &mut ColderState {
         self.colder.get_or_insert_default()
     }
 }
 
-/// Something that belongs to an incarnation and ends with it: a timer, a stream.
+/// A resource that ends with its incarnation, such as a timer or a stream.
 pub(crate) trait Resource: Send + Sync {
-    /// The incarnation has ended. It is off the list.
+    /// Called when the incarnation has ended, after the resource was removed from its list.
     fn end(&self);
 
     fn is_timer(&self) -> bool {
@@ -90,11 +94,11 @@ pub(crate) trait Resource: Send + Sync {
 struct LastExit {
     incarnation: u64,
     reason: ExitReason,
-    /// Whether the watchers know.
+    /// Whether the watchers have been notified.
     told: bool,
 }
 
-/// The lock of a box that is there.
+/// A lock guard for a box that exists.
 struct ColdGuard<'a>(MutexGuard<'a, Option<Box<ColdState>>>);
 
 impl Deref for ColdGuard<'_> {
@@ -111,7 +115,7 @@ impl DerefMut for ColdGuard<'_> {
     }
 }
 
-/// The lock of the box, at the stash, for which there is a place.
+/// A lock guard that dereferences to the stash. Both boxes exist.
 struct StashGuard<'a>(ColdGuard<'a>);
 
 impl Deref for StashGuard<'_> {
@@ -135,14 +139,14 @@ impl Core {
         self.marks.load(Ordering::SeqCst) & mark != 0
     }
 
-    /// The box, if there is one.
+    /// Locks the box, if it exists.
     #[inline]
     fn cold(&self) -> Option<ColdGuard<'_>> {
         self.is_marked(mark::MADE)
             .then(|| ColdGuard(self.cold.locked()))
     }
 
-    /// The box, made if there is none.
+    /// Locks the box, allocating it if necessary.
     #[cold]
     fn make_cold(&self) -> ColdGuard<'_> {
         let mut cold = self.cold.locked();
@@ -167,7 +171,7 @@ impl Core {
         })
     }
 
-    /// Before the address is hosted.
+    /// Sets the observer. Must be called before the address is hosted.
     pub(crate) fn set_observer(&self, observer: Arc<dyn Observer>) {
         self.make_cold().observer = Some(observer);
     }
@@ -187,8 +191,9 @@ impl Core {
         }
     }
 
-    /// By the run loop, between what it runs of the user's. It reads its orders next. False: nobody starts incarnations here, so there is
-    /// one alone.
+    /// Reports to the observer. The run loop calls this outside user code, and reads `orders`
+    /// afterwards. Returns `false` if there is no observer, in which case the address has only one
+    /// incarnation.
     pub(super) fn report_at_rest(&self, life: Life) -> bool {
         let Some(observer) = self.observer() else {
             return false;
@@ -197,9 +202,10 @@ impl Core {
         true
     }
 
-    /// Orders the end of an incarnation as a failure. Another one, which may have begun meanwhile, goes on. The caller wakes the run loop.
+    /// Requests that `incarnation` fails. A later incarnation that has started in the meantime is
+    /// not affected. The caller must wake the run loop.
     pub(crate) fn order_failure(&self, incarnation: u64, failure: Failure) {
-        // Dropped without the lock: an error is the user's.
+        // The replaced failure is dropped outside the lock, because its destructor is user code.
         let _before = {
             let mut cold = self.make_cold();
             let known = &mut cold.colder().failure;
@@ -214,7 +220,7 @@ impl Core {
         self.give_order(order::FAIL);
     }
 
-    /// By whoever has found the order.
+    /// Returns whether a failure was requested for the current incarnation.
     pub(super) fn is_to_fail(&self) -> bool {
         self.cold().is_some_and(|cold| {
             let colder = cold.colder.as_ref();
@@ -223,7 +229,7 @@ impl Core {
         })
     }
 
-    /// Why the incarnation ends now, if it was told to fail.
+    /// Takes the pending failure, and returns it if it is meant for the current incarnation.
     pub(super) fn take_failure(&self) -> Option<Failure> {
         let (incarnation, failure) = self.cold()?.colder.as_mut()?.failure.take()?;
         (incarnation == self.incarnation()).then_some(failure)
@@ -273,12 +279,13 @@ impl Core {
         }
     }
 
-    /// Takes something on that ends with the incarnation.
+    /// Registers a resource that ends with the incarnation, and returns its key.
     pub(crate) fn own(&self, resource: Arc<dyn Resource>) -> usize {
         self.make_cold().colder().resources.insert(resource)
     }
 
-    /// `what` has ended by itself. If its incarnation ended meanwhile, its key may belong to another one of the next.
+    /// Unregisters `what`, which has finished. If its incarnation has ended in the meantime, the
+    /// key may belong to a resource of the next incarnation, which is left in place.
     pub(crate) fn disown(&self, key: usize, what: &dyn Resource) -> Option<Arc<dyn Resource>> {
         let mut cold = self.cold()?;
         let resources = &mut cold.colder.as_mut()?.resources;
@@ -293,7 +300,7 @@ impl Core {
         })
     }
 
-    /// Its tasks, to start one.
+    /// Returns the task set in order to start a task, creating the set if necessary.
     pub(crate) fn tasks(&self) -> Arc<Tasks> {
         let mut cold = self.make_cold();
         let tasks = cold.colder().tasks.get_or_insert_default().clone();
@@ -302,7 +309,7 @@ impl Core {
         tasks
     }
 
-    /// Its tasks, if some are running.
+    /// Returns the task set if any task is running.
     #[inline]
     pub(crate) fn running_tasks(&self) -> Option<Arc<Tasks>> {
         match self.is_marked(mark::HAS_TASKS) {
@@ -330,7 +337,7 @@ impl Core {
         })
     }
 
-    /// The lock of what few addresses have, at the stash.
+    /// Locks the cold state and returns the stash.
     pub(crate) fn stash(&self) -> impl DerefMut<Target = Option<Box<dyn Any + Send>>> {
         let mut cold = self.make_cold();
         cold.colder();
@@ -340,9 +347,9 @@ impl Core {
         StashGuard(cold)
     }
 
-    /// From the next park on, until the incarnation ends.
+    /// Records idle times from the next park until the incarnation ends.
     pub(crate) fn watch_idleness(&self) {
-        // In the box lies since when, and the end of the incarnation looks there.
+        // Create the box: it stores the idle time, and an exit clears this mark only if it exists.
         let _guard = self.make_cold();
         self.marks
             .fetch_or(mark::IDLENESS_WATCHED, Ordering::SeqCst);
@@ -353,7 +360,7 @@ impl Core {
         self.marks.load(Ordering::Relaxed) & mark::IDLENESS_WATCHED != 0
     }
 
-    /// By the run loop, when it parks. Being woken for nothing is no interruption.
+    /// Records the start of idleness when the run loop parks. A spurious wake-up does not reset it.
     #[cold]
     pub(super) fn note_idle(&self) {
         let handled = self.handled();
@@ -364,7 +371,7 @@ impl Core {
         }
     }
 
-    /// Since when it has had nothing to do; `None` if it is busy.
+    /// Returns when the actor became idle, or `None` if it is busy.
     pub(crate) fn idle_since(&self) -> Option<Instant> {
         let (since, handled) = self.cold()?.colder.as_ref()?.idle?;
         (handled == self.handled()).then_some(since)
@@ -384,10 +391,11 @@ impl Core {
         self.forget_who_is_over(watchers);
     }
 
-    /// Before an event only those who come find out who no longer watches, and there may never be an event. They look whenever the
-    /// list is full, which it is again when there are twice as many.
+    /// Removes watchers that have ended. Events also remove them, but there may never be an event.
+    /// `add_watcher` therefore calls this whenever the list is full, which happens each time its
+    /// length doubles.
     fn forget_who_is_over(&self, mut watchers: Vec<Arc<dyn Watcher>>) {
-        // Asked and dropped outside the lock: what a watcher holds is the user's.
+        // Watchers hold user values, so they are queried and dropped outside the lock.
         watchers.retain(|watcher| watcher.is_over());
         let address = |watcher: &Arc<dyn Watcher>| Arc::as_ptr(watcher).addr();
         let over: HashSet<_> = watchers.iter().map(address).collect();
@@ -399,7 +407,7 @@ impl Core {
         }
     }
 
-    /// Tells the watchers of the last exit, if they do not know yet.
+    /// Notifies the watchers of the last exit, unless that was already done.
     pub(crate) fn tell_down(&self, restart_follows: bool) {
         let event = {
             let Some(mut cold) = self.cold() else {
@@ -428,9 +436,9 @@ impl Core {
         }
     }
 
-    /// Tells all watchers, and forgets those who are done.
+    /// Notifies all watchers, and removes those that have ended.
     fn tell_watchers(&self, event: &MonitorEvent) {
-        // Told outside the lock: a watcher may add a watcher.
+        // Notify outside the lock, because a watcher may add another watcher.
         let watchers = self.cold().and_then(|mut cold| {
             let colder = cold.colder.as_mut()?;
             Some(std::mem::take(&mut colder.watchers))
@@ -469,7 +477,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_ended_with_an_earlier_incarnation_takes_nothing_from_the_next() {
+    async fn stale_resource_key_does_not_remove_a_newer_resource() {
         let actor = System::new("test").spawn(Idle);
         let core = &actor.cell.core;
         let (earlier, later) = (Arc::new(1_u8), Arc::new(2_u8));
@@ -481,7 +489,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_stream_that_was_detached_belongs_to_nobody() {
+    async fn detached_stream_is_unregistered() {
         let actor = System::new("test").spawn(Idle);
         for _ in 0..10 {
             actor.tell(()).await.unwrap();

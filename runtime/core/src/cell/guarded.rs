@@ -1,7 +1,7 @@
 //! Polling the user's code: each poll checks for a kill, enters the scope of the actor, and catches panics.
 //!
-//! The future lies in an `Option`, so that it can be dropped *inside* the guard: a destructor that panics is caught as
-//! well, and the replies that it drops are settled.
+//! The future is stored in an `Option`, so that it can be dropped *inside* the guard. A panic in
+//! its destructor is then also caught, and the replies that it drops are settled.
 
 use std::{
     any::Any,
@@ -29,7 +29,7 @@ pub(super) enum Ended<T> {
 }
 
 impl<T, E> Ended<Result<T, E>> {
-    /// What it returned, or why its incarnation ends.
+    /// Returns the successful result, or the exit reason of the incarnation.
     pub(super) fn into_result(self, failed: fn(E) -> ExitReason) -> Result<T, ExitReason> {
         match self {
             Self::Returned(returned) => returned.map_err(failed),
@@ -40,7 +40,7 @@ impl<T, E> Ended<Result<T, E>> {
 }
 
 pin_project! {
-    /// The user's future, under guard.
+    /// Wraps the user's future with the checks that the module documentation describes.
     pub(super) struct Guarded<'a, M, F> {
         cell: &'a Cell<M>,
         #[pin]
@@ -64,7 +64,7 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
         let this = self.project();
         let mut future = this.future;
         this.cell.queue.prefetch_next();
-        // Before the orders are read: whoever gives one after that finds this waker.
+        // Register before reading `orders`, so that any later request finds this waker.
         this.cell.queue.signal().register(cx.waker());
         let _scope = scope::enter(this.cell.address());
 
@@ -106,14 +106,14 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
     }
 }
 
-/// At the end of a poll that left unanswered replies, or something deferred.
+/// Settles unanswered replies and runs deferred work at the end of a poll.
 #[cold]
 fn settle<M>(cell: &Cell<M>, error: AskError) {
     scope::settle_unanswered(error);
     scope::run_deferred(&cell.core);
 }
 
-/// Drops the future, and says how it ended.
+/// Drops the future and returns the outcome, which includes a panic in its destructor.
 fn end<F, T>(mut future: Pin<&mut Option<F>>, ended: Ended<T>) -> Ended<T> {
     match catch_unwind(AssertUnwindSafe(|| future.set(None))) {
         Ok(()) => ended,

@@ -1,4 +1,5 @@
-//! A handler at work, with its surroundings: what the watchdog, senders, asks and askers are to know around each poll.
+//! Polls a handler. Around each poll, it updates the watchdog, publishes free capacity, sets the
+//! context that asks inherit and settles dropped replies.
 
 use std::{
     future::Future,
@@ -21,14 +22,15 @@ pub(super) enum Interrupted<E> {
     Failed(E),
     /// A handler was cancelled by the watchdog.
     Overran(HandlerOverran),
-    /// The address belongs to another.
+    /// The watchdog has given the address to another run loop.
     GivenUp,
 }
 
 pin_project! {
-    /// A handler at work. While it is suspended, senders see all the room that there is.
-    // In this order the compiler builds the handler's future where it stays, message included. With the reference in front of it, the
-    // message is copied once more: a tenth of the time of a tell.
+    /// A running handler. While it is suspended, senders see all free capacity.
+    // With this field order, the compiler constructs the handler's future in place, including the
+    // message. With the reference first, the message is copied once more, which costs a tenth of
+    // the time of a tell.
     #[repr(C)]
     pub(super) struct Handling<'h, 'q, F, M, W>
     where
@@ -53,7 +55,7 @@ where
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Self::Output> {
         let this = self.project();
-        // First, because from the next line on somebody else may have to take the queue.
+        // Release the queue first, because after `enter` another run loop may have to claim it.
         if this.serving.watch.lets_go() {
             this.serving.consumer.vacate();
         }
@@ -91,8 +93,9 @@ where
     }
 }
 
-/// Each supervised actor is compiled with two run loops, and the compiler inlines a handler of some size only where nobody else nearby calls it. So the
-/// watched one calls it from here.
+/// Polls the handler for the watched run loop. Each supervised actor is compiled with two run
+/// loops, and the compiler inlines a large handler only if it has a single nearby caller. This
+/// function moves the second call away.
 #[inline(never)]
 fn poll_apart<F: Future>(handler: Pin<&mut F>, cx: &mut TaskContext<'_>) -> Poll<F::Output> {
     handler.poll(cx)
@@ -122,7 +125,8 @@ mod tests {
         }
     }
 
-    /// Gives up whenever it may, and looks whether the next run loop could take the queue.
+    /// A watch that always allows abandonment, and checks whether another run loop could claim the
+    /// queue.
     struct GivesUp {
         cell: Arc<Cell<()>>,
         was_free: Arc<AtomicBool>,
@@ -152,11 +156,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_handler_can_be_given_up_only_while_the_queue_is_free() {
+    async fn queue_is_released_before_handler_can_be_abandoned() {
         let actor = System::new("test").spawn(Idle);
         actor.stop();
         actor.closed().await;
-        // The same address once more, watched by the test.
+        // Host the same address again, with the test's watch.
         let (cell, was_free) = (actor.cell.clone(), Arc::<AtomicBool>::default());
         cell.core.order_start();
         let watch = GivesUp {

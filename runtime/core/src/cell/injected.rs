@@ -1,4 +1,4 @@
-//! The next message of a [marked](super::order::INJECT) actor, with what goes wrong with it on purpose.
+//! Fault injection for the next message of a [marked](super::order::INJECT) actor.
 
 use std::{panic::resume_unwind, sync::Arc};
 
@@ -14,7 +14,8 @@ use crate::{
     watchdog::Watch,
 };
 
-/// Handles the next message, or does to it what the injector says. The watchdog sees all of it as its handler.
+/// Handles the next message, or applies the injector's fault to it. The watchdog treats both as the
+/// message's handler.
 pub(super) async fn handle<A: Actor, W: Watch>(
     serving: &mut ServeGuard<'_, A::Msg, W>,
     instance: &mut Instance<'_, A>,
@@ -48,7 +49,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
         };
         let is_handled = matches!(fate, Fate::Handled);
         if let (false, Some(context)) = (is_handled, &cx.message) {
-            // Whoever has a receipt for it sends it again.
+            // Settle the receipt as unhandled, so that its holder sends the message again.
             context.settle(false);
         }
         match fate {
@@ -59,7 +60,7 @@ pub(super) async fn handle<A: Actor, W: Watch>(
                     injector.keep(&cx.path(), Box::new(message));
                 }
             }
-            // Without the panic hook: nobody has to look for a mistake in the code.
+            // Skip the panic hook, because this panic is not a bug that needs investigating.
             Fate::Panics(why) => resume_unwind(Box::new(why)),
         }
         Ok(())

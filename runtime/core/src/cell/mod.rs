@@ -2,53 +2,59 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | [`Cell`]: the mailbox and the [`Core`], as senders see them |
-//! | `order` | the control lane: orders as bits of one word |
-//! | `guarded` | polling user code: kill, panic, scope |
-//! | `cold` | what most addresses never have: watchers, an observer, resources, a stash |
-//! | `address` | its task, and what an idle actor gives back |
+//! | `mod` | [`Cell`]: the mailbox and the [`Core`], as senders use them |
+//! | `order` | the control lane: requests (*orders*) as bits of one word |
+//! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
+//! | `cold` | rarely used state: watchers, an observer, resources, a stash |
+//! | `address` | the task of an address, and the memory that an idle actor frees |
 //! | `detached` | an address without a task, for a guest |
-//! | `run` | the life of an address: incarnations, one after the other |
-//! | `serve`, `handling`, `park` | the loop over messages; one handler; sleep |
-//! | `poll_budget` | how long one poll of it goes on |
-//! | `starter` | who makes the instances |
-//! | `thread` | a run loop on a thread of its own |
-//! | `watched` | the same for addresses that the [watchdog](crate::watchdog) may take from a run loop that is stuck |
+//! | `run` | the lifecycle of an address: a sequence of incarnations |
+//! | `serve`, `handling`, `park` | the message loop; polling one handler; parking |
+//! | `poll_budget` | how long one poll of the run loop lasts |
+//! | `starter` | creation of actor instances |
+//! | `thread` | a run loop on a dedicated thread |
+//! | `watched` | addresses that the [watchdog](crate::watchdog) may take from a stuck run loop |
 //!
-//! Rules. Senders touch the queue and read the core. The one task that `run` describes takes messages out, changes
-//! `incarnation` and `handled`, and is the only one that runs the user's code. `state` is changed by that task and by the
-//! host handle of the supervisor, which never act at the same time: the supervisor acts between an exit and the next
-//! start.
+//! Senders modify the queue and read the core. A single task (see `run`) dequeues messages, changes
+//! `incarnation` and `handled`, and runs the user's code. `state` is changed by that task and by
+//! the supervisor's host handle. The two never act concurrently, because the supervisor acts only
+//! between an exit and the next start.
 //!
 //! # The path of a message
 //!
-//! 1. A tell puts a header before the message, with its context if it has one, reserves a slot with one compare-and-swap on the tail of the queue, and
-//!    writes the message into it.
-//! 2. If the consumer is parked, the sender wakes it. It knows that from the tail that it has just moved.
-//! 3. The run loop looks for orders and at the envelope in place, takes the context if there is one, notes which message is being handled, moves the
+//! 1. A tell adds a header to the message, with its context if it has one. It reserves a slot with
+//!    one compare-and-swap on the queue's tail, and writes the message into the slot.
+//! 2. If the tail word that it replaced shows a parked consumer, the sender wakes the consumer.
+//! 3. The run loop checks for control requests and inspects the envelope in place. It takes the
+//!    context if there is one, and records which message is being handled. It then moves the
 //!    message from its slot into the handler's future, and polls that future in place.
-//! 4. It goes on with the next message within the same poll, for as long as the `poll_budget` lasts.
-//! 5. When the queue is empty the actor goes to sleep. If it had several messages in this poll, it first lets the other tasks of its worker have their
-//!    turn once: if many tasks ask the same actor, their next requests then come together.
+//! 4. The run loop continues with the next message in the same poll, until the `poll_budget` is
+//!    spent.
+//! 5. When the queue is empty, the actor parks. If it handled several messages in this poll, it
+//!    first yields once to the other tasks of its worker. If many tasks ask the same actor, their
+//!    next requests then arrive as a batch.
 //!
-//! If the mailbox is full, the sender joins a line, and the consumer moves its message into the queue when there is room. Only the message is handed
-//! over: a sender that gives up leaves no permit behind, and a late one cannot overtake.
+//! If the mailbox is full, the sender joins a wait list, and the consumer moves its message into
+//! the queue when there is capacity. There are no permits, so a cancelled sender cannot leak one,
+//! and a later sender cannot overtake.
 //!
 //! One `catch_unwind` surrounds each poll, not each message. Replies that are dropped unanswered are settled once it is known how the handler ended.
 //!
-//! | what | who touches it |
+//! | data | accessed by |
 //! |---|---|
-//! | orders | anybody sets bits; the run loop takes them |
+//! | `orders` | any thread sets bits; the run loop takes them |
 //! | state, last exit | the run loop; the supervisor's handle between an exit and the next start |
-//! | the cold state | whoever holds its lock; whether there is any is visible without it |
+//! | the cold state | the holder of its lock; its existence is visible without the lock |
 //! | the actor and its context | the run loop, inside a guarded poll |
 //!
-//! # What there is not
+//! # Deliberate omissions
 //!
-//! No work stealing between actors, and no "caller runs": a message is handled by the task of its actor. No timer for an ask without a deadline. No
-//! registration of senders that wait.
+//! There is no work stealing between actors and no "caller runs" mode: the actor's own task handles
+//! each message. An ask without a deadline has no timer. Waiting senders are not registered
+//! anywhere outside the mailbox.
 //!
-//! An idle actor is a task of 128 bytes, a cell and its state; `any_actor_fits_into_the_smallest_task` holds it there.
+//! An idle actor consists of a 128-byte task, a cell and its state. The test
+//! `any_actor_fits_into_the_smallest_task` enforces this.
 
 pub(crate) mod address;
 mod cold;
@@ -95,33 +101,33 @@ use crate::{
     tell::TellError,
 };
 
-/// One address: its mailbox and what is known of it.
+/// One address: its mailbox and its metadata.
 pub(crate) struct Cell<M> {
     pub(crate) queue: Queue<Envelope<M>>,
     pub(crate) core: Core,
 }
 
-/// What is known of an address, whatever its messages.
+/// The part of an address that is independent of the message type.
 ///
-/// An idle actor weighs little more than this and its queue, so what most addresses never have lies in `cold`.
+/// This and the queue make up most of an idle actor's memory, so rarely used state is in `cold`.
 pub(crate) struct Core {
     pub(crate) id: ActorId,
-    /// The whole path, if it has one of its own.
+    /// The full path, if the address has a name.
     name: Option<Arc<str>>,
     pub(crate) system: System,
     /// How many messages were taken into a handler, over all incarnations.
     handled: AtomicU64,
     cold: Mutex<Option<Box<ColdState>>>,
     orders: AtomicU32,
-    /// Its place among the roots of the system; [`NO_ROOT`]: it is in a tree.
+    /// The key among the system's roots, or [`NO_ROOT`] if the address is in a tree.
     root_key: AtomicU32,
     incarnation: AtomicU32,
     state: AtomicU8,
     /// Whether the registry has a name for it.
     registered: AtomicBool,
-    /// Whether it is on the list of those who may have memory to give back.
+    /// Whether the address is on the list of actors that may have mailbox memory to free.
     listed: AtomicBool,
-    /// What of `cold` is known without its lock; see [`cold::mark`].
+    /// Facts about `cold` that are readable without its lock; see [`cold::mark`].
     marks: AtomicU8,
 }
 
@@ -169,7 +175,7 @@ impl Core {
         self.listed.store(listed, Ordering::Relaxed);
     }
 
-    /// Before the address is hosted.
+    /// Sets the root key. Must be called before the address is hosted.
     pub(crate) fn set_root_key(&self, key: usize) {
         let key = u32::try_from(key).expect("a system has fewer than 2^32 roots");
         self.root_key.store(key, Ordering::Relaxed);
@@ -195,7 +201,8 @@ impl Core {
         self.state.store(state as u8, Ordering::SeqCst);
     }
 
-    /// What a supervisor says of the address. False: it is gone, and stays so.
+    /// Sets the state on behalf of a supervisor. Returns `false` if the address is gone, which is
+    /// permanent.
     pub(crate) fn mark(&self, state: AddressState) -> bool {
         let gone = AddressState::Gone as u8;
         let change = |before| (before != gone).then_some(state as u8);
@@ -205,11 +212,11 @@ impl Core {
         changed.is_ok()
     }
 
-    /// An incarnation has ended; whether another one follows is for the supervisor to say. Until it does, nobody should count on this
-    /// address.
+    /// Marks the address as restarting after an incarnation has ended. The supervisor decides later
+    /// whether another one follows, and until then callers should not rely on the address.
     pub(crate) fn no_longer_runs(&self) {
         let (running, restarting) = (AddressState::Running as u8, AddressState::Restarting as u8);
-        // If the supervisor has stopped the address meanwhile, that stays.
+        // If the supervisor has stopped the address in the meantime, keep that state.
         let _ =
             self.state
                 .compare_exchange(running, restarting, Ordering::SeqCst, Ordering::SeqCst);
@@ -225,21 +232,21 @@ impl Core {
         self.handled.load(Ordering::Relaxed)
     }
 
-    /// By the run loop alone: one writer, so no read-modify-write is needed.
+    /// Counts a message. Only the run loop writes the counter, so no read-modify-write is needed.
     #[inline]
     fn begin_handling(&self) {
         self.handled.store(self.handled() + 1, Ordering::Relaxed);
     }
 
-    /// By the run loop alone.
+    /// Increments the incarnation number. Only the run loop calls this.
     fn begin_incarnation(&self) {
         let number = self.incarnation.load(Ordering::Relaxed).saturating_add(1);
         self.incarnation.store(number, Ordering::Relaxed);
     }
 }
 
-/// Counts a reply to an asker that has gone away, when it is called. It knows of the cell what it needs, and not the cell
-/// itself, in whose mailbox it may lie.
+/// A waker that counts a reply whose asker has stopped waiting. It copies the data that it needs
+/// instead of referring to the cell, because it may be stored in that cell's mailbox.
 struct UnseenReply {
     system: System,
     path: Arc<str>,
@@ -261,7 +268,7 @@ impl Wake for UnseenReply {
 }
 
 impl<M> Cell<M> {
-    /// A number that no other living cell has.
+    /// Returns the cell's memory address, which is unique among live cells.
     #[inline]
     pub(crate) fn address(&self) -> usize {
         std::ptr::from_ref(self).addr()
@@ -280,7 +287,7 @@ impl<M> Cell<M> {
             });
     }
 
-    /// Drops a message that nobody will handle: counts it, and tells its asker.
+    /// Drops a message that will not be handled, counts it as a dead letter and fails its ask.
     #[cold]
     pub(crate) fn discard(&self, envelope: Envelope<M>, reason: DeadLetterReason) {
         self.record_dead(reason, envelope.header.get());
@@ -295,7 +302,7 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Counts the answer that nobody waits for any more: now if it is there, else when it comes.
+    /// Counts the reply to an abandoned ask as a dead letter, either now or when it arrives.
     pub(crate) fn discard_reply<T>(&self, answer: Answer<T>) {
         let note = UnseenReply {
             system: self.core.system.clone(),
@@ -307,10 +314,10 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Queues a message; what the policy displaces or drops becomes a dead letter.
+    /// Queues a message. Messages that the policy displaces or drops become dead letters.
     #[inline(always)]
     pub(crate) fn push(&self, envelope: Envelope<M>) -> Result<(), Rejected<Envelope<M>>> {
-        // What was queued leaves nothing to drop, but the compiler does not always see that.
+        // `Queued` needs no drop, but the compiler does not always detect that.
         let pushed = ManuallyDrop::new(self.queue.try_push(envelope));
         match *pushed {
             Ok(Pushed::Queued) => Ok(()),
@@ -355,7 +362,7 @@ impl<M> Cell<M> {
         Ok(())
     }
 
-    /// Discards what made room for others, for the reason that its mailbox wrote on it, if it did.
+    /// Discards displaced messages, with the reason that the mailbox marked on them, if any.
     fn discard_displaced(&self, displaced: Vec<Envelope<M>>) {
         for envelope in displaced {
             let discard_reason = envelope
@@ -369,7 +376,7 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Gets in line for room.
+    /// Joins the list of senders that wait for capacity.
     pub(crate) fn join_wait(
         self: &Arc<Self>,
         envelope: Envelope<M>,
@@ -391,7 +398,7 @@ impl<M> Cell<M> {
         }
     }
 
-    /// What to tell a sender whose message was not accepted.
+    /// Returns the error for a sender whose message was rejected.
     #[cold]
     pub(crate) fn tell_error(&self, rejected: Rejected<Envelope<M>>) -> TellError<M> {
         match rejected {
@@ -408,7 +415,7 @@ impl<M> Cell<M> {
         }
     }
 
-    /// An incarnation begins: takes messages, unless it was told to drain before its first turn.
+    /// Opens the mailbox for a new incarnation, unless a drain was requested before its first poll.
     fn open(&self) {
         let drains = || self.core.orders() & order::DRAIN != 0;
         if !drains() {
@@ -419,7 +426,7 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Refuses messages from now on, and has those that are queued handled before the end that is ordered.
+    /// Closes the mailbox and requests an exit after the queued messages have been handled.
     pub(crate) fn drain(&self, orders: u32) {
         self.queue.close();
         self.core.give_order(orders | order::DRAIN);
@@ -429,7 +436,8 @@ impl<M> Cell<M> {
 
     pub(crate) fn watch(&self, watcher: Arc<dyn Watcher>) {
         self.core.add_watcher(watcher);
-        // The address may have ended before the watcher was there to be told. Whoever takes it from the list tells it.
+        // The address may have ended before the watcher was added. The thread that takes the
+        // watcher from the list notifies it.
         if self.core.state() == AddressState::Gone {
             self.core.tell_gone();
         }

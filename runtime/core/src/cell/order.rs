@@ -1,8 +1,9 @@
-//! The control lane: orders to the run loop, as bits of one word.
+//! The control lane: requests to the run loop (*orders*), stored as bits of one word.
 //!
-//! An order never waits behind data, needs no capacity, and costs an idle actor no allocation. Giving an order is one
-//! read-modify-write and a wake, unless the run loop [attends](Core::attends); an order that is given twice is one order.
-//! The run loop reads the word before each message and at each poll.
+//! A control request never waits behind messages, needs no capacity, and does not allocate. Making
+//! one costs a read-modify-write operation and a wake-up, which is skipped while the run loop
+//! [attends](Core::attends). Duplicate requests are merged. The run loop reads the word before each
+//! message and at each poll.
 
 use std::sync::atomic::Ordering;
 
@@ -14,44 +15,45 @@ pub(crate) const START: u32 = 1;
 pub(crate) const STOP: u32 = 1 << 1;
 /// Stop after the message in the handler, with `Shutdown`.
 pub(crate) const SHUTDOWN: u32 = 1 << 2;
-/// Stop once the queue is empty, with `Normal`; with `Shutdown` if that is ordered as well.
+/// Stop once the queue is empty, with `Normal`, or with `Shutdown` if `SHUTDOWN` is also set.
 pub(crate) const DRAIN: u32 = 1 << 3;
 /// End at the next await point.
 pub(crate) const KILL: u32 = 1 << 4;
-/// Discard what is queued as `Stopped`, between incarnations.
+/// Discard the queued messages as `Stopped`, between incarnations.
 pub(crate) const DISCARD_STOPPED: u32 = 1 << 5;
-/// Discard what is queued as `GroupRestart`, between incarnations.
+/// Discard the queued messages as `GroupRestart`, between incarnations.
 pub(crate) const DISCARD_GROUP: u32 = 1 << 6;
 /// End the address.
 pub(crate) const RETIRE: u32 = 1 << 7;
 
-/// Give the memory of the queue back if it is empty.
+/// Free the queue's memory if it is empty.
 pub(crate) const TRIM: u32 = 1 << 8;
 
-/// Handle what was unstashed before what is queued.
+/// Handle unstashed messages before queued ones.
 pub(crate) const REPLAY: u32 = 1 << 9;
 
-/// Tell the watchers of the last exit that another incarnation follows.
+/// Notify the watchers of the last exit, and that another incarnation follows.
 pub(crate) const TELL_RESTARTING: u32 = 1 << 10;
-/// Tell them that none does. Of both orders this is the later one.
+/// Notify the watchers of the last exit, and that no incarnation follows. This overrides
+/// `TELL_RESTARTING`.
 pub(crate) const TELL_STOPPED: u32 = 1 << 11;
 
 /// End as a failure after the message in the handler, if the [failure](Core::order_failure) is meant for this incarnation.
 pub(super) const FAIL: u32 = 1 << 13;
 
-/// Ask the injector about each message. It stays until it is taken back, whatever incarnations come and go.
+/// Consult the injector about each message. The bit survives restarts until it is cleared.
 pub(crate) const INJECT: u32 = 1 << 14;
-/// With `SHUTDOWN`: the next incarnation is to have what this one has not handled, also what it has stashed.
+/// With `SHUTDOWN`: pass all unhandled messages to the next incarnation, including stashed ones.
 pub(crate) const RENEW: u32 = 1 << 15;
 
-/// No order: the run loop reads this word before it sleeps, so that nobody has to wake it.
+/// A flag, not a request: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 
-/// The orders that concern one incarnation, and end with it.
+/// The requests that apply to one incarnation and end with it.
 pub(super) const OF_AN_INCARNATION: u32 = STOP | SHUTDOWN | DRAIN | KILL | FAIL | RENEW;
 
 impl Core {
-    /// The orders that were given and not carried out yet.
+    /// Returns the pending requests.
     #[inline]
     pub(super) fn orders(&self) -> u32 {
         self.orders.load(Ordering::SeqCst)
@@ -69,23 +71,23 @@ impl Core {
         self.orders() & DRAIN != 0
     }
 
-    /// Gives orders. The caller wakes the run loop.
+    /// Sets request bits. The caller must wake the run loop.
     pub(crate) fn give_order(&self, orders: u32) {
         self.orders.fetch_or(orders, Ordering::SeqCst);
     }
 
-    /// Orders a start, and takes back what was meant for an incarnation that is no more.
+    /// Requests a start, and clears the requests that were meant for the previous incarnation.
     pub(crate) fn order_start(&self) {
         self.orders.fetch_and(!OF_AN_INCARNATION, Ordering::SeqCst);
         self.give_order(START);
     }
 
-    /// While the run loop attends, its reading the orders is ahead of it, so whoever has given some need not wake it.
+    /// Returns whether the run loop is about to read `orders`, so that a request needs no wake-up.
     pub(crate) fn attends(&self) -> bool {
         self.orders() & ATTENDS != 0
     }
 
-    /// By the run loop, which reads its orders after this.
+    /// Runs `during` with `ATTENDS` set. The run loop must read `orders` afterwards.
     pub(super) fn attend<T>(&self, during: impl FnOnce() -> T) -> T {
         self.give_order(ATTENDS);
         let result = during();
@@ -93,7 +95,7 @@ impl Core {
         result
     }
 
-    /// Takes those of `orders` that were given.
+    /// Clears the given bits, and returns those that were set.
     pub(crate) fn take_orders(&self, orders: u32) -> u32 {
         self.orders.fetch_and(!orders, Ordering::SeqCst) & orders
     }

@@ -1,4 +1,4 @@
-//! A run loop that has nothing to do.
+//! Parking of an idle run loop.
 
 use std::{
     future::Future,
@@ -10,18 +10,18 @@ use std::{
 use super::{order, serve_guard::ServeGuard};
 use crate::watchdog::Watch;
 
-/// Whether the next message wakes the run loop.
+/// The result of an attempt to park.
 pub(super) enum Parked {
-    /// There is one already.
+    /// Not parked, because a message is queued.
     No,
-    /// It does, and the mailbox has room for it: there was one of late.
+    /// Parked. The mailbox was used recently and still holds memory.
     WithMemory,
-    /// It does, and there was none for long.
+    /// Parked. The mailbox has long been unused and holds no memory.
     WithoutMemory,
 }
 
 impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
-    /// Gets ready to sleep, and on the list of those with [memory to give back](crate::idle).
+    /// Tries to park, and joins the list of actors with [memory to free](crate::idle).
     #[inline(always)]
     pub(super) fn park(&mut self) -> Parked {
         if !self.consumer.park() {
@@ -42,7 +42,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
         Parked::WithMemory
     }
 
-    /// There may be a message or an order.
+    /// Resumes after a wake-up, which may be for a message or a control request.
     #[inline]
     pub(super) fn unpark(&mut self) {
         self.consumer.unpark();
@@ -54,7 +54,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     }
 }
 
-/// Sleeps until the task is woken, by whoever has its waker already. That can be spurious.
+/// Suspends until the task is woken, possibly spuriously. Its waker must already be registered.
 #[derive(Default)]
 pub(super) struct Suspend {
     has_slept: bool,

@@ -1,4 +1,5 @@
-//! How long one poll of a run loop goes on: up to [`POLL_MESSAGES_MAX`] messages or [`POLL_TIME_MAX_US`] microseconds, whichever ends first.
+//! Limits one poll of a run loop to [`POLL_MESSAGES_MAX`] messages or [`POLL_TIME_MAX_US`]
+//! microseconds, whichever comes first.
 
 use std::{
     future::Future,
@@ -12,38 +13,39 @@ use std::{
 
 /// How many messages one poll handles at most.
 pub(super) const POLL_MESSAGES_MAX: u8 = 128;
-/// How many messages lie between two looks at the clock, for an actor that is known to be fast.
+/// The number of messages between two clock checks, for an actor that is known to be fast.
 const POLL_MESSAGES_PER_LOOK: u8 = 32;
-/// How long one poll goes on, at the granularity of the looks.
+/// The maximum duration of one poll. It is enforced only at clock checks.
 pub(super) const POLL_TIME_MAX_US: u32 = 1000;
-/// After how many polls an actor tries whether there are more messages, if it is new or had several of late. After each try in vain it takes four times as
-/// many, as far as the type goes: a try calls a sleeping worker, which may take the conversation to a core with cold caches.
+/// The number of polls after which an actor probes for more messages by yielding, if it is new or
+/// recently had several. Each unsuccessful probe quadruples the interval, up to `u16::MAX`. A probe
+/// wakes a sleeping worker, which may move the tasks to a core with cold caches.
 const POLLS_TO_TRY_SOON: u16 = 16;
-/// How often in a row others go first before the actor sleeps all the same.
+/// The maximum number of consecutive yields before the actor parks anyway.
 const YIELDS_MAX: u8 = 16;
 
-/// What one poll may still do.
+/// The remaining budget of one poll.
 ///
-/// How often it looks at the clock depends on what it has seen: after each message when the actor is new or was slow, and
-/// half as often after each look that found it fast, so that a fast actor pays for one look in
-/// [`POLL_MESSAGES_PER_LOOK`] messages, and one that holds its worker for long gives way after each message.
+/// The interval between clock checks adapts. A new or slow actor checks after each message, and
+/// each check that finds it fast doubles the interval. A fast actor therefore pays for one check
+/// per [`POLL_MESSAGES_PER_LOOK`] messages, while a slow one yields after each message.
 pub(super) struct PollBudget {
     messages: u8,
     messages_max: u8,
     /// A power of two.
     messages_per_look: u8,
-    /// How many polls with a single message are left until it [tries](PollBudget::expects_more) whether there are more.
+    /// The number of single-message polls until the next [probe](PollBudget::expects_more).
     polls_to_try: u16,
-    /// How many it were after the last try.
+    /// The value of `polls_to_try` after the last probe.
     polls_between_tries: u16,
-    /// How often in a row others may still go first.
+    /// The number of consecutive yields that remain.
     yields_left: u8,
-    /// When its first message was begun, or the clock was looked at first; see [`micros_now`].
+    /// The time of this poll's first message or first clock check; see [`micros_now`].
     began_us: Option<NonZeroU32>,
 }
 
 impl PollBudget {
-    /// The first of an incarnation.
+    /// Creates the budget for the first poll of an incarnation.
     pub(super) fn first(messages_max: u8) -> Self {
         Self {
             messages: 0,
@@ -56,7 +58,8 @@ impl PollBudget {
         }
     }
 
-    /// The next, after this one was spent: there is more to do than one poll can, and sleeping costs little beside it.
+    /// Returns the next budget after this one was spent. With more work than fits into one poll,
+    /// parking is comparatively cheap, so the actor does not yield for more messages.
     #[inline]
     pub(super) fn next_of_many(self) -> Self {
         Self {
@@ -65,7 +68,7 @@ impl PollBudget {
         }
     }
 
-    /// The next, at the beginning of a poll.
+    /// Returns the budget for the next poll.
     #[inline]
     pub(super) fn next(self) -> Self {
         Self {
@@ -75,7 +78,8 @@ impl PollBudget {
         }
     }
 
-    /// A message is about to be handled. Whoever is looked at after each is looked at before the first as well.
+    /// Called before each message. If the clock is checked after every message, this also reads it
+    /// before the first.
     #[inline]
     pub(super) fn begin_message(&mut self) {
         if self.messages_per_look == 1 && self.messages == 0 {
@@ -84,26 +88,28 @@ impl PollBudget {
         }
     }
 
-    /// Counts a message.
+    /// Counts a message, and returns whether the budget is spent.
     #[inline]
     pub(super) fn is_spent(&mut self) -> bool {
         self.messages += 1;
         self.messages & (self.messages_per_look - 1) == 0 && self.is_spent_by_the_clock()
     }
 
-    /// Whether it was spent by few messages that took long.
+    /// Returns whether the last clock check found the actor slow.
     #[inline]
     pub(super) fn was_slow(&self) -> bool {
         self.messages_per_look == 1
     }
 
-    /// The queue is empty: whether others of this worker are likely to send if they get their turn before the actor sleeps.
+    /// Returns whether the actor should yield instead of parking when its queue is empty, because
+    /// other tasks of this worker are likely to send more messages.
     ///
-    /// Where the scheduler runs a woken task next, as tokio's workers do, each of many askers would wake the actor for its own
-    /// question alone. So whoever had several messages in this poll lets others go first, and everybody else tries that now
-    /// and then. Not for ever, nor for a stream of messages that fills whole polls: sleeping has the advantage that whoever
-    /// wakes the actor takes it to its own worker, and two workers that chase each other through a mailbox are slower than
-    /// one.
+    /// Tokio's workers run a woken task next, so each of many askers would wake the actor for a
+    /// single request. An actor that had several messages in this poll therefore yields first, and
+    /// every other actor occasionally probes by yielding. The number of yields is limited, and a
+    /// stream of messages that fills whole polls gets none. Parking lets the sender's wake-up move
+    /// the actor to the sender's worker, and one worker is faster than two that contend for a
+    /// mailbox.
     #[inline]
     pub(super) fn expects_more(&mut self) -> bool {
         if self.messages > 1 {
@@ -127,8 +133,9 @@ impl PollBudget {
         tries
     }
 
-    /// A message has been handled, and is not counted yet: whether it is the only one of this poll, as it has been for long. Then the actor may
-    /// sleep without asking anything else here.
+    /// Called after a message was handled and before it is counted. Returns whether it is the only
+    /// message of this poll and that has long been the pattern. If so, the actor may park without
+    /// further budget checks.
     #[inline]
     pub(super) fn expects_no_more(&mut self) -> bool {
         let expects =
@@ -154,8 +161,8 @@ impl PollBudget {
     }
 }
 
-/// Microseconds on a clock that wraps every 71 minutes. Real time on purpose: this is about the worker thread, not about
-/// what the application calls time.
+/// Returns microseconds on a clock that wraps every 71 minutes. It deliberately uses real time,
+/// because it measures the use of the worker thread and not application time.
 pub(super) fn micros_now() -> NonZeroU32 {
     static EPOCH: OnceLock<Instant> = OnceLock::new();
     // A simulated poll takes no time.
@@ -163,7 +170,7 @@ pub(super) fn micros_now() -> NonZeroU32 {
         return NonZeroU32::MIN;
     }
     let micros = EPOCH.get_or_init(Instant::now).elapsed().as_micros() as u32;
-    // One microsecond in 71 minutes is counted as the one after it.
+    // Zero, which occurs once in 71 minutes, is counted as 1.
     NonZeroU32::new(micros).unwrap_or(NonZeroU32::MIN)
 }
 
@@ -171,7 +178,8 @@ pub(super) fn micros_between(earlier: NonZeroU32, later: NonZeroU32) -> u32 {
     later.get().wrapping_sub(earlier.get())
 }
 
-/// Lets the others of this worker have their turn. Unlike tokio's `yield_now`, it does not wait for the worker to look at its sockets as well.
+/// Yields to the other tasks of this worker. Unlike tokio's `yield_now`, it does not also wait for
+/// the worker to poll for I/O.
 #[derive(Debug, Default)]
 pub struct YieldNow {
     yielded: bool,
@@ -199,13 +207,13 @@ mod tests {
         budget.expects_more()
     }
 
-    /// After how many polls with a single message it lets others go first.
+    /// Returns the number of single-message polls until the actor yields.
     fn polls_to_try(budget: &mut PollBudget) -> usize {
         1 + (0..).take_while(|_| !poll_with(budget, 1)).count()
     }
 
     #[test]
-    fn who_had_several_messages_lets_others_go_first_and_then_sleeps() {
+    fn actor_yields_before_parking_after_several_messages() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
         for _ in 0..300 {
             assert!(poll_with(&mut budget, 2));
@@ -214,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_lets_others_go_first_for_ever() {
+    fn consecutive_yields_are_limited() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
         for _ in 0..10 {
             for _ in 0..YIELDS_MAX {
@@ -225,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn who_had_more_messages_than_a_poll_handles_sleeps_at_once() {
+    fn actor_parks_without_yielding_after_a_full_poll() {
         let budget = PollBudget::first(POLL_MESSAGES_MAX);
         let mut budget = budget.next_of_many();
         assert!(!poll_with(&mut budget, 64));
@@ -233,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_fast_actor_that_has_long_had_one_message_at_a_time_sleeps_without_looking() {
+    fn only_fast_single_message_actor_parks_without_checks() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
         budget.messages_per_look = 2;
         assert!(!budget.expects_no_more(), "it is new");
@@ -250,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_one_message_at_a_time_tries_it_now_and_then() {
+    fn single_message_actor_probes_with_exponential_backoff() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
         for polls in [16, 64, 256, 1024, 4096, 16_384, 65_535, 65_535] {
             assert_eq!(polls_to_try(&mut budget), polls, "it was in vain");

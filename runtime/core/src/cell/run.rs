@@ -1,8 +1,9 @@
-//! The life of an address: incarnations, one after the other.
+//! The lifecycle of an address: a sequence of incarnations.
 //!
-//! [`run`] waits for an order; START runs one incarnation to its end and reports it; RETIRE ends the address. An incarnation is made by its
-//! [`Starter`], handles messages until an order, a failure, a panic or a kill ends it, is cleaned up, dropped, and only then reported: the next
-//! one never overlaps with it.
+//! [`run`] waits for a control request. START runs one incarnation to its exit and reports it, and
+//! RETIRE ends the address. An incarnation is created by its [`Starter`], and handles messages
+//! until a request, a failure, a panic or a kill ends it. Its exit is reported only after it has
+//! been cleaned up and dropped, so incarnations never overlap.
 
 use std::{
     future::{Future, poll_fn},
@@ -34,9 +35,10 @@ use crate::{
     watchdog::Watch,
 };
 
-/// Serves an address until it is over, or [rests](super::address); its [`Phase`] says which. The next call goes on from there.
+/// Serves an address until it ends or [rests](super::address), as its [`Phase`] then shows. After a
+/// rest, the next call resumes it.
 ///
-/// It owns the address meanwhile, so that its task need not refer to itself.
+/// The future owns the address, so that the task does not need to be self-referential.
 pub(super) async fn run<A, S, W>(mut address: Box<Address<A, S, W>>) -> Box<Address<A, S, W>>
 where
     A: Actor,
@@ -77,14 +79,14 @@ where
             };
             *phase = Phase::Between;
             if let Some(tasks) = cell.core.running_tasks() {
-                // They were dropped with the incarnation, and end where they wait next.
+                // The tasks were cancelled with the incarnation, and end at their next await.
                 Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
             }
             if !cell.core.report_at_rest(life) {
                 break 'lives;
             }
-            // The next incarnation may begin in the same poll, and end in it like this one: not for ever, and not at all if somebody
-            // chooses whose turn it is.
+            // The next incarnation may start and exit within this same poll. Limit how long that
+            // can repeat, and always yield if a task scheduler is installed.
             let now_us = micros_now();
             let since_us = *restarts_since_us.get_or_insert(now_us);
             let is_spent = micros_between(since_us, now_us) >= POLL_TIME_MAX_US;
@@ -94,22 +96,23 @@ where
             }
         }
         *phase = Phase::Over;
-        // One that was made beforehand, and never started.
+        // Drop an instance that was created in advance and never started.
         drop_actor(actor.take(), ExitReason::Killed);
         serving.end(false);
     }
     address
 }
 
-/// Why an incarnation is not served any more.
+/// The reason why `incarnation` returned.
 enum Outcome {
     Ended(Life),
     Rests,
-    /// The address belongs to another.
+    /// The watchdog has given the address to another run loop.
     GivenUp,
 }
 
-/// One incarnation, from its start or the end of a rest. Its instance lies in `kept`, where it may have been put beforehand.
+/// Runs one incarnation, from its start or after a rest. The instance is stored in `kept`, which
+/// may already hold one.
 #[expect(
     clippy::manual_async_fn,
     reason = "an async function keeps room for its arguments twice"
@@ -156,7 +159,7 @@ where
             }
             serving.report_start();
         }
-        // Whoever is woken from a rest only to stop needs no loop over messages.
+        // An actor that is woken from a rest only to stop skips the message loop.
         let ended = match serving.plain_stop() {
             Some(reason) => Ended::Returned(Ok(Some(reason))),
             None => Guarded::new(cell, serve(serving, &mut instance)).await,
@@ -171,7 +174,7 @@ where
             }
             Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, kept),
             Ended::Killed => {
-                // The watchdog is not to wait for the handler that was killed.
+                // The watchdog must not wait for the killed handler.
                 return match serving.recover() {
                     true => exited(instance.cx, kept, ExitReason::Killed),
                     false => given_up(cell, kept),
@@ -203,7 +206,7 @@ where
     }
 }
 
-/// The instance that a starter has made, or why there is none.
+/// Returns the instance that a starter created, or the event to report if there is none.
 fn made<A: Actor>(
     cell: &Cell<A::Msg>,
     ended: Ended<Result<Option<A>, A::Error>>,
@@ -215,13 +218,14 @@ fn made<A: Actor>(
     }
 }
 
-/// Waits for the tasks of an incarnation that ends in order. One of them may fail it after all.
+/// Waits for the tasks of an incarnation that is stopping normally. One of them may still fail it.
 async fn finish(core: &Core, tasks: Arc<Tasks>) -> Option<Failure> {
     tasks.wait(|running| running == 0).await;
     core.take_failure()
 }
 
-/// There is to be no instance: because that is how it should be, or because somebody has failed it.
+/// Returns the event for a starter that returned no instance: a failed start if a failure was
+/// requested, and otherwise an ignored one.
 fn ignored<M>(cell: &Cell<M>) -> Life {
     match cell.core.take_failure() {
         Some(failure) => start_failed(cell, ExitReason::Failed(failure)),
@@ -240,7 +244,7 @@ fn start_failed<M>(cell: &Cell<M>, reason: ExitReason) -> Life {
     }
 }
 
-/// Drops the instance of an incarnation that was given up long ago, and has come back.
+/// Drops the instance of an abandoned incarnation whose handler has finally returned.
 fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
     scope::end_interruption();
     drop_actor(kept.take(), ExitReason::Hung);
@@ -248,11 +252,11 @@ fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
     Outcome::GivenUp
 }
 
-/// Drops the instance, and says how it ended.
+/// Drops the instance and returns its exit.
 fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason) -> Outcome {
     let core = &cx.cell.core;
     core.no_longer_runs();
-    // If its handler has returned, this has been told before.
+    // If the handler has returned, the receipt is already settled and this has no effect.
     if let Some(context) = &cx.message {
         context.settle(false);
     }
@@ -276,7 +280,7 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
 pub(super) fn drop_actor<A>(actor: A, reason: ExitReason) -> ExitReason {
     match catch_unwind(AssertUnwindSafe(|| drop(actor))) {
         Ok(()) => reason,
-        // What ended it matters more than what happened in its destructor.
+        // The original exit reason takes precedence over a panic in the destructor.
         Err(_) if !reason.is_orderly() => reason,
         Err(payload) => ExitReason::Panicked(panics::describe(payload)),
     }

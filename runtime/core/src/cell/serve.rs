@@ -1,6 +1,7 @@
-//! The loop over messages: orders first, then the queue, then sleep.
+//! The message loop. It checks for control requests, then for messages, and then parks.
 //!
-//! How long a poll goes on is the business of its `poll_budget`, so that a busy actor does not starve the others of its worker.
+//! The `poll_budget` limits the duration of each poll, so that a busy actor does not starve the
+//! other tasks of its worker.
 
 use std::{future::Future, hint::cold_path, sync::Arc};
 
@@ -22,13 +23,14 @@ use crate::{
     watchdog::Watch,
 };
 
-/// An instance and its surroundings.
+/// An actor instance and its context.
 pub(super) struct Instance<'a, A: Actor> {
     pub(super) actor: &'a mut A,
     pub(super) cx: Context<A>,
 }
 
-/// Handles messages until something ends it. `None`: it [rests](super::address), and goes on with the next call.
+/// Handles messages until the incarnation ends. Returns `None` if the run loop
+/// [rests](super::address), in which case the next call resumes it.
 #[expect(
     clippy::manual_async_fn,
     reason = "an async function keeps room for its arguments twice"
@@ -46,13 +48,15 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     handle(serving, instance).await?;
                     instance.cx.settle_message();
                     instance.cx.in_handler = None;
-                    // Whoever has one message at a time does not look for a second one first.
+                    // An actor that receives one message at a time parks without first checking for
+                    // a second one.
                     match budget.expects_no_more() && serving.cell.core.orders() == 0 {
                         true => serving.park(),
                         false => Parked::No,
                     }
                 }
-                // In a box, because it is rare, and whatever is awaited here is room in every actor at work.
+                // Boxed because it is rare, and every future awaited here enlarges the run loop of
+                // every active actor.
                 Next::Replay => {
                     budget.begin_message();
                     Box::pin(replay(serving, instance)).await?;
@@ -102,7 +106,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     budget = budget.next();
                 }
                 Parked::WithoutMemory => {
-                    // Here, under guard: a context can hold what is the user's.
+                    // Drop the contexts here, inside the guard, because they can hold user values.
                     (instance.cx.message, serving.inherited) = (None, None);
                     return Ok(None);
                 }
@@ -113,21 +117,21 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
 
 /// What to do next.
 enum Next {
-    /// The message that lies ready in the queue.
+    /// Handle the message that is ready in the queue.
     Handle,
-    /// What was unstashed.
+    /// Handle an unstashed message.
     Replay,
-    /// The next message, once the injector has said what goes wrong with it.
+    /// Pass the next message through the fault injector.
     Inject,
-    /// Nothing: there was a message that is not to be handled.
+    /// Do nothing, because a message was discarded instead of handled.
     PassOver,
     Park,
     End,
 }
 
-/// Orders first, then the queue.
+/// Selects the next action. Control requests take precedence over messages.
 ///
-/// A message is looked at where it lies, and moved once: from its slot into the future of its handler.
+/// A message is inspected in place and moved only once, from its slot into its handler's future.
 #[inline(always)]
 fn take_next<A: Actor, W: Watch>(
     serving: &mut ServeGuard<'_, A::Msg, W>,
@@ -152,7 +156,8 @@ fn take_next<A: Actor, W: Watch>(
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
             cold_path();
-            // Most messages have none, and nor had the one before: then nothing is to be stored.
+            // Usually neither this message nor the previous one has a context, and these stores are
+            // skipped.
             cx.message = None;
             *inherited = None;
         }
@@ -161,7 +166,7 @@ fn take_next<A: Actor, W: Watch>(
     });
     match looked {
         Some(Ok(is_question)) => {
-            // Questions come in crowds.
+            // Asks tend to arrive in batches.
             if is_question {
                 consumer.look_ahead(|envelope| envelope.header.prefetch());
             }
@@ -174,13 +179,13 @@ fn take_next<A: Actor, W: Watch>(
     }
 }
 
-/// Nothing is queued, and nothing is under way that would have to be handled.
+/// Returns whether the queue is empty and no task is running whose result must be handled.
 #[cold]
 fn is_drained<M>(cell: &Cell<M>) -> bool {
     cell.queue.is_empty() && cell.core.running_tasks().is_none()
 }
 
-/// What the orders say; `None`: to go on.
+/// Returns the action that the control requests demand, or `None` to continue with the queue.
 #[cold]
 fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next> {
     let core = &cell.core;
@@ -188,14 +193,14 @@ fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next>
         if core.is_to_fail() {
             return Some(Next::End);
         }
-        core.take_orders(order::FAIL); // it came too late for the incarnation that was meant
+        core.take_orders(order::FAIL); // meant for an earlier incarnation
     }
     if orders & (order::STOP | order::SHUTDOWN) != 0 && orders & order::DRAIN == 0 {
         Some(Next::End)
     } else if orders & order::REPLAY != 0 && !cell.is_turn_of_mailbox() {
         Some(Next::Replay)
     } else if orders & order::INJECT != 0 {
-        // Not by way of the queue: a message that comes just now is not to slip through.
+        // Decide here, so that a message that arrives now cannot bypass the injector.
         Some(match cell.queue.is_empty() {
             false => Next::Inject,
             true if orders & order::REPLAY != 0 => Next::Replay,
@@ -207,7 +212,8 @@ fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next>
     }
 }
 
-/// Takes the context of a message that is still to be handled, and puts it where the handler finds it. Else: why it is not.
+/// Moves a message's context to where the handler reads it. Returns the dead letter reason if the
+/// message must not be handled.
 #[cold]
 pub(super) fn admit<A: Actor>(
     cell: &Cell<A::Msg>,
@@ -222,21 +228,22 @@ pub(super) fn admit<A: Actor>(
     {
         return Err(reason);
     }
-    // If it has a slot, that is free for the next one from here on. Nothing else travels with most of those.
+    // Release any reserved slot for the next message. Most messages with a reservation have no
+    // other metadata.
     let context = header.take().and_then(MessageContext::without_reservation);
     *inherited = context.as_ref().map(MessageContext::inherited_context);
     cx.message = context;
     Ok(())
 }
 
-/// The handler of this message is next.
+/// Records that this message is about to be handled.
 #[inline(always)]
 pub(super) fn begin<A: Actor>(cell: &Cell<A::Msg>, cx: &mut Context<A>, message: &A::Msg) {
     cell.core.begin_handling();
     cx.in_handler = Some(A::label(message));
 }
 
-/// The future of the handler of the message that was looked at, with its surroundings.
+/// Dequeues the inspected message and returns the future of its handler.
 #[inline(always)]
 fn handle<'t, A: Actor, W: Watch>(
     serving: &'t mut ServeGuard<'_, A::Msg, W>,
@@ -248,7 +255,7 @@ fn handle<'t, A: Actor, W: Watch>(
         header.get().is_none(),
         "a handler's context is in its `Context`"
     );
-    // Spares the run loop a destructor.
+    // Avoids a destructor call in the run loop.
     std::mem::forget(header);
     Handling {
         handler: instance.actor.handle(message, &mut instance.cx),
@@ -279,7 +286,7 @@ async fn replay<A: Actor, W: Watch>(
 }
 
 impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
-    /// Discards the message that was looked at.
+    /// Discards the inspected message.
     #[cold]
     fn pass_over(&mut self, reason: DeadLetterReason) -> Next {
         if let Some(envelope) = self.consumer.pop() {
@@ -288,7 +295,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
         Next::PassOver
     }
 
-    /// Why it ends, if a stop is ordered and nothing that would come before it.
+    /// Returns the exit reason if a stop is the only pending request.
     #[inline]
     pub(super) fn plain_stop(&self) -> Option<ExitReason> {
         match self.cell.core.orders() {
@@ -309,7 +316,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     }
 }
 
-/// Why a message is passed over when its turn comes, if it is.
+/// Returns the reason to discard a dequeued message, or `None` if it should be handled.
 fn not_to_be_handled(context: &MessageContext, incarnation: u64) -> Option<DeadLetterReason> {
     if let Some(reservation) = &context.reservation
         && (reservation.0.incarnation() != incarnation || reservation.0.is_void())

@@ -20,11 +20,12 @@ pub(super) enum Order {
 
 /// The right to serve one address.
 pub(super) struct ServeGuard<'a, M: Send + 'static, W: Watch> {
-    /// Not by way of `shared`: that would be one more load from far away for each message.
+    /// A direct reference. Going through `shared` would add a possibly uncached load to each
+    /// message.
     pub(super) cell: &'a Cell<M>,
     pub(super) shared: &'a Arc<Cell<M>>,
     pub(super) consumer: Consumer<'a, Envelope<M>>,
-    /// What the asks of the handler inherit: the context of the message that it handles.
+    /// The context of the current message, which the handler's asks inherit.
     pub(super) inherited: Option<Arc<MessageContext>>,
     pub(super) watch: &'a mut W,
 }
@@ -41,7 +42,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         }
     }
 
-    /// Between incarnations. `None`: there is none, and the next one calls `waker`.
+    /// Returns the next request between incarnations. If there is none, the next one wakes `waker`.
     pub(super) fn next_order(&mut self, waker: &Waker) -> Option<Order> {
         let core = &self.cell.core;
         self.cell.queue.signal().register(waker);
@@ -67,7 +68,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         }
     }
 
-    /// Discards as many messages as there are now.
+    /// Discards the stash and the messages that are currently queued.
     fn discard_queue(&mut self, reason: DeadLetterReason) {
         self.cell.discard_stash(reason);
         for _ in 0..self.cell.queue.len() {
@@ -79,13 +80,13 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         self.consumer.publish();
     }
 
-    /// Ends the address. `runs`: an incarnation has begun and not been reported.
+    /// Ends the address. `runs` is set if an incarnation has started and its exit is unreported.
     pub(super) fn end(mut self, runs: bool) {
         self.watch.retire();
         let cell = self.cell;
         let incarnation = cell.core.incarnation();
         if runs {
-            // The task was dropped in the middle of an incarnation: its runtime is going away.
+            // The task was dropped during an incarnation, because its runtime is shutting down.
             cell.core.set_last_exit(incarnation, ExitReason::Killed);
         }
         cell.core.set_state(AddressState::Gone);
@@ -102,7 +103,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             self.consumer.trim();
         }
         cell.core.system.forget(cell);
-        // Whoever starts incarnations here can see by now that there will be none.
+        // Report only now, so that the observer can see that no further incarnation will start.
         if runs {
             cell.core.report(Life::Exited {
                 incarnation,
@@ -120,7 +121,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         cell.core.forget_observer();
     }
 
-    /// Whoever chooses among tasks is to have a choice after each message.
+    /// Returns the message limit of one poll. A task scheduler must be able to switch tasks after
+    /// each message.
     pub(super) fn messages_per_poll_max(&self) -> u8 {
         match self.cell.core.system.has_task_scheduler() {
             false => POLL_MESSAGES_MAX,
@@ -128,7 +130,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         }
     }
 
-    /// After a handler that did not return: it is over, and the queue is taken again, unless this run loop was given up.
+    /// Ends the watch of a killed or panicked handler and reclaims the queue. Returns `false`,
+    /// without reclaiming it, if this run loop was abandoned.
     pub(super) fn recover(&mut self) -> bool {
         let remains = self.watch.remains();
         if remains && self.consumer.is_vacant() {
@@ -137,7 +140,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         remains
     }
 
-    /// After a poll of a handler that let go of it, and was not given up.
+    /// Reclaims the queue after a handler poll that released it. The run loop must not have been
+    /// abandoned.
     #[inline]
     pub(super) fn take_queue_back(&mut self) {
         if self.watch.lets_go() {

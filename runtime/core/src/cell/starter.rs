@@ -1,10 +1,10 @@
-//! Who makes the instance of each incarnation.
+//! Creation of the actor instance for each incarnation.
 
 use std::future::Future;
 
 use crate::{actor::Actor, context::Init};
 
-/// Makes the instance of each incarnation. `None`: there is to be none this time (OTP's `ignore`).
+/// Creates the instance of each incarnation. `None` skips this start (OTP's `ignore`).
 pub(crate) trait Starter<A: Actor>: Send {
     fn start(
         &mut self,
@@ -12,7 +12,7 @@ pub(crate) trait Starter<A: Actor>: Send {
     ) -> impl Future<Output = Result<Option<A>, A::Error>> + Send;
 }
 
-/// For an actor that was made beforehand, for its one incarnation: there is no other.
+/// The starter of an actor that was created in advance and has only one incarnation.
 pub(crate) struct Once;
 
 impl<A: Actor> Starter<A> for Once {

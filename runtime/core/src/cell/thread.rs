@@ -1,7 +1,8 @@
-//! A run loop on a thread of its own, for as long as its runtime lives.
+//! A run loop on a dedicated thread, which ends with its runtime.
 //!
-//! A runtime that shuts down drops its tasks, but knows nothing of such a thread, whose handlers would go on without timers and sockets. So a
-//! task waits beside it, and its drop ends the address.
+//! A runtime that shuts down drops its tasks but does not stop such a thread, whose handlers would
+//! continue without timers and sockets. A guard task therefore waits on the runtime, and dropping
+//! that task ends the address.
 
 use std::{
     future::Future,
@@ -13,7 +14,8 @@ use tokio::{runtime::Handle, sync::oneshot};
 use super::{Cell, order};
 use crate::plumbing::erased;
 
-/// A thread with the path of an address as its name. A NUL, which no such name may have, is left out.
+/// Returns a builder for a thread named after `path`. NUL characters are removed, because thread
+/// names cannot contain them.
 pub fn thread_of(path: &str) -> std::thread::Builder {
     std::thread::Builder::new().name(path.replace('\0', ""))
 }
@@ -31,7 +33,7 @@ pub(crate) fn serve<M: Send + 'static>(
     let _: Result<(), ()> = over.send(());
 }
 
-/// Its drop ends the address at the next await.
+/// Dropping this guard ends the address at its next await.
 struct RuntimeGuard<M: Send + 'static>(Weak<Cell<M>>);
 
 impl<M: Send + 'static> RuntimeGuard<M> {

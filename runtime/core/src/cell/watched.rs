@@ -1,4 +1,5 @@
-//! An address whose handlers are watched: how a run loop for it is made, the first and those that follow one that was given up.
+//! An address whose handlers the watchdog monitors. Creates its first run loop, and a replacement
+//! for each abandoned one.
 
 use std::{
     future::Future,
@@ -17,7 +18,8 @@ use crate::{
     watchdog::{Overrun, WatchEntry, WatchTarget},
 };
 
-/// Held by its run loops, so that what the factory holds is dropped where the address ends, and not by the watchdog.
+/// The run loops own this value, so the factory's captures are dropped where the address ends and
+/// not on the watchdog's thread.
 pub(crate) struct WatchedAddress<A: Actor, F> {
     cell: Arc<Cell<A::Msg>>,
     factory: Mutex<F>,
@@ -45,7 +47,7 @@ where
         })
     }
 
-    /// The run loop of the current generation.
+    /// Returns a run loop for the current generation.
     pub(crate) fn host(self: &Arc<Self>) -> impl Future<Output = ()> + Send + use<A, F, Fut> {
         let address = self.clone();
         let factory = Factory(move |init| (address.factory.locked())(init));
@@ -77,7 +79,8 @@ where
     }
 
     fn rescue(self: Arc<Self>, overrun: &Overrun, take: &dyn Fn() -> bool) -> bool {
-        // The thread comes first: an address that was taken and is served by nobody would be lost.
+        // Spawn the thread first. An address that was taken without a thread to serve it would be
+        // lost.
         type Serve = Box<dyn FnOnce() + Send>;
         let (send, receive) = mpsc::sync_channel::<Serve>(1);
         let spawned = thread::thread_of(&self.path()).spawn(move || {
@@ -94,7 +97,7 @@ where
         core.set_last_exit(incarnation, ExitReason::Hung);
         self.cell.settle_stash(&ExitReason::Hung);
         let (runtime, cell, host) = (self.runtime.clone(), self.cell.clone(), self.host());
-        // The thread waits for it.
+        // The thread is waiting to receive, so this cannot fail.
         let _ = send.send(Box::new(move || thread::serve(&runtime, &cell, host)));
         self.report(overrun.clone());
         core.report(Life::Exited {

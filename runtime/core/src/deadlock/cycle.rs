@@ -1,17 +1,19 @@
-//! Finds cycles of actors that wait for each other. Pure.
+//! Finds cycles of actors that wait for each other. This module has no side effects.
 
 use std::collections::{HashMap, HashSet};
 
-/// An actor waits in a handler for room in the mailbox of another.
+/// An actor whose handler waits for capacity in another actor's mailbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Wait {
     pub(super) who: usize,
     pub(super) target: usize,
 }
 
-/// Cycles among `waits`, which are in the order in which they began, each as indices of `waits` in the order of the cycle and with the
-/// wait that closed it first. No actor is in two of them: where cycles meet, the others show when the first is broken. If there are any,
-/// at least one is found.
+/// Returns cycles among `waits`, which must be ordered by start time.
+///
+/// Each cycle lists indices into `waits` in cycle order, starting with the wait that closed it. No
+/// actor appears in two cycles: if cycles overlap, the others are found after the first is broken.
+/// If any cycle exists, at least one is returned.
 pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
     let mut waits_of: HashMap<usize, Vec<usize>> = HashMap::new();
     for (index, wait) in waits.iter().enumerate() {
@@ -43,12 +45,12 @@ pub(super) fn cycles(waits: &[Wait]) -> Vec<Vec<usize>> {
     cycles
 }
 
-/// From one actor to the next.
+/// The current path of the depth-first search.
 #[derive(Default)]
 struct Path {
-    /// Who, and how many of its waits were tried.
+    /// Each actor on the path, and the number of its waits that have been tried.
     steps: Vec<(usize, usize)>,
-    /// The wait that was tried last of each.
+    /// The most recently tried wait of each actor on the path.
     waits: Vec<usize>,
     positions: HashMap<usize, usize>,
 }
@@ -92,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_of_any_length_is_found_and_begins_with_the_wait_that_closed_it() {
+    fn cycle_of_any_length_is_found_starting_at_its_newest_wait() {
         assert_eq!(cycles(&waits(&[(1, 2), (2, 1)])), [[1, 0]]);
         let long: Vec<_> = (0..10_000).map(|who| (who, (who + 1) % 10_000)).collect();
         let found = cycles(&waits(&long));
@@ -100,13 +102,13 @@ mod tests {
             (found.len(), found[0].len(), found[0][0]),
             (1, 10_000, 9_999)
         );
-        // With a way in, a way out, and one that only waits.
+        // A cycle with an incoming edge, an outgoing edge and an unrelated wait.
         let found = cycles(&waits(&[(7, 1), (1, 9), (1, 2), (3, 1), (2, 3), (8, 9)]));
         assert_eq!(found, [[4, 3, 2]]);
     }
 
     #[test]
-    fn breaking_what_is_found_leaves_no_circle_and_what_waits_in_none_is_not_touched() {
+    fn only_real_cycles_are_found_and_breaking_them_leaves_none() {
         for seed in 0..300_u64 {
             let mut random = (1..).map(|turn| mix(mix(seed) ^ turn) as usize);
             let mut draw = |below: usize| random.next().expect("there is no end") % below;
@@ -134,7 +136,7 @@ mod tests {
         }
     }
 
-    /// Takes away whoever waits for nobody that waits, until nothing changes.
+    /// Checks for cycles by repeatedly removing every wait whose target is not itself waiting.
     fn is_without_circles(mut left: Vec<(usize, usize)>) -> bool {
         loop {
             let waiting: HashSet<_> = left.iter().map(|(who, _)| *who).collect();

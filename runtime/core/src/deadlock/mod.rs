@@ -1,17 +1,20 @@
-//! Deadlocks of actors that wait for room in each other's mailboxes, and senders that wait for long.
+//! Detects actors that deadlock on each other's full mailboxes, and senders that wait for a long
+//! time.
 //!
-//! An actor that waits in a handler takes nothing out of its own mailbox. If that is full as well and whoever has room to give waits for it,
-//! nothing will ever move. To see that must cost a tell nothing, not even one that has to wait: so a line of waiting senders is looked at
-//! only now and then, and its senders are asked who they are only when it has not moved since the last look.
+//! An actor that waits in a handler does not consume from its own mailbox. If that mailbox is also
+//! full and the target is waiting for it, neither can make progress. Detection must add no cost to
+//! a tell, even to one that waits. Wait lists are therefore checked only periodically, and their
+//! senders identify themselves only if the list has not advanced since the last check.
 //!
-//! 1. The first who waits in a line has it [watched](DeadlockDetector::watch).
-//! 2. Once a second a task looks at all lines that are watched. A line without senders is watched no more.
-//! 3. If the sender at the front is still the same, those that were there at the last look are woken. A tell or ask that is polled
-//!    and still waits, in a handler, [says so](waits_on).
-//! 4. If that makes a cycle that has not moved at the next look, it never will. The wait that closed it is refused: its message goes back to
-//!    its sender, as that of an actor that tells itself does. The cycle is told to the log.
+//! 1. The first sender in a wait list registers the list to be [watched](DeadlockDetector::watch).
+//! 2. A task checks all watched lists once per second. An empty list is no longer watched.
+//! 3. If the first sender is unchanged, the senders that were present at the last check are woken.
+//!    A tell or ask in a handler that is polled and must still wait [reports itself](waits_on).
+//! 4. If these waits form a cycle that has not advanced by the next check, it is a deadlock. The
+//!    wait that closed the cycle is refused and its message is returned to the sender, as for an
+//!    actor that tells itself. The cycle is logged.
 //!
-//! `cycle`: finding cycles; pure.
+//! The `cycle` module finds the cycles.
 
 mod cycle;
 
@@ -33,16 +36,17 @@ use crate::{
     scope,
 };
 
-/// How often lines are looked at.
+/// The interval between checks of the wait lists.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long senders have to say who they are.
+/// The time that woken senders have to identify themselves.
 const ANSWER_TIME: Duration = Duration::from_millis(100);
-/// After how long without a move a line is told of for the first time; then after twice as long.
+/// How long a list must be stuck before the first warning. The threshold doubles after each
+/// warning.
 const LONG: Duration = Duration::from_secs(10);
-/// The same cycle is told of once in this time, should it close again.
+/// A recurring cycle is logged at most once in this period.
 const TOLD_AGAIN_AFTER: Duration = Duration::from_secs(60);
 
-/// Looks after the lines of waiting senders of one system. See the [module](self).
+/// Watches the wait lists of one system. See the [module](self).
 #[derive(Default)]
 pub(crate) struct DeadlockDetector {
     state: Mutex<State>,
@@ -51,33 +55,33 @@ pub(crate) struct DeadlockDetector {
 #[derive(Default)]
 struct State {
     lines: Vec<WatchedLine>,
-    /// Actors that wait, by target and ticket, in the order in which they said so.
+    /// The waiting actors, by target and ticket, in the order in which they reported.
     waits: InsertionMap<(usize, u64), Waiting>,
-    /// Waits that are to end without room, by target and ticket.
+    /// The waits that must be refused, by target and ticket.
     refused: HashSet<(usize, u64)>,
     is_looking: bool,
 }
 
 struct WatchedLine {
     line: Weak<dyn WaitLine>,
-    /// What was seen last, and since when the same sender is at the front.
+    /// The last snapshot, and since when the same sender has been at the front.
     seen: Option<(WaitersView, Instant)>,
-    /// Up to which ticket the senders were asked.
+    /// The last ticket whose sender was woken to identify itself.
     asked: Option<u64>,
-    /// After how long it is told next.
+    /// The waiting time at which the next warning is logged.
     told_after: Duration,
 }
 
-/// An actor that said that it waits.
+/// An actor that has reported a wait.
 struct Waiting {
     who: usize,
     path: Arc<str>,
 }
 
-/// A line as the last look found it.
+/// A wait list as of the latest check.
 struct Seen {
     line: Arc<dyn WaitLine>,
-    /// Whether it has not moved since the look before.
+    /// Whether the list has not advanced since the previous check.
     is_stuck: bool,
 }
 
@@ -85,16 +89,16 @@ struct Cycle {
     /// The wait that closed it.
     refused: (usize, u64),
     actors: Vec<usize>,
-    /// In order, from the one that closed it.
+    /// The paths in cycle order, starting with the actor that closed it.
     paths: Vec<Arc<str>>,
 }
 
-/// The senders that wait for room in one mailbox.
+/// The senders that wait for capacity in one mailbox.
 trait WaitLine: Send + Sync {
     fn core(&self) -> &Core;
-    /// `None`: nobody waits, and the next who does has it watched.
+    /// Returns a snapshot, or `None` if the list is empty. The next sender then restarts the watch.
     fn look(&self) -> Option<WaitersView>;
-    /// Wakes those with the tickets `after..=last`.
+    /// Wakes the senders with tickets greater than `after`, up to and including `last`.
     fn wake(&self, after: Option<u64>, last: u64);
     fn holds(&self, ticket: u64) -> bool;
 }
@@ -120,7 +124,8 @@ impl<M: Send + 'static> WaitLine for Cell<M> {
     }
 }
 
-/// A sender was polled, and still waits at `key`. True: it is to take its message back, because there will never be room.
+/// Reports a sender that was polled and still waits at `key`. Returns `true` if it must withdraw
+/// its message because of a deadlock.
 #[cold]
 pub(crate) fn waits_on<M>(cell: &Cell<M>, key: &WaitKey) -> bool {
     let (target, ticket) = (address(&cell.core), key.ticket());
@@ -139,13 +144,14 @@ pub(crate) fn waits_on<M>(cell: &Cell<M>, key: &WaitKey) -> bool {
     false
 }
 
-/// A number that no other living address has.
+/// Returns a number that is unique among live addresses.
 fn address(core: &Core) -> usize {
     std::ptr::from_ref(core).addr()
 }
 
 impl DeadlockDetector {
-    /// Looks after the line of `cell`, in which somebody waits and which nobody watches. Without a tokio runtime here nobody can.
+    /// Starts watching the wait list of `cell`, which is non-empty and unwatched. The checking task
+    /// can start only inside a tokio runtime.
     #[cold]
     pub(crate) fn watch<M: Send + 'static>(self: &Arc<Self>, cell: &Arc<Cell<M>>) {
         let watched = WatchedLine {
@@ -167,10 +173,10 @@ impl DeadlockDetector {
         }
     }
 
-    /// Looks at all lines. Returns when to look again; `None`: there are none.
+    /// Checks all lists. Returns the delay until the next check, or `None` if no lists remain.
     fn look(&self, now: Instant, told: &mut HashMap<Vec<usize>, Instant>) -> Option<Duration> {
         let mut lines = mem::take(&mut self.state.locked().lines);
-        // Dropped when no lock is held: it may be the last reference.
+        // Dropped while no lock is held, because it may hold the last reference to a cell.
         let mut seen: HashMap<usize, Seen> = HashMap::new();
         let mut has_asked = false;
         lines.retain_mut(|watched| {
@@ -229,7 +235,7 @@ impl DeadlockDetector {
             seen.is_some_and(|seen| seen.line.holds(ticket))
         };
         state.waits.retain(|key, _| still_waits(key));
-        // What was refused before and not taken back was given up.
+        // An earlier refusal that is still recorded belongs to a sender that has cancelled.
         state.refused.clear();
         let all = state.waits.iter();
         let stuck: Vec<_> = all
@@ -294,7 +300,7 @@ fn tell_of_cycle(paths: &[Arc<str>]) {
     );
 }
 
-/// The task that looks. If its runtime is dropped, the next line that is watched starts another one.
+/// The checking task. If its runtime is dropped, the next watched list starts a new task.
 struct Looking(Weak<DeadlockDetector>);
 
 impl Looking {
@@ -308,7 +314,8 @@ impl Looking {
                 .upgrade()
                 .and_then(|detector| detector.look(Instant::now(), &mut told));
             let Some(next) = next else {
-                // The next line may have its own task already.
+                // Disarm the drop, because a newly watched list may already have started another
+                // task.
                 self.0 = Weak::new();
                 return;
             };

@@ -1,33 +1,45 @@
-//! Where the answer of an ask goes: one allocation that two parties share, and the last of them frees.
+//! The one-shot reply channel of an ask: one shared allocation, freed by the side that finishes
+//! last.
 //!
-//! A [`Right`] is the right to answer, one pointer wide, so that a message pays no more than that for its reply. It leads
-//! either to an [`Answer`], which waits for the value, or to a function that is called with it. Answering an asker costs
-//! one read-modify-write, and waiting for the answer none: the asker leaves its waker in the slot before it sends the question.
+//! A [`Right`] is the right to reply. It is one pointer wide, which is all that a reply channel
+//! adds to a message. It points either to the slot of an [`Answer`], which waits for the value, or
+//! to a callback that receives the value. Replying to an asker costs one read-modify-write
+//! operation. Waiting for the reply costs none, because the asker stores its waker in the slot
+//! before it sends the request.
 //!
 //! # Rules
 //!
-//! The *replier* holds the right, the *asker* the answer. `state` says who may touch what:
+//! The *replier* holds the `Right` and the *asker* holds the `Answer`. `state` determines which
+//! side may access each field:
 //!
-//! | state | the value belongs to | the waker belongs to | next |
-//! |---|---|---|---|
-//! | EMPTY | the replier | the asker | WAKER or ABANDONED by the asker, FILLING by the replier |
-//! | WAKER | the replier | nobody; it stays as it is | EMPTY by the asker, FILLING by the replier |
-//! | FILLING | the replier | the replier if it came from WAKER, else the asker | FILLED by the replier, a few instructions later |
-//! | FILLED | the asker | the asker | none: the asker frees the slot |
-//! | ABANDONED | the replier | the replier | none: the replier frees the slot |
+//! | state | owner of the value | owner of the waker |
+//! |---|---|---|
+//! | EMPTY | replier | asker |
+//! | WAKER | replier | neither; it is not modified |
+//! | FILLING | replier | replier if the previous state was WAKER, else asker |
+//! | FILLED | asker | asker |
+//! | ABANDONED | replier | replier |
 //!
-//! * The replier writes the value first, then swaps FILLING in. What it finds tells what is left to do: wake, free, or
-//!   nothing. After it has stored FILLED it does not touch the slot again, because the asker may have freed it.
-//! * The asker changes the state by compare-and-swap alone, never from FILLING, which it waits out. It reads or replaces
-//!   its waker only after it has taken it back (WAKER to EMPTY). After ABANDONED it does not touch the slot again.
+//! The asker moves from EMPTY to WAKER or ABANDONED, and from WAKER to EMPTY. The replier moves
+//! from EMPTY or WAKER to FILLING, and to FILLED a few instructions later. FILLED and ABANDONED are
+//! final: the asker frees a FILLED slot, and the replier frees an ABANDONED one.
+//!
+//! * The replier writes the value and then swaps in FILLING. The previous state determines whether
+//!   it wakes the asker, frees the slot or does neither. After storing FILLED, it does not access
+//!   the slot again, because the asker may have freed it.
+//! * The asker changes the state only by compare-and-swap, and waits while the state is FILLING. It
+//!   reads or replaces its waker only after reclaiming it (WAKER to EMPTY). After setting
+//!   ABANDONED, it does not access the slot again.
 //! * No foreign code (a waker, a value's destructor) runs while the state is FILLING.
-//! * An asker that [gives up](Answer::give_up) leaves a note in place of its waker before ABANDONED: whoever answers all the
-//!   same calls it. So an answer that nobody waits for is heard of, and one that never comes is not.
-//! * A right that is dropped unused fills the slot with nothing, so an asker never waits in vain.
+//! * An asker that [gives up](Answer::give_up) replaces its waker with a *note*, another waker,
+//!   before it sets ABANDONED. A replier that still replies wakes the note. A late reply is
+//!   therefore reported, and a reply that never arrives is not.
+//! * Dropping an unused `Right` fills the slot with `None`, so the asker never waits forever.
 //!
-//! The word of a [`Right`] is null once it is used. Through a shared reference it can be taken by one of several threads
-//! ([`Right::take`]) while another one looks at the slot ([`Right::is_abandoned`]); so that the slot is not freed under
-//! the eyes of the second, it puts [`LOOKING`] into the word meanwhile, and others wait those few instructions out.
+//! The word of a [`Right`] is null once it has been used. Through a shared reference, one thread
+//! can take the right ([`Right::take`]) while another inspects the slot ([`Right::is_abandoned`]).
+//! To keep the slot from being freed during the inspection, the inspecting thread stores
+//! [`LOOKING`] in the word. Other threads wait for those few instructions.
 
 #![allow(unsafe_code)]
 
@@ -41,15 +53,15 @@ use super::spare_box;
 use super::sync::atomic::{AtomicPtr, AtomicU8, Ordering::*};
 use super::sync::{Backoff, UnsafeCell};
 
-/// Nothing has happened yet, or the asker is at its waker.
+/// Nothing has happened yet, or the asker is accessing its waker.
 const EMPTY: u8 = 0;
-/// The asker sleeps, and its waker is in the slot.
+/// The asker is waiting, and its waker is in the slot.
 const WAKER: u8 = 1;
-/// The replier is at the waker.
+/// The replier has written the value and may be taking the waker.
 const FILLING: u8 = 2;
 /// The replier is done.
 const FILLED: u8 = 3;
-/// The asker has gone away.
+/// The asker no longer waits for the reply.
 const ABANDONED: u8 = 4;
 
 struct AnswerCell<V> {
@@ -62,10 +74,11 @@ struct AnswerCell<V> {
     _allocation: loom::alloc::Track<()>,
 }
 
-/// A function that takes the place of an asker.
+/// A callback that receives the reply instead of an asker.
 type Call<V> = Box<dyn FnOnce(V) + Send>;
 
-/// A right, and where its answer comes out. `asker` is woken by the answer, unless the asker [polls](Answer::poll) with another waker.
+/// Creates a reply channel. The reply wakes `asker`, unless the asker [polls](Answer::poll) with
+/// another waker.
 #[inline]
 pub(crate) fn channel<V>(asker: Waker) -> (Right<V>, Answer<V>) {
     let memory = spare_box::take();
@@ -80,40 +93,41 @@ pub(crate) fn channel<V>(asker: Waker) -> (Right<V>, Answer<V>) {
     (Right::of(slot.as_ptr()), Answer { slot })
 }
 
-/// Set in a right's word that points to a [`Call`]. Both kinds of allocation are aligned to more than that.
+/// The tag bit of a word that points to a [`Call`]. The alignment of both allocation types leaves
+/// this bit free.
 const CALL: usize = 1;
-/// In place of a right's word while another thread looks at its slot.
+/// Replaces the word of a `Right` while a thread inspects its slot.
 const LOOKING: usize = 2;
 
 const _: () = assert!(align_of::<AnswerCell<()>>() > CALL && align_of::<Call<()>>() > CALL);
 
 /// The right to answer, once. See the [module](self).
 pub(crate) struct Right<V> {
-    /// Null, [`LOOKING`], a slot, or a box of a call with the mark [`CALL`].
+    /// Null, [`LOOKING`], a pointer to a slot, or a boxed callback tagged with [`CALL`].
     word: AtomicPtr<AnswerCell<V>>,
     _value: PhantomData<V>,
 }
 
-/// What becomes of the note of an asker that has given up.
+/// Whether to wake the note of an asker that has given up.
 #[derive(Clone, Copy)]
 enum Note {
     Call,
     Leave,
 }
 
-/// What a right leads to.
+/// The recipient of a reply.
 enum Target<V> {
     Asker(NonNull<AnswerCell<V>>),
     Call(Box<Call<V>>),
 }
 
-// SAFETY: a right is one of two ends of a channel through which values move from thread to thread; nothing else of the
-// value's type is shared. Calls are `Send`.
+// SAFETY: A `Right` is one end of a channel that moves a value between threads. Nothing else of the
+// value's type is shared, and callbacks are `Send`.
 unsafe impl<V: Send> Send for Right<V> {}
 // SAFETY: A shared reference only lets one thread move the right out, which `Send` allows, or read
 // its atomic state. It never exposes a `&V`.
 unsafe impl<V: Send> Sync for Right<V> {}
-// What a panic interrupts is at most the call of a function that the right has already given up.
+// A panic can interrupt only a callback that has already been moved out of the `Right`.
 impl<V> UnwindSafe for Right<V> {}
 impl<V> RefUnwindSafe for Right<V> {}
 
@@ -125,7 +139,7 @@ impl<V> Right<V> {
         }
     }
 
-    /// A right that calls `call` with the value.
+    /// Creates a `Right` that calls `call` with the value.
     pub(crate) fn calling(call: Call<V>) -> Self {
         let call = Box::into_raw(Box::new(call));
         Self::of(
@@ -134,13 +148,14 @@ impl<V> Right<V> {
         )
     }
 
-    /// Answers, if that has not been done yet. If the asker has given up, its note is called.
+    /// Sends the reply, unless one was already sent. If the asker has given up, wakes its note.
     #[inline]
     pub(crate) fn answer(&mut self, value: V) {
         self.end(value, Note::Call);
     }
 
-    /// [`answer`](Self::answer) with what is no answer, but the reason why there is none: the note of an asker is not called.
+    /// Like [`answer`](Self::answer), for a value that only explains why there is no reply. Does
+    /// not wake the asker's note.
     #[inline]
     pub(crate) fn refuse(&mut self, value: V) {
         self.end(value, Note::Leave);
@@ -157,7 +172,8 @@ impl<V> Right<V> {
         }
     }
 
-    /// [`answer`](Self::answer) with `wrap(value)`, if it leads to an [`Answer`]. Else the value comes back.
+    /// Calls [`answer`](Self::answer) with `wrap(value)` if the recipient is an [`Answer`].
+    /// Otherwise returns the value.
     #[inline(always)]
     pub(crate) fn answer_asker<T>(&mut self, value: T, wrap: impl FnOnce(T) -> V) -> Option<T> {
         let word = NonNull::new(self.word.load(Relaxed));
@@ -175,11 +191,12 @@ impl<V> Right<V> {
     /// Whether it has been used or taken.
     #[inline]
     pub(crate) fn is_used(&mut self) -> bool {
-        // Relaxed, here and below, where the reference is exclusive: whatever made it so orders what came before.
+        // Relaxed suffices wherever the reference is exclusive, here and below: obtaining that
+        // reference has already synchronized with earlier accesses.
         self.word.load(Relaxed).is_null()
     }
 
-    /// Moves the right out, once; then only used ones.
+    /// Moves the right out. Later calls return a `Right` that is already used.
     #[cfg_attr(
         not(feature = "wire"),
         allow(dead_code, reason = "for replies that leave")
@@ -190,7 +207,7 @@ impl<V> Right<V> {
         Self::of(word)
     }
 
-    /// [`take`](Self::take) for the only owner.
+    /// Like [`take`](Self::take), with exclusive access.
     #[inline]
     pub(crate) fn take_mut(&mut self) -> Self {
         let word = self.word.load(Relaxed);
@@ -198,7 +215,8 @@ impl<V> Right<V> {
         Self::of(word)
     }
 
-    /// Whether the asker has gone away. Never for a call, nor once the right is used.
+    /// Returns whether the asker has stopped waiting. Always `false` for a callback or a used
+    /// right.
     pub(crate) fn is_abandoned(&self) -> bool {
         let word = self.hold();
         let is_abandoned = !word.is_null() && word.addr() & CALL == 0 && {
@@ -210,7 +228,7 @@ impl<V> Right<V> {
         is_abandoned
     }
 
-    /// Puts LOOKING into the word; the caller stores another one soon.
+    /// Replaces the word with LOOKING and returns it. The caller must store a new word promptly.
     fn hold(&self) -> *mut AnswerCell<V> {
         let looking = ptr::without_provenance_mut(LOOKING);
         let mut backoff = Backoff::new();
@@ -255,17 +273,19 @@ impl<V> Drop for Right<V> {
     }
 }
 
-/// Hands the value, or that there is none, to the asker, or drops it if there is no asker any more.
+/// Passes the value, or `None`, to the asker. Drops the value if the asker has stopped waiting.
 ///
 /// # Safety
 ///
-/// The caller took the slot out of the one right to it.
+/// The caller has taken `slot` out of the only `Right` that points to it.
 #[inline]
 unsafe fn fill<V>(slot: NonNull<AnswerCell<V>>, value: Option<V>, note: Note) {
     let to = slot.as_ptr();
-    // SAFETY: the slot lives until it is FILLED or we free it. No reference to all of it is made, since the asker may free
-    // it as soon as FILLED is stored. Before FILLED the value is ours. The waker is ours if FILLING replaced WAKER, and the
-    // swap's acquire makes it visible. ABANDONED was the asker's last access, so the box is ours.
+    // SAFETY: The slot lives until it is FILLED or this function frees it. No reference to the
+    // whole slot is created, because the asker may free it as soon as FILLED is stored. Before
+    // FILLED, the replier owns the value. It owns the waker if FILLING replaced WAKER, and the
+    // swap's acquire makes the waker visible. Storing ABANDONED was the asker's last access, so in
+    // that state the replier owns the box.
     unsafe {
         (*to).value.with_mut(|cell| *cell = value);
         match (*to).state.swap(FILLING, AcqRel) {
@@ -297,7 +317,7 @@ fn drop_unseen<V>(slot: Box<AnswerCell<V>>, note: Note) {
     }
 }
 
-/// Where an answer comes out, once. See the [module](self).
+/// The receiving end of a reply channel. See the [module](self).
 pub(crate) struct Answer<V> {
     slot: NonNull<AnswerCell<V>>,
 }
@@ -308,17 +328,18 @@ unsafe impl<V: Send> Send for Answer<V> {}
 
 impl<V> Answer<V> {
     fn slot(&self) -> &AnswerCell<V> {
-        // SAFETY: the slot lives until the asker has abandoned or freed it, which only its drop does.
+        // SAFETY: The slot lives until the asker abandons or frees it, which happens only when the
+        // `Answer` is consumed or dropped.
         unsafe { self.slot.as_ref() }
     }
 
-    /// Where the replier will write.
+    /// Returns the address that the replier will write to.
     #[inline]
     pub(crate) fn at(&self) -> *const () {
         (&raw const self.slot().state).cast()
     }
 
-    /// The answer; `None`: there is none, or it has been taken.
+    /// Polls for the reply. `None` means that there is no reply, or that it was already taken.
     #[inline(always)]
     pub(crate) fn poll(&mut self, waker: &Waker) -> Poll<Option<V>> {
         match self.slot().state.load(Acquire) {
@@ -329,7 +350,7 @@ impl<V> Answer<V> {
         }
     }
 
-    /// The same as its drop, in place: for who has got the answer.
+    /// Equivalent to dropping `self`, but inlined. For a caller that has received the reply.
     #[inline(always)]
     pub(crate) fn end(self) {
         ManuallyDrop::new(self).let_go();
@@ -353,8 +374,8 @@ impl<V> Answer<V> {
         Poll::Ready(self.take_filled())
     }
 
-    /// Waits no longer. If there is no answer yet, the note is called when one comes, but for one that only says why there is
-    /// none; else it is what [`poll`](Self::poll) would give.
+    /// Stops waiting. If the slot is already filled, returns the same as [`poll`](Self::poll).
+    /// Otherwise a later reply wakes `note`, unless that reply is a refusal.
     pub(crate) fn give_up(mut self, note: Waker) -> Poll<Option<V>> {
         let mut state = self.slot().state.load(Acquire);
         if state == WAKER {
@@ -372,7 +393,7 @@ impl<V> Answer<V> {
                 .state
                 .compare_exchange(EMPTY, ABANDONED, Release, Relaxed);
             if abandoned.is_ok() {
-                // It is the replier's to free.
+                // The replier now frees the slot.
                 std::mem::forget(self);
                 return Poll::Pending;
             }
@@ -380,7 +401,8 @@ impl<V> Answer<V> {
         Poll::Ready(self.take_filled())
     }
 
-    /// From WAKER to EMPTY, if the replier has not come. Returns the state.
+    /// Changes WAKER to EMPTY, unless the replier has changed the state first. Returns the new
+    /// state.
     fn take_waker_back(&self) -> u8 {
         let taken = self
             .slot()
@@ -389,10 +411,11 @@ impl<V> Answer<V> {
         taken.map_or_else(|state| state, |_| EMPTY)
     }
 
-    /// Only in state EMPTY.
+    /// Stores the waker. The state must be EMPTY.
     fn set_waker(&mut self, waker: &Waker) {
-        // SAFETY: in EMPTY the waker is ours, also if the replier moves on to FILLING and FILLED meanwhile. The clone and
-        // the drop of a waker are foreign code, but have no way to this cell: the answer is borrowed mutably.
+        // SAFETY: In EMPTY the asker owns the waker, even if the replier concurrently moves on to
+        // FILLING and FILLED. Cloning and dropping a waker runs foreign code, which cannot reach
+        // this cell because the `Answer` is borrowed mutably.
         let _replaced = self.slot().waker.with_mut(|cell| unsafe {
             match &*cell {
                 Some(registered) if registered.will_wake(waker) => None,
@@ -401,7 +424,7 @@ impl<V> Answer<V> {
         });
     }
 
-    /// The replier has come: FILLING or FILLED.
+    /// Waits for FILLED and takes the value. The state must be FILLING or FILLED.
     fn take_filled(&mut self) -> Option<V> {
         let slot = self.slot();
         let mut backoff = Backoff::new();
@@ -419,14 +442,14 @@ impl<V> Answer<V> {
     ///
     /// # Safety
     ///
-    /// FILLED was seen, with acquire, and the answer is not used again.
+    /// An acquire load has seen FILLED, and the `Answer` is not used again.
     #[inline(always)]
     unsafe fn free(&mut self) {
         // SAFETY: FILLED was the replier's last access, and the slot came from a box.
         spare_box::give_back(unsafe { Box::from_raw(self.slot.as_ptr()) });
     }
 
-    /// Only as the last that is done with it.
+    /// Frees or abandons the slot. This must be the last use of `self`.
     #[inline(always)]
     fn let_go(&mut self) {
         match self.slot().state.load(Acquire) {
@@ -437,11 +460,11 @@ impl<V> Answer<V> {
         }
     }
 
-    /// The drop of an asker that does not wait for its answer.
+    /// Releases the slot of an asker that is dropped before the reply has arrived.
     #[cold]
     fn abandon(&mut self) {
         let mut backoff = Backoff::new();
-        // Dropped last of all: foreign code.
+        // Dropping a waker runs foreign code, so it happens last.
         let mut _waker = None;
         let mut state = self.slot().state.load(Acquire);
         loop {

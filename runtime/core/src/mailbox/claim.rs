@@ -1,7 +1,7 @@
-//! The right to consume, held by at most one at a time.
+//! The exclusive right to consume from a queue.
 //!
-//! A run loop claims it for the time of one poll, so the right passes between threads, and the queue's safety rests on this
-//! flag and not on a promise of the run loop.
+//! A run loop claims the right for one poll, so the right moves between threads. The queue's
+//! soundness depends on this flag, not on correct behavior of the run loop.
 
 use super::sync::atomic::{AtomicBool, Ordering};
 
@@ -10,7 +10,7 @@ pub(super) struct Claim {
     taken: AtomicBool,
 }
 
-/// The right; given up when dropped.
+/// A guard that releases the claim when it is dropped.
 pub(super) struct Claimed<'a> {
     claim: &'a Claim,
 }
@@ -22,7 +22,8 @@ impl Claim {
         }
     }
 
-    /// What the last holder did happens before what the next one does.
+    /// Claims the right if it is free. The previous holder's actions happen before the new
+    /// holder's.
     #[inline]
     pub(super) fn take(&self) -> Option<Claimed<'_>> {
         self.taken

@@ -1,4 +1,4 @@
-//! How a mailbox is configured: [`Mailbox`] for users, `QueueConfig` for the queue.
+//! Mailbox configuration: [`Mailbox`] for users, and `QueueConfig` for the queue.
 
 use std::any::{Any, type_name};
 use std::fmt;
@@ -39,7 +39,8 @@ struct ErasedKey {
     message: &'static str,
 }
 
-/// A [`WeighFn<M>`] whose `M` is checked when the mailbox meets its actor: child specs do not name message types.
+/// A type-erased [`WeighFn<M>`]. Child specs do not name message types, so `M` is checked when the
+/// actor's queue is created.
 #[derive(Clone)]
 struct ErasedWeigher {
     weight_bytes_max: usize,
@@ -54,7 +55,7 @@ impl Mailbox {
     /// Holds at most `capacity` messages (0 is read as 1). Senders wait while it is full; change that with
     /// [`overflow`](Self::overflow).
     pub fn bounded(capacity: usize) -> Self {
-        // `usize::MAX` is how an unbounded queue is told apart.
+        // `usize::MAX` marks an unbounded queue.
         let capacity = capacity.clamp(1, usize::MAX - 1);
         Self {
             capacity,
@@ -81,20 +82,23 @@ impl Mailbox {
         self
     }
 
-    /// As [`overflow`](Mailbox::overflow), decided by your own code for each message. Such a mailbox uses a queue behind a
-    /// lock.
+    /// Like [`overflow`](Mailbox::overflow), with a custom policy that decides for each message.
+    /// Such a mailbox uses a lock-based queue.
     #[must_use]
     pub fn overflow_policy(mut self, policy: impl OverflowPolicy) -> Self {
         self.policy = Policy::Custom(Arc::new(policy));
         self
     }
 
-    /// Sheds load by waiting time, instead of an overflow policy. Senders never wait: a message is queued, or refused
-    /// ([`TellError::Full`](crate::TellError::Full)); one that is queued can still be shed, becomes a dead letter
-    /// ([`DeadLetterReason::Shed`]) then, and its ask ends with [`AskError::Shed`](crate::AskError::Shed).
+    /// Sheds load by waiting time, instead of using an overflow policy.
     ///
-    /// Messages in such a mailbox are stamped with their time of arrival by tokio's clock; in no other mailbox are they. It
-    /// uses a queue behind a lock.
+    /// Senders never wait: a message is either queued or refused
+    /// ([`TellError::Full`](crate::TellError::Full)). A queued message can still be shed. It then
+    /// becomes a dead letter ([`DeadLetterReason::Shed`]), and its ask fails with
+    /// [`AskError::Shed`](crate::AskError::Shed).
+    ///
+    /// Only this type of mailbox records the arrival time of its messages, using tokio's clock. It
+    /// uses a lock-based queue.
     #[must_use]
     pub fn shed(mut self, shedding: Shedding) -> Self {
         self.policy = Policy::Shed(shedding);
@@ -104,17 +108,18 @@ impl Mailbox {
     /// Enables fair queuing by a key, such as a tenant, user or connection, instead of an overflow
     /// policy. A key that floods the mailbox neither delays the others nor takes their capacity.
     ///
-    /// Keys take turns message by message; in a mailbox that [weighs](Self::weigh), about byte by
-    /// byte. When the mailbox is full, the newest message of the key with the most queued becomes a
-    /// dead letter ([`DeadLetterReason::OverShare`]) for a message of a key with less; a message of
-    /// that key itself is refused. Senders never wait. The order of the messages of one key is
-    /// kept. Monitor messages come before all others.
+    /// Keys take turns message by message, or approximately byte by byte if the mailbox
+    /// [weighs](Self::weigh) messages. When the mailbox is full, the key with the longest queue
+    /// loses its newest message to make room for a key with a shorter queue. That message becomes a
+    /// dead letter ([`DeadLetterReason::OverShare`]). A new message for the longest queue is
+    /// refused. Senders never wait. Messages with the same key stay in order. Monitor messages come
+    /// before all others.
     ///
-    /// Memory is held for keys that have messages queued, so for at most as many as the capacity.
-    /// `key_of` is called once for each message, in the sender's thread with no lock held. Keys are
-    /// told apart by a 64-bit hash (SipHash 1-3 without a secret); two with the same hash share
-    /// their turns. `M` must be the message type of the actor; the mailbox is refused by an actor
-    /// with another one. Such a mailbox uses a queue behind a lock.
+    /// Only keys with queued messages use memory, so the capacity bounds their number. `key_of` is
+    /// called once for each message, on the sender's thread with no lock held. Keys are identified
+    /// by a 64-bit hash (SipHash 1-3 without a secret), and keys with the same hash share their
+    /// turns. `M` must be the actor's message type, or spawning the actor fails. Such a mailbox
+    /// uses a lock-based queue.
     ///
     /// ```
     /// use treewarden_runtime::Mailbox;
@@ -138,12 +143,14 @@ impl Mailbox {
         self
     }
 
-    /// Bounds the queued messages by weight too: full when the next message would bring their sum above
-    /// `weight_bytes_max`. A single message above that can never be queued and is refused.
+    /// Also bounds the total weight of the queued messages.
     ///
-    /// `weigh` is called once for each message, in the sender's thread with no lock held, and should count what the
-    /// message holds on the heap. `M` must be the message type of the actor; the mailbox is refused by an actor with
-    /// another one. Such a mailbox uses a queue behind a lock.
+    /// The mailbox is full when the next message would raise the total above `weight_bytes_max`. A
+    /// single message that exceeds this limit can never be queued and is refused.
+    ///
+    /// `weigh` is called once for each message, on the sender's thread with no lock held. It should
+    /// count the message's heap memory. `M` must be the actor's message type, or spawning the actor
+    /// fails. Such a mailbox uses a lock-based queue.
     #[must_use]
     pub fn weigh<M: 'static>(
         mut self,
@@ -159,19 +166,19 @@ impl Mailbox {
         self
     }
 
-    /// The same mailbox for at most `capacity` messages (0 is read as 1).
+    /// Sets the capacity in messages (0 is treated as 1), and keeps the rest of the configuration.
     #[must_use]
     pub fn with_capacity(mut self, capacity: usize) -> Self {
         self.capacity = capacity.clamp(1, usize::MAX - 1);
         self
     }
 
-    /// The most messages this mailbox holds; `None` if unbounded.
+    /// Returns the capacity in messages, or `None` if the mailbox is unbounded.
     pub fn capacity(&self) -> Option<usize> {
         (self.capacity != usize::MAX).then_some(self.capacity)
     }
 
-    /// The queue for an actor with messages `M` that travel as `T`.
+    /// Returns the queue configuration for messages of type `M` that are wrapped in a `T`.
     pub(crate) fn queue_config<M: 'static, T: 'static>(
         &self,
         message_of: fn(&T) -> &M,
@@ -217,7 +224,8 @@ impl Mailbox {
 }
 
 impl Default for Mailbox {
-    /// Bounded to [`DEFAULT_CAPACITY`](Mailbox::DEFAULT_CAPACITY), senders wait.
+    /// Returns a mailbox of [`DEFAULT_CAPACITY`](Mailbox::DEFAULT_CAPACITY) whose senders wait
+    /// while it is full.
     fn default() -> Self {
         Self::bounded(Self::DEFAULT_CAPACITY)
     }
@@ -261,7 +269,7 @@ impl fmt::Display for WeighsOtherMessages {
 
 impl std::error::Error for WeighsOtherMessages {}
 
-/// What a [`Queue`](super::Queue) is built from.
+/// The configuration of a [`Queue`](super::Queue).
 pub(crate) struct QueueConfig<T> {
     /// At least 1; `usize::MAX` is unbounded.
     pub(super) capacity: usize,
@@ -274,18 +282,19 @@ pub(crate) struct QueueConfig<T> {
 /// Feeds the key of a message to a hasher.
 pub(super) type KeyOf<T> = Box<dyn Fn(&T, &mut DefaultHasher) + Send + Sync>;
 
-/// How a queue that chooses reads and marks what lies in it. None of these is foreign code.
+/// The functions that a shedding or fair queue uses to read and mark its messages. None of them
+/// runs foreign code.
 #[derive(Clone, Copy)]
 pub(crate) struct Accessors<T> {
-    /// The time.
+    /// Returns the current time.
     pub(crate) now: fn() -> Instant,
-    /// How much a message matters.
+    /// Returns the criticality of a message.
     pub(crate) criticality_of: fn(&T) -> Criticality,
-    /// Writes on a message that it is to be discarded by whoever takes it out.
+    /// Marks a message so that the code that dequeues it discards it.
     pub(crate) mark_discarded: fn(&mut T, DeadLetterReason),
 }
 
-/// Capacity by weight.
+/// The weight limit and the function that weighs a message.
 pub(super) struct Weigher<T> {
     pub(super) weight_bytes_max: usize,
     pub(super) weigh: Box<dyn Fn(&T) -> usize + Send + Sync>,
@@ -293,7 +302,7 @@ pub(super) struct Weigher<T> {
 
 #[cfg(test)]
 impl<T> Accessors<T> {
-    /// For queues that do not choose.
+    /// Returns accessors for queues that neither shed nor are fair.
     pub(super) fn plain() -> Self {
         Self {
             now: Instant::now,

@@ -1,14 +1,15 @@
-//! Queue disciplines: in which order the messages of a locked mailbox wait, and which of them have to go.
+//! Queue disciplines: the order in which a locked mailbox serves messages, and which ones it drops.
 //!
-//! | discipline | order | who gives way in a full mailbox |
+//! | discipline | order | dropped when the mailbox is full |
 //! |---|---|---|
-//! | [`ArrivalQueue`] | of arrival | what the overflow policy says |
-//! | [`CodelQueue`] | of arrival; sheds by waiting time | the newcomer |
-//! | [`AdaptiveQueue`] | by class; sheds by waiting time | the oldest of the least critical |
-//! | [`FairQueue`] | keys take turns | the newest of the longest key |
+//! | [`ArrivalQueue`] | FIFO | depends on the overflow policy |
+//! | [`CodelQueue`] | FIFO; sheds by waiting time | the new message |
+//! | [`AdaptiveQueue`] | by class; sheds by waiting time | the oldest of the least critical class |
+//! | [`FairQueue`] | keys take turns | the newest of the longest queue |
 //!
-//! A queue is plain data: it is told the time, and knows nothing of capacity, locks or wakers. Each message is in it once and
-//! leaves it once: by [`pop`](QueueDiscipline::pop), or because another one needed its room.
+//! A discipline is a plain data structure. It receives the time as an argument and does not handle
+//! capacity, locks or wakers. Each message is stored once and leaves once: through
+//! [`pop`](QueueDiscipline::pop), or when a new message displaces it.
 
 use std::collections::VecDeque;
 use std::time::Instant;
@@ -17,37 +18,37 @@ use super::fair::FairQueue;
 use super::sojourn::{AdaptiveQueue, CodelQueue};
 use crate::envelope::Criticality;
 
-/// A message with what it weighs, 0 in a mailbox that doesn't weigh.
+/// A message and its weight, which is 0 if the mailbox has no weight limit.
 pub(super) struct Weighed<T> {
     pub(super) value: T,
     pub(super) weight_bytes: usize,
 }
 
-/// What a queue has to know of a newcomer, found out before the lock is taken.
+/// The data that a discipline needs about a new message. It is computed before the lock is taken.
 #[derive(Clone, Copy)]
 pub(super) enum Tag {
-    /// For queues in the order of arrival: nothing.
+    /// No data, for FIFO queues.
     Plain,
-    /// For queues that shed by waiting time: when it came, and what it matters.
+    /// The arrival time and criticality, for queues that shed by waiting time.
     Stamped(Instant, Criticality),
-    /// For fair queues: whose it is.
+    /// The hash of the key, for fair queues.
     Keyed(u64),
 }
 
-/// A message that leaves its queue because its turn came.
+/// A message that `pop` has removed from its queue.
 pub(super) enum Dequeued<T> {
     Served(Weighed<T>),
     /// It had waited too long.
     Shed(Weighed<T>),
-    /// It lay in a slot that was reserved elsewhere.
+    /// The message occupied a slot that was reserved elsewhere.
     Reserved(T),
 }
 
-/// Whether a newcomer could have room if others give way.
+/// Whether queued messages may be displaced to admit a new message.
 pub(super) enum Admission {
-    /// The newcomer itself has to go, whether there is room or not.
+    /// The new message is refused, even if there is capacity.
     Newcomer,
-    /// Others, of this number and weight at most.
+    /// At most this many queued messages, of this total weight, may be displaced.
     Others { count: usize, weight_bytes: usize },
 }
 
@@ -73,7 +74,7 @@ impl<T> QueueDiscipline<T> {
         self.len() == 0
     }
 
-    /// A newcomer; there is room for it. Its tag is of the queue's own kind.
+    /// Adds a message. The caller has checked the capacity, and `tag` matches the discipline.
     pub(super) fn push(&mut self, message: Weighed<T>, tag: Tag) {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.push(message),
@@ -86,7 +87,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// A message whose slot was reserved elsewhere.
+    /// Adds a message whose slot was reserved elsewhere.
     pub(super) fn push_reserved(&mut self, value: T) {
         match self {
             Self::Arrival(queue) => queue.push_reserved(value),
@@ -96,7 +97,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// The message whose turn it is. `now` is there for the queues that need it.
+    /// Removes the next message. Disciplines that shed require `now`.
     pub(super) fn pop(&mut self, now: Option<Instant>) -> Option<Dequeued<T>> {
         match (self, now) {
             (Self::Arrival(queue), _) => queue.pop(),
@@ -109,7 +110,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// Who gives way to a newcomer with this tag.
+    /// Decides which messages may be displaced for a new message with this tag.
     pub(super) fn admission(&self, tag: Tag, weight_bytes: usize, has_room: bool) -> Admission {
         let others = |(count, weight_bytes)| Admission::Others {
             count,
@@ -131,7 +132,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// Takes a message out that goes for a newcomer.
+    /// Removes one message to make room for a new message with this tag.
     pub(super) fn displace_for(&mut self, tag: Tag) -> Option<Weighed<T>> {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.take_oldest(),
@@ -143,7 +144,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// When the oldest message came, if the queue knows.
+    /// Returns the arrival time of the oldest message, if the discipline records it.
     pub(super) fn oldest_since(&self) -> Option<Instant> {
         match self {
             Self::Arrival(_) | Self::Fair(_) => None,
@@ -161,7 +162,7 @@ impl<T> QueueDiscipline<T> {
         }
     }
 
-    /// Gives the memory of an empty queue back.
+    /// Frees the memory of an empty queue.
     pub(super) fn trim(&mut self) {
         match self {
             Self::Arrival(queue) => queue.trim(),

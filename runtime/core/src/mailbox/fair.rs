@@ -1,17 +1,21 @@
 //! Fair queueing by key: each key has a queue of its own, and the queues take turns.
 //!
-//! Deficit round robin (Shreedhar and Varghese, "Efficient Fair Queuing using Deficit Round Robin", SIGCOMM 1995): a queue
-//! whose turn it is may spend one quantum more, and goes to the end of the round when its next message costs more than it
-//! has left. A message costs 1, or its weight in a mailbox that weighs. When the mailbox is full, the longest queue gives
-//! way: the idea of McKenney's "Stochastic Fairness Queueing" (INFOCOM 1990), without its buckets, because queues exist
-//! only while they hold a message, so that their number never exceeds the mailbox's capacity.
+//! The algorithm is deficit round robin (Shreedhar and Varghese, "Efficient Fair Queuing using
+//! Deficit Round Robin", SIGCOMM 1995). On its turn, a queue receives one quantum of credit. It
+//! moves to the end of the round when its next message costs more than its remaining credit. A
+//! message costs 1, or its weight if the mailbox weighs messages.
+//!
+//! A full mailbox drops from the longest queue, as in McKenney's "Stochastic Fairness Queueing"
+//! (INFOCOM 1990). Hash buckets are not needed: a queue exists only while it holds a message, so
+//! the number of queues never exceeds the mailbox's capacity.
 //!
 //! # Rules
 //!
-//! * Within a key the order is that of arrival; what gives way is the newest.
-//! * A newcomer whose own queue is the longest, or would become that, gives way itself. Another one gets its room, however
-//!   many of the longest queues' messages that takes, if they have it: messages without weight are many and give none.
-//! * A queue that empties is forgotten with what it had left to spend, so that idleness earns nothing.
+//! * Messages of one key are served in arrival order, and the newest is displaced first.
+//! * A new message is refused if its own queue is the longest or would become the longest.
+//!   Otherwise it displaces as many messages from the longest queues as necessary, provided that
+//!   this can free enough capacity. Weightless messages lengthen a queue but free no weight.
+//! * An empty queue is removed together with its credit, so an idle key accumulates none.
 //! * Messages in reserved slots have a queue of their own, which is served first.
 
 use std::collections::{BTreeSet, VecDeque};
@@ -25,9 +29,9 @@ pub(super) struct FairQueue<T> {
     queues: IdMap<KeyQueue<T>>,
     /// Keys of the queues, in the order of their turns.
     round: VecDeque<u64>,
-    /// Whether the first of the round has had its quantum.
+    /// Whether the first key in `round` has received its quantum.
     turn_has_begun: bool,
-    /// What each queue costs, with its key: the last is the longest.
+    /// The total cost and the key of each queue. The last entry is the longest queue.
     by_cost: BTreeSet<(usize, u64)>,
     quantum: usize,
     len: usize,
@@ -41,8 +45,8 @@ struct KeyQueue<T> {
     left_to_spend: usize,
 }
 
-/// A weighed queue gets this share of the mailbox's weight for each turn, so that even the heaviest message waits for no
-/// more rounds than this.
+/// The quantum is the mailbox's weight limit divided by this number, so even the heaviest message
+/// waits for at most this many rounds.
 const TURNS_FOR_THE_HEAVIEST: usize = 64;
 
 fn cost_of<T>(message: &Weighed<T>) -> usize {
@@ -93,14 +97,15 @@ impl<T> FairQueue<T> {
         self.reserved.push_back(value);
     }
 
-    /// How many messages, of what weight, wait under other keys than this one.
+    /// Returns the number and total weight of the messages of all other keys.
     pub(super) fn all_but(&self, key: u64) -> (usize, usize) {
         let own = self.queues.get(key);
         let own = own.map_or((0, 0), |queue| (queue.waiting.len(), queue.weight_bytes));
         (self.len - own.0, self.weight_bytes - own.1)
     }
 
-    /// Whether others give way to a newcomer with this key and cost: its own queue would still not be the longest.
+    /// Returns whether a new message with this key and cost may displace others, which requires
+    /// that its own queue stays shorter than the longest.
     pub(super) fn yields_to(&self, key: u64, cost: usize) -> bool {
         let longest = self.by_cost.last().map_or(0, |&(cost, _)| cost);
         let own = self.queues.get(key).map_or(0, |queue| queue.cost);
@@ -137,7 +142,7 @@ impl<T> FairQueue<T> {
         }
     }
 
-    /// Takes a message out of the queue with this key, and forgets the queue if it was the last.
+    /// Removes a message from this key's queue, and removes the queue if it is then empty.
     fn take(
         &mut self,
         key: u64,
@@ -152,7 +157,8 @@ impl<T> FairQueue<T> {
         queue.weight_bytes -= message.weight_bytes;
         if queue.waiting.is_empty() {
             self.queues.remove(key);
-            // Mostly the first of the round; where it is not, its queue was displaced, which is rare and long already.
+            // The key is usually first in the round. It is elsewhere only after a displacement,
+            // which is rare and already slow.
             if let Some(index) = self.round.iter().position(|&other| other == key) {
                 self.round.remove(index);
                 self.turn_has_begun &= index > 0;

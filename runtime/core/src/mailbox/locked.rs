@@ -1,17 +1,19 @@
-//! The queue behind a lock: for what a plain FIFO cannot do.
+//! The lock-based queue, for policies that the lock-free FIFO cannot implement.
 //!
-//! It serves drop oldest, capacity by weight, custom policies, shedding by waiting time and fairness by key; a send and a
-//! receive cost a lock and an unlock each. In which order messages wait, and who gives way, is the business of its
-//! [`QueueDiscipline`].
+//! It supports dropping the oldest message, weight limits, custom policies, shedding by waiting
+//! time and fairness by key. Each send and each receive takes the lock once. Its
+//! [`QueueDiscipline`] decides the order of messages and which ones are displaced.
 //!
 //! # Rules
 //!
 //! * All state is under one lock. Foreign code (policy, weighing, wakers, drops of messages) never runs under it.
 //! * Messages pushed by [`force_push`](Locked::force_push) sit in slots reserved elsewhere: they count neither against
 //!   capacity nor weight, and are never displaced.
-//! * While senders wait in line, others are refused or join the end of the line.
-//! * Senders are served when half the room is free, or when the consumer pauses. Under disciplines that shed nobody waits.
-//! * What is shed leaves by [`pop`](LockedConsumer::pop), or as displaced by a newcomer, with the reason written on it.
+//! * While senders are waiting, other senders are refused or join the end of the wait list.
+//! * Waiting senders are served when half the capacity is free, or when the consumer pauses. With a
+//!   shedding discipline, senders never wait.
+//! * A shed message is marked with the reason. It is returned by [`pop`](LockedConsumer::pop), or
+//!   by the push that displaced it.
 
 use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hasher};
@@ -34,7 +36,7 @@ use super::wait::{WaitKey, WaitList, Watchable};
 /// See the [module](self).
 pub(super) struct Locked<T> {
     signal: Signal,
-    /// The consumer sleeps, or is about to look whether it may.
+    /// Whether the consumer is parked, or is about to check whether it can park.
     parked: AtomicBool,
     claim: Claim,
     capacity: usize,
@@ -43,7 +45,7 @@ pub(super) struct Locked<T> {
     key_of: Option<KeyOf<T>>,
     accessors: Accessors<T>,
     state: Mutex<State<T>>,
-    /// The next message, if the consumer has looked at it.
+    /// The next message, if the consumer has peeked at it.
     next: PeekSlot<T>,
 }
 
@@ -51,7 +53,7 @@ struct State<T> {
     queue: QueueDiscipline<T>,
     /// How many messages are not in a reserved slot.
     ordinary: usize,
-    /// Sum over the messages.
+    /// The total weight of the queued messages.
     weight_bytes: usize,
     closed: bool,
     waiters: WaitList<Weighed<T>>,
@@ -107,7 +109,7 @@ impl<T> Locked<T> {
         &self.signal
     }
 
-    /// After a message was pushed under the lock: wakes the consumer if it is parked.
+    /// Wakes the consumer if it is parked. Called after a message was pushed under the lock.
     fn notify(&self) {
         if self.parked.load(Relaxed) && self.parked.swap(false, AcqRel) {
             self.signal.wake();
@@ -161,7 +163,7 @@ impl<T> Locked<T> {
         }
     }
 
-    /// For disciplines that choose: the newcomer, or those that matter less, give way.
+    /// Pushes into a shedding or fair queue, which may refuse the message or displace others.
     fn push_if_others_give_way(&self, message: Weighed<T>) -> Result<Pushed<T>, Rejected<T>> {
         let tag = self.tag(&message.value);
         let criticality = (self.accessors.criticality_of)(&message.value);
@@ -200,7 +202,7 @@ impl<T> Locked<T> {
         Ok(Pushed::Displaced(displaced.collect()))
     }
 
-    /// Writes on a message that it is to be discarded, and why.
+    /// Marks a message as discarded, with the policy's reason.
     fn discarded(&self, mut value: T) -> T {
         (self.accessors.mark_discarded)(&mut value, self.policy.discard_reason());
         value
@@ -257,7 +259,8 @@ impl<T> Locked<T> {
         batch
     }
 
-    /// Enters the line, unless there is room by now. Does not ask the policy again.
+    /// Joins the wait list, or queues the message if capacity has become free. Does not call the
+    /// policy again.
     pub(super) fn join_wait(&self, value: T, waker: &Waker) -> Result<Joined, Rejected<T>> {
         let message = self.weighed(value)?;
         {
@@ -297,7 +300,7 @@ impl<T> Locked<T> {
         act(&mut lock(&self.state).waiters)
     }
 
-    // Life.
+    // Lifecycle.
 
     pub(super) fn close(&self) {
         let wakers = {
@@ -358,7 +361,8 @@ impl<T> Locked<T> {
             && weight_bytes <= self.weight_bytes_max() - state.weight_bytes
     }
 
-    /// Half of the room by count and by weight is free, so that senders are woken in bunches. An empty queue is, too.
+    /// Returns whether at least half the capacity is free, by count and by weight. This threshold
+    /// wakes senders in batches. An empty queue always meets it.
     fn half_free(&self, state: &State<T>) -> bool {
         state.ordinary <= self.capacity / 2 && state.weight_bytes <= self.weight_bytes_max() / 2
     }
@@ -383,7 +387,7 @@ impl<T> Locked<T> {
         self.load(&lock(&self.state))
     }
 
-    /// Makes room, if need be and as far as others give way.
+    /// Removes messages until the new one fits, or until the discipline displaces no more.
     fn displace(&self, state: &mut State<T>, tag: Tag, weight_bytes: usize) -> Vec<T> {
         let mut displaced = Vec::new();
         while !self.fits(state, weight_bytes)
@@ -396,7 +400,7 @@ impl<T> Locked<T> {
         displaced
     }
 
-    /// The time, for disciplines that are told it.
+    /// Returns the current time if the discipline needs it.
     fn now(&self) -> Option<Instant> {
         matches!(self.policy, Policy::Shed(_)).then(self.accessors.now)
     }
@@ -420,9 +424,10 @@ pub(super) struct LockedConsumer<'a, T> {
     _claimed: Claimed<'a>,
 }
 
-// Never inlined: these lie beside the FIFO's in one `match`, which is on everybody's way.
+// These methods are never inlined, because they share a `match` with the FIFO's hot path.
 impl<T> LockedConsumer<'_, T> {
-    /// Lets `look` see the next message, which stays the next one; if `look` panics it is dropped.
+    /// Calls `look` on the next message, which remains the next. If `look` panics, the message is
+    /// dropped.
     #[inline(never)]
     #[allow(unsafe_code)]
     pub(super) fn look<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
@@ -434,7 +439,8 @@ impl<T> LockedConsumer<'_, T> {
         Some(looked)
     }
 
-    /// Where the message lies that was looked at, and is the caller's now. It stays there until the next look.
+    /// Returns a pointer to the peeked message, which the caller then owns. The pointer is valid
+    /// until the next `look`.
     #[inline(never)]
     #[allow(unsafe_code)]
     pub(super) fn pass(&mut self) -> Option<NonNull<T>> {
@@ -486,13 +492,13 @@ impl<T> LockedConsumer<'_, T> {
         let Locked { parked, state, .. } = self.locked;
         let state = lock(state);
         let empty = state.queue.is_empty();
-        // Under the lock: whoever pushes a message after this look sees the flag.
+        // This happens under the lock, so any sender that pushes after this check sees the flag.
         parked.swap(empty, AcqRel);
         drop(state);
         empty
     }
 
-    /// A sender that misses this only wakes in vain.
+    /// Clears the parked flag. A sender that misses this only causes a spurious wake-up.
     pub(super) fn unpark(&mut self) {
         let parked = &self.locked.parked;
         if parked.load(Relaxed) {

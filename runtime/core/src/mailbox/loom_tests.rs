@@ -1,7 +1,7 @@
 //! Models for loom: every schedule (up to a number of preemptions) and every outcome that the memory model allows.
 //!
-//! Blocks have three slots here. A consumer that sleeps for ever or a sender that waits for ever is a deadlock, which loom
-//! reports. Values are counted, so a leaked or twice dropped one fails its model.
+//! Blocks have three slots here. A consumer or sender that waits forever is a deadlock, which loom
+//! reports. Live values are counted, so a leak or a double drop fails the model.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -16,7 +16,7 @@ use super::answer::{Answer, Right, channel};
 use super::signal::Signal;
 use super::*;
 
-/// A message that knows how many of its kind are alive.
+/// A message that maintains a count of live messages.
 struct Counted {
     value: u32,
     alive: Arc<AtomicUsize>,
@@ -57,7 +57,7 @@ impl Model {
         self.queue.try_push(self.message(value)).is_ok()
     }
 
-    /// Waits for room. `false`: closed.
+    /// Pushes a message, waiting for capacity. Returns `false` if the queue is closed.
     fn push(&self, value: u32) -> bool {
         let message = match self.queue.try_push(self.message(value)) {
             Ok(_) => return true,
@@ -80,7 +80,7 @@ impl Model {
         }))
     }
 
-    /// As a run loop does: takes messages into `taken` until there are `count`.
+    /// Consumes like a run loop, until `taken` holds `count` messages.
     fn poll_take(&self, cx: &mut Context<'_>, count: usize, taken: &mut Vec<u32>) -> Poll<()> {
         self.queue.signal().register(cx.waker());
         let mut consumer = self.queue.consume().expect("no other consumer");
@@ -265,7 +265,7 @@ fn loom_control_reaches_a_consumer_that_waits_for_messages() {
 }
 
 #[test]
-fn loom_control_reaches_a_consumer_that_is_polled_by_another_task_than_before() {
+fn loom_control_wakes_consumer_after_waker_change() {
     let builder = builder(3);
     builder.check(|| {
         let signal = Arc::new(Signal::new());
@@ -290,7 +290,7 @@ fn loom_control_reaches_a_consumer_that_is_polled_by_another_task_than_before() 
 }
 
 #[test]
-fn loom_nothing_is_pushed_after_close_and_nothing_before_is_lost() {
+fn loom_close_rejects_later_pushes_and_keeps_earlier_ones() {
     check(2, &both(8), |model| {
         let sent = Arc::new(AtomicUsize::new(0));
         let senders = [1, 2].map(|value| {
@@ -338,7 +338,7 @@ fn loom_a_waiting_sender_is_served_by_a_consumer_that_pauses_with_room() {
     check(3, &both(2), |model| {
         assert!(model.try_push(0) && model.try_push(1));
         let sender = model.spawn(|model| assert!(model.push(2)));
-        // One is taken, then the consumer pauses: the sender must get in without further ado.
+        // The consumer takes one message and pauses. That alone must admit the sender.
         assert_eq!(model.take(1), [0]);
         join_all([sender]);
         assert_eq!(model.take_what_is_there(), [1, 2]);
@@ -347,7 +347,7 @@ fn loom_a_waiting_sender_is_served_by_a_consumer_that_pauses_with_room() {
 }
 
 #[test]
-fn loom_a_cancelled_sender_has_its_message_or_has_sent_it() {
+fn loom_cancelled_send_is_either_returned_or_queued() {
     check(2, &both(1), |model| {
         assert!(model.try_push(0));
         let cancelled = Arc::new(AtomicUsize::new(0));
@@ -381,7 +381,7 @@ fn loom_a_cancelled_sender_has_its_message_or_has_sent_it() {
 }
 
 #[test]
-fn loom_close_hands_waiting_senders_their_messages_or_they_were_served() {
+fn loom_close_returns_messages_of_unserved_senders() {
     check(2, &both(1), |model| {
         assert!(model.try_push(0));
         let sent = Arc::new(AtomicUsize::new(0));
@@ -401,7 +401,7 @@ fn loom_close_hands_waiting_senders_their_messages_or_they_were_served() {
 }
 
 #[test]
-fn loom_an_empty_block_is_given_back_while_others_send() {
+fn loom_trim_during_sends_loses_no_message() {
     check(2, &[Mailbox::bounded(4)], |model| {
         assert!(model.try_push(0));
         let sender = model.spawn(|model| {
@@ -426,7 +426,7 @@ fn loom_skipped_slots_never_count_as_messages() {
     check(3, &[Mailbox::bounded(1)], |model| {
         assert!(model.try_push(0));
         assert_eq!(model.take(1), [0]);
-        // The queue is empty and stays so but for this sender: it must never see it full.
+        // The queue is empty and has no other sender, so this sender must never find it full.
         let sender = model.spawn(|model| assert!(model.try_push(1)));
         model.queue.consume().expect("no other consumer").trim();
         join_all([sender]);
@@ -495,8 +495,8 @@ fn loom_consumers_take_turns() {
     });
 }
 
-/// The two ends of an answer in each schedule, and a value for it; whatever is left at the end must be dropped, and the
-/// slot freed.
+/// Runs `model` with both ends of a reply channel and a value, in every schedule. Checks that the
+/// value is dropped and the slot is freed.
 fn check_answer(
     model: impl Fn(Right<Counted>, Answer<Counted>, Counted) + Send + Sync + Copy + 'static,
 ) {
@@ -529,7 +529,7 @@ fn loom_an_answer_reaches_a_sleeping_asker() {
 }
 
 #[test]
-fn loom_the_short_way_reaches_an_asker_or_finds_it_gone() {
+fn loom_answer_asker_handles_waiting_and_dropped_askers() {
     for waits in [true, false] {
         check_answer(move |mut right, mut answer, value| {
             let replier = thread::spawn(move || {
@@ -546,7 +546,7 @@ fn loom_the_short_way_reaches_an_asker_or_finds_it_gone() {
 }
 
 #[test]
-fn loom_the_memory_of_an_answer_serves_the_next_while_its_replier_still_runs() {
+fn loom_reply_slot_is_reused_while_replier_still_runs() {
     check_answer(|mut right, mut answer, value| {
         let replier = thread::spawn(move || right.answer(value));
         assert_eq!(wait_for(&mut answer), Some(7));
@@ -571,7 +571,7 @@ fn loom_a_dropped_right_reaches_a_sleeping_asker() {
 }
 
 #[test]
-fn loom_an_asker_with_another_waker_is_woken_by_that() {
+fn loom_reply_wakes_the_latest_waker() {
     check_answer(|mut right, mut answer, value| {
         let replier = thread::spawn(move || right.answer(value));
         let first = answer.poll(Waker::noop());
@@ -584,7 +584,7 @@ fn loom_an_asker_with_another_waker_is_woken_by_that() {
 }
 
 #[test]
-fn loom_an_answer_and_its_asker_pass_each_other() {
+fn loom_reply_races_with_dropped_asker() {
     check_answer(|mut right, mut answer, value| {
         let replier = thread::spawn(move || {
             if !right.is_abandoned() {
@@ -597,7 +597,7 @@ fn loom_an_answer_and_its_asker_pass_each_other() {
     });
 }
 
-/// An answer is either seen by its asker, or its note is called.
+/// Either the asker receives the reply, or its note is woken.
 #[test]
 fn loom_an_asker_gives_up_while_the_answer_comes() {
     struct Called(std::sync::atomic::AtomicBool);
@@ -622,7 +622,7 @@ fn loom_an_asker_gives_up_while_the_answer_comes() {
 }
 
 #[test]
-fn loom_a_right_is_taken_once_while_others_look_at_it() {
+fn loom_right_is_taken_once_during_concurrent_checks() {
     check_answer(|right, answer, value| {
         let right = Arc::new(right);
         let shared = right.clone();

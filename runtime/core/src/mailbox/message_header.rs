@@ -1,20 +1,22 @@
-//! The word that lies beside a message: its context, or where its answer is going to be needed, or nothing.
+//! The one-word header of a message, which holds its context, a prefetch hint or nothing.
 //!
-//! What an asker has used last lies in the caches of its own core: the slot of the answer, and its task, which the answer wakes. To fetch
-//! both from there takes longer than everything else that an actor does for a short question. So a question without a context says where
-//! they are, and the processor fetches them while the actor still handles the question before.
+//! The reply slot and the asker's task, which the reply wakes, are both in the cache of the asker's
+//! core. Fetching them takes longer than all the other work that an actor does for a short ask. An
+//! ask without a context therefore carries their addresses as a hint, and the processor prefetches
+//! them while the actor is still handling the previous message.
 //!
 //! # Rules
 //!
 //! | word | means |
 //! |---|---|
 //! | null | nothing |
-//! | even | a context, as [`Arc::into_raw`] left it |
+//! | even | a context pointer from [`Arc::into_raw`] |
 //! | odd | a hint: the numbers of two cache lines, in [`FIELDS`] |
 //!
-//! * A hint is for [`prefetch_to_write`] alone: who was asked may have answered long ago, and the memory may be another's.
-//! * There is no room for whole addresses. The upper bits are those of the place where the word itself lies: heaps are seldom further apart
-//!   than 128 GB, and where they are, the hint is in vain.
+//! * A hint is passed only to [`prefetch_to_write`]. The ask may have completed long ago, and the
+//!   memory may have been reused.
+//! * The word is too small for two full addresses, so the upper bits are taken from the header's
+//!   own address. Heaps are rarely more than 128 GB apart. If they are, the hint has no effect.
 
 #![allow(unsafe_code)]
 
@@ -29,7 +31,7 @@ const HINT: usize = 1;
 
 /// A cache line has 64 bytes.
 const LINE_BITS: u32 = 6;
-/// From which bit on a number lies in the word, and how many of its bits there is room for.
+/// The bit offset and the width of each cache line number in the word.
 const FIELDS: [(u32, u32); 2] = [(1, usize::BITS / 2 - 1), (usize::BITS / 2, usize::BITS / 2)];
 
 /// See the [module](self).
@@ -52,7 +54,7 @@ impl<C> MessageHeader<C> {
         }
     }
 
-    /// Nothing.
+    /// Creates a header without a context or hint.
     #[inline(always)]
     pub(crate) fn empty() -> Self {
         Self::of(ptr::null())
@@ -62,7 +64,7 @@ impl<C> MessageHeader<C> {
         Self::of(context.map_or(ptr::null(), Arc::into_raw))
     }
 
-    /// What is going to be written to when the message is handled.
+    /// Creates a hint for two addresses that handling the message will write to.
     #[inline(always)]
     pub(crate) fn hint(at: [*const (); 2]) -> Self {
         let [first, second] = std::array::from_fn(|which| {
@@ -82,7 +84,7 @@ impl<C> MessageHeader<C> {
         self.word.addr() & HINT != 0
     }
 
-    /// Has the processor fetch what a hint says.
+    /// Prefetches the hinted addresses, if there are any.
     #[inline(always)]
     pub(crate) fn prefetch(&self) {
         if self.is_hint() {
@@ -110,7 +112,7 @@ impl<C> MessageHeader<C> {
         Some(unsafe { &*self.word })
     }
 
-    /// Takes the context, and leaves nothing.
+    /// Takes the context and leaves the header empty.
     pub(crate) fn take(&mut self) -> Option<Arc<C>> {
         let taken = ManuallyDrop::new(std::mem::replace(self, Self::empty()));
         taken.get()?;
@@ -129,7 +131,7 @@ impl<C> Drop for MessageHeader<C> {
     }
 }
 
-/// So many bits, from the lowest on.
+/// Returns a mask of the lowest `bits` bits.
 const fn ones(bits: u32) -> usize {
     (1 << bits) - 1
 }
@@ -151,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hint_leads_to_the_cache_lines_of_what_is_near() {
+    fn hint_resolves_to_cache_lines_of_nearby_addresses() {
         let near = [[0u8; 100]; 2];
         let header = MessageHeader::<u8>::hint(near.each_ref().map(|it| ptr::from_ref(it).cast()));
         assert!(header.is_hint() && header.get().is_none());

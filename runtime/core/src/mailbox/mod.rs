@@ -2,50 +2,63 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `answer` | the slot that the answer of an ask goes through; unsafe code |
-//! | `spare_box` | the memory of the last such slot, for the next; unsafe code |
-//! | `message_header` | what lies beside a message: its context, or a hint; unsafe code |
-//! | `config` | [`Mailbox`]: capacity, weight and policy, as the user says them |
-//! | `policy` | [`Overflow`], [`OverflowPolicy`]: what a full mailbox does |
-//! | `queue` | `Queue` and `Consumer`: the interface that the run loop and the references use; one unsafe read |
-//! | `fifo/` | the block-linked queue without locks, for all that is first in, first out; unsafe code |
-//! | `locked` | the queue behind a lock, for the rest |
-//! | `peek_slot` | where its consumer looks at a message; unsafe code |
-//! | `discipline` | in which order messages wait in it, and which have to go |
-//! | `sojourn/` | [`Shedding`]: by waiting time and class |
-//! | `fair` | turns for keys |
-//! | `wait` | the line of senders that wait for room |
-//! | `id_map` | the map that `fair` and `wait` keep messages in |
-//! | `signal` | the wake-up flag of the consumer |
-//! | `claim` | the right to consume |
-//! | `prefetch` | having the processor fetch memory early; unsafe code |
-//! | `sync` | `std`, `loom` or `shuttle` |
+//! | `answer` | the reply slot of an ask; unsafe code |
+//! | `spare_box` | reuse of the last reply slot's allocation; unsafe code |
+//! | `message_header` | a message's context or prefetch hint; unsafe code |
+//! | `config` | [`Mailbox`]: the user's choice of capacity, weight and policy |
+//! | `policy` | [`Overflow`], [`OverflowPolicy`]: the behavior of a full mailbox |
+//! | `queue` | `Queue` and `Consumer`, used by references and the run loop; one unsafe read |
+//! | `fifo/` | the lock-free, block-linked queue for plain FIFO mailboxes; unsafe code |
+//! | `locked` | the lock-based queue for all other mailboxes |
+//! | `peek_slot` | holds the message that the locked queue's consumer has peeked at; unsafe code |
+//! | `discipline` | the order of messages in the locked queue, and which ones are dropped |
+//! | `sojourn/` | [`Shedding`] by waiting time and class |
+//! | `fair` | fair queuing by key |
+//! | `wait` | the list of senders that wait for capacity |
+//! | `id_map` | the map in which `fair` and `wait` store messages |
+//! | `signal` | the consumer's waker |
+//! | `claim` | the exclusive right to consume |
+//! | `prefetch` | memory prefetching; unsafe code |
+//! | `sync` | primitives from `std`, `loom` or `shuttle` |
 //!
-//! Each file states its rules before its code. This folder knows nothing of actors, tasks or tokio.
+//! Each file states its rules before its code. This module does not depend on actors, tasks or
+//! tokio.
 //!
 //! # How it is tested
 //!
-//! | what | where | finds |
-//! |---|---|---|
-//! | semantics as a table | `tests/semantics` | each rule of each kind of queue, in one thread |
-//! | queues that choose | `tests/choosing` | the rules of shedding and fairness; one fate for each message, bounds, no starvation |
-//! | random operations against a plain deque | `tests/random_operations` | sequences nobody thought of; leaks and double drops |
-//! | real threads | `tests/stress` | lost, doubled or reordered messages, exceeded capacity, a sleeper that nobody wakes |
-//! | loom models, one for each primitive | `loom_tests` | every schedule up to a number of preemptions, and every value that the memory model lets a load return |
-//! | shuttle models | `shuttle_tests` | random schedules of more threads and messages than loom can exhaust |
-//! | the same unit tests under Miri and under ThreadSanitizer | | undefined behaviour, also in weak memory; data races at full speed |
+//! * `tests/semantics` checks each rule of each queue type on one thread.
+//! * `tests/choosing` checks the rules of shedding and fairness: one outcome for each message,
+//!   bounds, and no starvation.
+//! * `tests/random_operations` compares random operations with a plain deque. It finds unforeseen
+//!   sequences, leaks and double drops.
+//! * `tests/stress` uses real threads. It finds lost, duplicated or reordered messages, exceeded
+//!   capacity and lost wake-ups.
+//! * `loom_tests` has a model for each primitive. It covers every schedule up to a number of
+//!   preemptions, and every value that the memory model lets a load return.
+//! * `shuttle_tests` runs random schedules with more threads and messages than loom can exhaust.
+//! * Miri and ThreadSanitizer run the same unit tests. They find undefined behavior, including
+//!   under weak memory ordering, and data races at full speed.
 //!
-//! `CONTRIBUTING.md` has the commands. Under loom and shuttle a block has 3 slots and not 31, so that short schedules cross from one to the next.
+//! `CONTRIBUTING.md` has the commands. Under loom and shuttle, a block has 3 slots instead of 31,
+//! so that short schedules cross block boundaries.
 //!
-//! Each of these bugs makes at least one of them fail: the mark of a slot stored without release; any mark taken for that of the next
-//! message; a consumer that parks without release, or with a message in its queue; a sender that takes the parked flag and wakes nobody;
-//! either fence of Dekker's pattern left out; WAITERS not reset by the last sender that gives up; no second look for room when joining the
-//! line; a close that leaves senders in line; the tail moved before its block; no link to the next block; a claim without acquire; a
-//! returned block that the consumer still points to.
+//! Each of these bugs makes at least one test fail:
 //!
-//! Limits: loom bounds the number of preemptions (1 to 3, stated in each model) and has no sequentially consistent loads and stores; under
-//! loom alone, explicit fences replace them (`sync::dekker`). Shuttle knows only sequential consistency. ThreadSanitizer and the stress
-//! tests see only the schedules that the machine happens to produce.
+//! * A slot's mark is stored without release ordering, or any mark is accepted as the next one.
+//! * The consumer parks without release ordering, or with a message in its queue.
+//! * A sender clears the parked flag but does not wake the consumer.
+//! * Either fence of Dekker's pattern is missing.
+//! * The last sender that cancels does not clear WAITERS.
+//! * A sender does not recheck the capacity when it joins the wait list.
+//! * Closing leaves senders in the wait list.
+//! * The tail advances before its block is set, or the next block is not linked.
+//! * A claim is taken without acquire ordering.
+//! * The consumer still points to a block that was released.
+//!
+//! Limits: loom bounds the number of preemptions (1 to 3, stated in each model). It has no
+//! sequentially consistent loads and stores, so explicit fences replace them under loom only
+//! (`sync::dekker`). Shuttle models only sequential consistency. ThreadSanitizer and the stress
+//! tests cover only the schedules that the machine happens to produce.
 
 pub(crate) mod answer;
 mod claim;

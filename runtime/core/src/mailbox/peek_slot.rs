@@ -1,10 +1,10 @@
-//! A place for one message that has left its queue, and is looked at before it is handled.
+//! Storage for one message that has been dequeued so that it can be inspected before it is handled.
 //!
 //! # Rules
 //!
-//! * A place is used by the consumer of its queue alone, of whom there is one at a time; the methods are unsafe because
-//!   nothing but that stands between two threads.
-//! * It owns the message for as long as `full` is set.
+//! * Only the queue's single consumer uses the slot. The methods are unsafe because nothing else
+//!   prevents concurrent access.
+//! * The slot owns the message while `full` is set.
 
 #![allow(unsafe_code)]
 
@@ -32,7 +32,7 @@ impl<T> PeekSlot<T> {
         }
     }
 
-    /// Puts a message into an empty place.
+    /// Puts a message into the slot, which must be empty.
     ///
     /// # Safety
     ///
@@ -45,7 +45,8 @@ impl<T> PeekSlot<T> {
         self.full.store(true, Relaxed);
     }
 
-    /// Where the message lies, which is the caller's from now on, and stays until the next [`put`](Self::put).
+    /// Returns a pointer to the message, which the caller then owns. The pointer is valid until the
+    /// next [`put`](Self::put).
     ///
     /// # Safety
     ///

@@ -1,7 +1,8 @@
 //! What a full mailbox does with the next message.
 //!
-//! The policy belongs to the actor that receives. It decides only; the queue carries the decision out and hands every
-//! message that is not queued back to the sender's side, which counts it. Nothing here drops a message.
+//! The receiving actor's policy only makes the decision, and the queue applies it. The queue
+//! returns every message that it does not keep to the sending code, which counts it. This module
+//! never drops a message.
 //!
 //! Policies that also act when a message is taken out are in `sojourn/`; fairness by key is in `fair`.
 
@@ -64,7 +65,8 @@ pub struct MailboxLoad {
     pub senders_waiting: usize,
     /// How long the oldest message has waited, in a mailbox that [sheds](crate::Mailbox::shed) and is not empty.
     pub oldest_waited: Option<Duration>,
-    /// How many messages were refused on arrival since the beginning, by class, in a mailbox that sheds or is fair.
+    /// The total number of messages refused on arrival, by class, in a mailbox that sheds or is
+    /// fair.
     pub refused: ByClass,
     /// How many messages were queued and then shed in total, by class, in a mailbox that sheds or
     /// is fair. Each of them is a dead letter as well.
@@ -72,7 +74,7 @@ pub struct MailboxLoad {
 }
 
 impl MailboxLoad {
-    /// What was refused and what was shed, together.
+    /// Returns the sum of refused and shed messages.
     pub(crate) fn given_up(&self) -> ByClass {
         let ByClass {
             sheddable,
@@ -86,7 +88,7 @@ impl MailboxLoad {
         }
     }
 
-    /// Of a mailbox that neither weighs nor chooses.
+    /// Creates the load of a plain FIFO mailbox.
     pub(super) fn of_plain(len: usize, capacity: usize) -> Self {
         Self {
             len,
@@ -176,18 +178,18 @@ impl Overflow {
 /// Which policy a mailbox has.
 #[derive(Clone)]
 pub(crate) enum Policy {
-    /// Decides without looking, so it can be asked anywhere.
+    /// A fixed decision, which can be read even under a lock.
     BuiltIn(Overflow),
-    /// User code: never asked under a lock.
+    /// User code, which is never called under a lock.
     Custom(Arc<dyn OverflowPolicy>),
-    /// By waiting time and class.
+    /// Shedding by waiting time and class.
     Shed(Shedding),
-    /// By key; the function that names it is in the queue's configuration.
+    /// Fair queuing by key. The key function is in the queue's configuration.
     Fair,
 }
 
 impl Policy {
-    /// Why messages that give way are discarded.
+    /// Returns the dead letter reason for messages that this policy displaces or sheds.
     pub(super) fn discard_reason(&self) -> DeadLetterReason {
         match self {
             Policy::BuiltIn(_) | Policy::Custom(_) => DeadLetterReason::DroppedOldest,

@@ -1,4 +1,4 @@
-//! Having the processor fetch memory before it is needed. Nothing is done where it cannot be told to.
+//! Memory prefetching. These functions do nothing on unsupported targets.
 
 #![allow(unsafe_code)]
 
@@ -15,7 +15,8 @@ pub(crate) fn prefetch<T>(at: *const T) {
     let _ = at;
 }
 
-/// Fetches all cache lines of a value, which need not be there, side by side: where atomic operations lie between their uses, one would wait for the other.
+/// Prefetches all cache lines of a value in parallel. The pointer may dangle. Without this, atomic
+/// operations between the accesses would serialize the cache misses.
 #[inline(always)]
 pub(crate) fn prefetch_all<T>(value: *const T) {
     lines_of(value).for_each(prefetch);
@@ -27,7 +28,7 @@ pub(crate) fn prefetch_all_to_write<T>(value: *const T) {
     lines_of(value).for_each(prefetch_to_write);
 }
 
-/// An address in each cache line of a value.
+/// Returns one address in each cache line of a value.
 #[inline(always)]
 fn lines_of<T>(value: *const T) -> impl Iterator<Item = *const u8> {
     const LINE: usize = 64;
@@ -41,7 +42,8 @@ fn lines_of<T>(value: *const T) -> impl Iterator<Item = *const u8> {
 pub(super) fn prefetch_to_write<T>(at: *const T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]
     {
-        // The intrinsic fetches for reading alone, unless the whole program is built for newer processors.
+        // The intrinsic prefetches only for reading, unless the whole program is built for newer
+        // processors.
         // SAFETY: A prefetch does not access memory, so it is valid for any address. Processors
         // without this instruction ignore it.
         unsafe {

@@ -1,10 +1,11 @@
 //! The message queue of one actor: many senders, one consumer.
 //!
-//! [`Queue`] chooses the implementation that the configuration needs and joins it with the [`Signal`] that wakes the
-//! consumer. Senders call the queue; whoever consumes takes the [`Consumer`] for the time of one poll.
+//! [`Queue`] selects the implementation that the configuration requires, together with the
+//! [`Signal`] that wakes the consumer. Senders call the queue directly. The receiving side holds
+//! the [`Consumer`] for one poll.
 //!
-//! Every message that is not queued comes back to the caller, displaced ones included; the queue drops messages only when
-//! it is dropped itself.
+//! Every message that is rejected or displaced is returned to the caller. The queue drops messages
+//! only when it is dropped itself.
 
 use std::collections::VecDeque;
 use std::task::{Poll, Waker};
@@ -20,20 +21,21 @@ use super::wait::{WaitKey, Watchable};
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Pushed<T> {
     Queued,
-    /// These had to go to make room; oldest first.
+    /// The messages that were displaced to make room, oldest first.
     Displaced(Vec<T>),
 }
 
 /// A message was not queued, and why.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Rejected<T> {
-    /// No room, or others wait already; the sender may [`join_wait`](Queue::join_wait).
+    /// The queue is full or other senders are waiting. The sender may call
+    /// [`join_wait`](Queue::join_wait).
     Full(T),
-    /// No room, and the policy lets nobody wait.
+    /// The queue is full, and the policy does not let senders wait.
     Refused(T),
-    /// No room, and the policy drops what arrives: the caller makes it a dead letter.
+    /// The queue is full, and the policy drops new messages. The caller records a dead letter.
     Dropped(T),
-    /// Weighs more than the whole mailbox may hold; can never be queued.
+    /// The message exceeds the mailbox's weight limit and can never be queued.
     TooHeavy(T),
     /// The queue is closed.
     Closed(T),
@@ -82,23 +84,24 @@ impl Stop {
     }
 }
 
-/// What [`Queue::push_all`] did.
+/// The result of [`Queue::push_all`].
 #[derive(Debug)]
 #[allow(dead_code, reason = "read by tests so far")]
 pub(crate) struct Batch<T> {
     pub(crate) pushed: usize,
-    /// Queued messages that had to go; oldest first.
+    /// The queued messages that were displaced, oldest first.
     pub(crate) displaced: Vec<T>,
     /// Why the first of the remaining messages was not queued; `None` if none remains.
     pub(crate) stop: Option<Stop>,
 }
 
-/// What [`Queue::join_wait`] did.
+/// The result of [`Queue::join_wait`].
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Joined {
-    /// There was room by now.
+    /// Capacity had become free, and the message was queued.
     Queued,
-    /// In line; [`poll_wait`](Queue::poll_wait) until ready or [`cancel_wait`](Queue::cancel_wait).
+    /// The sender is waiting. It must call [`poll_wait`](Queue::poll_wait) until that is ready, or
+    /// [`cancel_wait`](Queue::cancel_wait).
     Waiting(WaitKey),
 }
 
@@ -128,7 +131,7 @@ impl<T> Queue<T> {
 
     // Senders, from any thread.
 
-    /// Queues a message if there is room and nobody waits for it, and wakes the consumer.
+    /// Queues a message and wakes the consumer, if there is capacity and no sender is waiting.
     #[inline(always)]
     pub(crate) fn try_push(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
         match &self.kind {
@@ -140,8 +143,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Queues a message whose room was reserved elsewhere; it ignores capacity and the line. The message comes back if the
-    /// queue is closed.
+    /// Queues a message whose slot was reserved elsewhere, ignoring the capacity and the wait list.
+    /// Returns the message if the queue is closed.
     pub(crate) fn force_push(&self, value: T) -> Result<(), T> {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.force_push(value),
@@ -166,15 +169,16 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Queues as many from the front as there is room for, if nobody has to look at each of them. Those that remain are to be
-    /// [pushed](Self::try_push) one by one.
+    /// Queues as many messages from the front as fit, if the queue is a plain FIFO. The caller must
+    /// [push](Self::try_push) the remaining ones individually.
     pub(crate) fn push_many<U: Into<T>>(&self, values: &mut VecDeque<U>) {
         if let Kind::Fifo { fifo, .. } = &self.kind {
             fifo.push_all(values);
         }
     }
 
-    /// Enters the line of those that wait for room, after [`Rejected::Full`]. If there is room by now the message is queued.
+    /// Joins the wait list after [`Rejected::Full`], or queues the message if capacity has become
+    /// free.
     pub(crate) fn join_wait(&self, value: T, waker: &Waker) -> Result<Joined, Rejected<T>> {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.join_wait(value, waker).map_err(Rejected::Closed),
@@ -182,7 +186,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// `Ok`: queued. `Err`: the queue closed, here is the message. The key is used up by either.
+    /// Polls a waiting send. Returns `Ok` once the message is queued, or `Err` with the message if
+    /// the queue was closed. Either result invalidates the key.
     pub(crate) fn poll_wait(&self, key: &WaitKey, waker: &Waker) -> Poll<Result<(), T>> {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.poll_wait(key, waker),
@@ -190,7 +195,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Leaves the line. `Some`: the message was not queued, here it is. `None`: it had been queued.
+    /// Leaves the wait list. Returns the message, or `None` if it was already queued.
     pub(crate) fn cancel_wait(&self, key: &WaitKey) -> Option<T> {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.cancel_wait(key),
@@ -198,7 +203,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Lets `act` see the line of those that wait, for those who watch it. It must not block.
+    /// Calls `act` with the wait list, for code that observes the waiting senders. `act` must not
+    /// block.
     pub(crate) fn with_line<R>(&self, act: impl FnOnce(&mut dyn Watchable) -> R) -> R {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.with_line(act),
@@ -206,10 +212,11 @@ impl<T> Queue<T> {
         }
     }
 
-    // Life, from any thread.
+    // Lifecycle, from any thread.
 
-    /// No push that begins after this returns succeeds; what is queued stays for the consumer; those in line get their
-    /// messages back. Does not wake the consumer.
+    /// Closes the queue, so that every push that starts after this call fails. Queued messages
+    /// remain for the consumer, and waiting senders get their messages back. Does not wake the
+    /// consumer.
     pub(crate) fn close(&self) {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.close(),
@@ -217,7 +224,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Takes messages again.
+    /// Accepts messages again.
     pub(crate) fn reopen(&self) {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.reopen(),
@@ -232,7 +239,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Messages queued; while others push and pop, a number that was true a moment ago.
+    /// Returns the number of queued messages, which may be stale under concurrent use.
     pub(crate) fn len(&self) -> usize {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.len(),
@@ -245,7 +252,7 @@ impl<T> Queue<T> {
         self.len() == 0
     }
 
-    /// Whether there is memory that [`Consumer::trim`] could give back.
+    /// Returns whether [`Consumer::trim`] could free memory.
     #[inline]
     pub(crate) fn holds_memory(&self) -> bool {
         match &self.kind {
@@ -254,7 +261,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// How full it is, and what it gave up.
+    /// Returns the fill level, and the counts of refused and shed messages.
     pub(crate) fn load(&self) -> MailboxLoad {
         match &self.kind {
             Kind::Fifo { fifo, .. } => MailboxLoad::of_plain(fifo.len(), fifo.capacity()),
@@ -262,7 +269,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// The consumer is about to look at the next message.
+    /// Prefetches the next message for the consumer.
     #[inline(always)]
     pub(crate) fn prefetch_next(&self) {
         if let Kind::Fifo { fifo, .. } = &self.kind {
@@ -278,8 +285,11 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Becomes the consumer until the value is dropped; `None` while somebody else is. What one consumer did is visible to
-    /// the next. It need not be the actor: whoever gets it may, say, [`trim`](Consumer::trim) the queue of an idle actor.
+    /// Claims the consumer role until the result is dropped. Returns `None` if it is already
+    /// claimed.
+    ///
+    /// Each consumer sees the effects of the previous one. The caller need not be the actor: for
+    /// example, it may [`trim`](Consumer::trim) the queue of an idle actor.
     pub(crate) fn consume(&self) -> Option<Consumer<'_, T>> {
         let kind = match &self.kind {
             Kind::Fifo { fifo, .. } => ConsumerKind::Fifo(fifo.consume()?),
@@ -297,13 +307,13 @@ pub(crate) struct Consumer<'a, T> {
 enum ConsumerKind<'a, T> {
     Fifo(FifoConsumer<'a, T>),
     Locked(LockedConsumer<'a, T>),
-    /// The right was given back.
+    /// The claim has been released.
     Vacant,
 }
 
 impl<'a, T> Consumer<'a, T> {
-    /// Gives the right back, for somebody else to [`consume`](Queue::consume) or for [`resume`](Self::resume). Until then there is nothing
-    /// to pop.
+    /// Releases the claim, so that another caller can [`consume`](Queue::consume). Until
+    /// [`resume`](Self::resume) is called, this consumer returns no messages.
     pub(crate) fn vacate(&mut self) {
         self.kind = ConsumerKind::Vacant;
     }
@@ -312,7 +322,7 @@ impl<'a, T> Consumer<'a, T> {
         matches!(self.kind, ConsumerKind::Vacant)
     }
 
-    /// Takes the right again, which nobody else has taken.
+    /// Claims the queue again. Panics if another consumer holds the claim.
     pub(crate) fn resume(&mut self, queue: &'a Queue<T>) {
         *self = queue
             .consume()
@@ -321,8 +331,9 @@ impl<'a, T> Consumer<'a, T> {
 }
 
 impl<T> Consumer<'_, T> {
-    /// Lets `look` see and change the next message, which stays for [`pop`](Self::pop); if `look` panics it is dropped.
-    /// `None`: as for `pop`.
+    /// Calls `look` on the next message, which it may modify. The message remains for
+    /// [`pop`](Self::pop), unless `look` panics, which drops it. Returns `None` if the queue is
+    /// empty.
     #[inline(always)]
     pub(crate) fn look<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
         match &mut self.kind {
@@ -332,7 +343,7 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Lets `look` see the message behind the next one, if that costs little.
+    /// Calls `look` on the message after the next one, if that is cheap.
     #[inline(always)]
     pub(crate) fn look_ahead(&self, look: impl FnOnce(&T)) {
         if let ConsumerKind::Fifo(consumer) = &self.kind {
@@ -340,7 +351,8 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// The oldest message. `None`: nothing is queued (a sender in the middle of a push is waited for).
+    /// Removes the next message, or returns `None` if the queue is empty. Waits for a sender that
+    /// is in the middle of a push.
     #[inline(always)]
     pub(crate) fn pop(&mut self) -> Option<T> {
         match &mut self.kind {
@@ -350,7 +362,8 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Takes out the message that [`look`](Self::look) has seen, in one move from where it lies to where the caller needs it.
+    /// Removes the message that [`look`](Self::look) has seen, with a single move from its slot to
+    /// the caller.
     #[inline(always)]
     #[allow(unsafe_code)]
     pub(crate) fn take(&mut self) -> T {
@@ -367,7 +380,8 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Lets senders see all the room there is and serves those in line: before the consumer pauses with messages left.
+    /// Publishes all free capacity and serves waiting senders. Called before the consumer pauses
+    /// with messages still queued.
     pub(crate) fn publish(&mut self) {
         match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.publish(),
@@ -376,8 +390,9 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Publishes and gets ready to sleep. `true`: nothing is queued and the next message wakes the registered waker, so the
-    /// caller may return `Pending`. `false`: go on.
+    /// Publishes the free capacity and tries to park. Returns `true` if the queue is empty and the
+    /// next message will wake the registered waker, so the caller may return `Pending`. On `false`,
+    /// the caller must continue to consume.
     #[inline(always)]
     pub(crate) fn park(&mut self) -> bool {
         match &mut self.kind {
@@ -387,7 +402,8 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Running again after [`park`](Self::park): spares senders the wake-up, unless the one that woke the consumer has seen to that.
+    /// Marks the consumer as running after [`park`](Self::park), so that senders skip the wake-up.
+    /// The sender that woke the consumer may already have done this.
     #[inline]
     pub(crate) fn unpark(&mut self) {
         match &mut self.kind {
@@ -396,8 +412,8 @@ impl<T> Consumer<'_, T> {
         }
     }
 
-    /// Gives memory back if the queue is empty. The next message allocates again, so this is for an actor that has been idle
-    /// for a while; parking alone keeps one block.
+    /// Frees the queue's memory if it is empty. The next message allocates again, so this is meant
+    /// for an actor that has been idle for a while. Parking alone keeps one block.
     pub(crate) fn trim(&mut self) {
         match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.trim(),
@@ -407,17 +423,17 @@ impl<T> Consumer<'_, T> {
     }
 }
 
-/// The value, from a place of its own.
+/// Moves the value to a separate stack location.
 ///
-/// What a call that is not inlined gets by its address has to be in memory, on every path. Where that is the path of few,
-/// moving the value apart there lets the path of most keep it in registers, which spares it two copies.
+/// A value that is passed by address to a non-inlined call must be in memory on every path. Moving
+/// it first on the rare path lets the common path keep it in registers, which saves two copies.
 #[inline(always)]
 pub(super) fn apart<T>(value: T) -> T {
     let mut held = Some(value);
     held.take().expect("just put there")
 }
 
-/// The value, on a path that few take: that of most is laid out without a jump.
+/// Returns the value and marks the current path as cold, so the common path needs no jump.
 #[inline(always)]
 fn rarely<T>(value: T) -> T {
     std::hint::cold_path();

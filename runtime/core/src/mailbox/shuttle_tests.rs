@@ -1,7 +1,7 @@
 //! Models for shuttle: random schedules of more threads and messages than loom can exhaust.
 //!
-//! A failure prints the schedule, which `shuttle::replay` runs again. Blocks have three slots, as under loom. Shuttle knows
-//! only sequential consistency: what weaker orders allow is loom's business.
+//! A failure prints the schedule, which `shuttle::replay` runs again. Blocks have three slots, as
+//! under loom. Shuttle models only sequential consistency. The loom models cover weaker orderings.
 
 use std::future::poll_fn;
 use std::task::Poll;

@@ -1,17 +1,19 @@
-//! Who is to be woken: the waker of one consumer, for any number of threads to call.
+//! Stores the waker of one consumer, which any number of threads can wake.
 //!
-//! Whether a wake-up is *needed* is the business of the queue, which keeps a parked flag in a word that its senders
-//! change anyway; a sender that finds its consumer awake pays nothing. What is here is called when there is somebody to wake.
+//! The queue decides whether a wake-up is *needed*. It keeps a parked flag in a word that senders
+//! modify anyway, so a sender pays nothing while the consumer is running. This module is used only
+//! when the consumer must be woken.
 //!
-//! An actor is polled by one task for the whole of its life, as a rule: so the first waker is written once, and read from
-//! then on without a lock. Whoever is polled by others as well (inside a `select`, or after it was rescued from a thread that
-//! hangs) has its wakers behind a lock from then on.
+//! One task normally polls an actor for its whole life. The first waker is therefore written once
+//! and then read without a lock. If the actor is later polled with another waker (inside a
+//! `select`, or after a rescue from a hung thread), its wakers are stored behind a lock from then
+//! on.
 //!
 //! # Rules
 //!
-//! * The consumer calls [`register`](Signal::register) at the beginning of each poll, before it looks at whatever it waits
-//!   for.
-//! * Whoever has something for it makes that visible first and calls [`wake`](Signal::wake) afterwards.
+//! * The consumer calls [`register`](Signal::register) at the start of each poll, before it checks
+//!   any condition that it waits for.
+//! * A producer first makes its change visible and then calls [`wake`](Signal::wake).
 //! * Both sides therefore write one word and then read the other's (Dekker's pattern): `state` is the consumer's word. All
 //!   four operations are sequentially consistent, so at least one side sees the other, and no wake-up is lost.
 //! * A wake-up may be spurious, never lost.
@@ -20,10 +22,10 @@
 //! |---|---|---|---|
 //! | NOBODY | not written | empty | ONE |
 //! | ONE | written, never touched again | empty | MANY |
-//! | MANY | as it was | whom to wake | none |
+//! | MANY | unchanged | the current waker | none |
 //!
-//! `state` changes under the lock of `later` alone. `first` is dropped with the signal: a thread that read ONE may still
-//! be about to call it.
+//! `state` changes only under the lock of `later`. `first` lives as long as the signal, because a
+//! thread that has read ONE may still be about to wake it.
 
 #![allow(unsafe_code)]
 
@@ -43,7 +45,8 @@ thread_local! {
     static HAS_WOKEN: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether this thread has woken a consumer since it was asked last. It may decide who runs first, and nothing else.
+/// Returns whether this thread has woken a consumer since the last call. The result may be used
+/// only as a scheduling hint.
 #[inline]
 pub(crate) fn take_has_woken() -> bool {
     HAS_WOKEN.swap(false)
@@ -69,7 +72,7 @@ impl Signal {
         }
     }
 
-    /// Consumer: who is to be woken from now on. Three loads if that is the same task as ever.
+    /// Sets the consumer's waker. This costs three loads if the task has never changed.
     #[inline]
     pub(crate) fn register(&self, waker: &Waker) {
         // SAFETY: `first` is called only after the acquire load has seen ONE, so the waker is
@@ -82,7 +85,7 @@ impl Signal {
 
     #[cold]
     fn register_another(&self, waker: &Waker) {
-        // Cloned before and dropped after the lock is held: both are foreign code.
+        // Cloning and dropping a waker run foreign code, so both happen outside the lock.
         let waker = waker.clone();
         let mut later = lock(&self.later);
         let mut replaced = None;
@@ -113,7 +116,8 @@ impl Signal {
         }
     }
 
-    /// Under the lock, which spares a clone and its drop. The task is tokio's or a parked thread's, and neither is polled by its waker.
+    /// Wakes under the lock, which saves a clone and a drop. The waker belongs to a tokio task or a
+    /// parked thread, and neither kind polls the future from within `wake`.
     #[cold]
     fn wake_later(&self, state: u8) {
         if state == MANY
@@ -128,7 +132,8 @@ impl Signal {
     /// The caller has seen ONE or MANY in `state`, with acquire.
     #[inline]
     unsafe fn first<R>(&self, look: impl FnOnce(&Waker) -> R) -> R {
-        // SAFETY: it was written before ONE was stored, which the caller has acquired, and is not written again.
+        // SAFETY: The waker was written before ONE was stored, and the caller has acquired that
+        // store. The waker is never written again.
         self.first
             .with(|first| look(unsafe { (*first).assume_init_ref() }))
     }

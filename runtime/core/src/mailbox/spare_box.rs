@@ -1,7 +1,8 @@
-//! The memory of the last small box that a thread has given back, for the next one of the same layout.
+//! A per-thread cache of one small allocation, which the next box of the same layout reuses.
 //!
-//! Whoever asks again and again frees the slot of an answer, and allocates the next a moment later: that was a tenth of an ask. Nothing here is shared
-//! between threads, and a thread frees what it keeps when it ends.
+//! A task that asks repeatedly frees a reply slot and allocates the next one immediately. Without
+//! this cache, that takes a tenth of an ask's time. Nothing is shared between threads, and a thread
+//! frees its cached allocation when it exits.
 
 #![allow(unsafe_code)]
 
@@ -10,7 +11,7 @@ use std::cell::Cell;
 use std::mem::MaybeUninit;
 use std::ptr::NonNull;
 
-/// What is larger is not kept, in bytes.
+/// The size of the largest allocation that is cached, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// Memory from the global allocator that holds no value, and its layout.
@@ -37,7 +38,7 @@ impl Drop for Spare {
     }
 }
 
-/// Room for a `T`.
+/// Returns uninitialized memory for a `T`, from the cache if the layout matches.
 #[inline(always)]
 pub(super) fn take<T>() -> Box<MaybeUninit<T>> {
     let fitting = |spare: &Spare| match spare.1.get() == Layout::new::<T>() {
@@ -52,7 +53,7 @@ pub(super) fn take<T>() -> Box<MaybeUninit<T>> {
     }
 }
 
-/// Drops the value, and keeps its memory in place of what was kept before.
+/// Drops the value and caches its memory, replacing any cached allocation.
 #[inline(always)]
 pub(super) fn give_back<T>(value: Box<T>) {
     if !(1..=BYTES_MAX).contains(&size_of::<T>()) {
@@ -63,7 +64,7 @@ pub(super) fn give_back<T>(value: Box<T>) {
     // SAFETY: The memory holds an initialized value, which is not used again. If its destructor
     // panics, the box frees the memory without dropping the value twice.
     unsafe { memory.assume_init_drop() };
-    // While the thread ends the closure is dropped, and the box with it.
+    // If the thread is exiting, the closure is dropped without running, which frees the box.
     let _ = SPARE.try_with(|spare| {
         if spare.0.get().is_some() {
             spare.free();
@@ -80,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_value_is_dropped_and_its_memory_goes_to_the_next_of_its_layout_alone() {
+    fn value_is_dropped_and_memory_is_reused_for_same_layout() {
         let shared = Arc::new(());
         let value = Box::new(shared.clone());
         let at = (&raw const *value).addr();
@@ -93,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_large_or_has_no_size_is_not_kept() {
+    fn large_and_zero_sized_boxes_are_not_cached() {
         give_back(Box::new([0_u8; BYTES_MAX + 1]));
         give_back(Box::new(()));
         assert!(SPARE.with(|spare| spare.0.get().is_none()));

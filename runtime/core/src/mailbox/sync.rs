@@ -1,8 +1,8 @@
 //! Atomics, locks and cells of the mailbox: those of `std`, or those of the model checkers `loom` and `shuttle`.
 //!
-//! Everything in this folder that two threads share goes through here, so that `--cfg treewarden_loom` or
-//! `--cfg treewarden_shuttle` swaps the whole mailbox at once. (The names are our own because tokio reacts to a plain
-//! `cfg(loom)`.) Wakers stay those of `std`.
+//! All state that threads share in the mailbox uses these types, so `--cfg treewarden_loom` or
+//! `--cfg treewarden_shuttle` switches the whole mailbox. The flags have a prefix because tokio
+//! reacts to a plain `cfg(loom)`. Wakers always come from `std`.
 
 #[cfg(treewarden_loom)]
 pub(super) use loom::sync::{Mutex, MutexGuard, atomic};
@@ -41,16 +41,17 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     }
 }
 
-/// Stands between the write and the read of Dekker's pattern, whose operations are all `SeqCst`. That suffices in the
-/// memory model of the language; loom treats `SeqCst` loads and stores as acquire and release and needs the fence.
+/// Separates the write and the read of Dekker's pattern, whose operations are all `SeqCst`. That
+/// ordering suffices in Rust's memory model. Loom treats `SeqCst` loads and stores as acquire and
+/// release, so it needs a fence.
 #[inline(always)]
 pub(super) fn dekker() {
     #[cfg(treewarden_loom)]
     atomic::fence(atomic::Ordering::SeqCst);
 }
 
-/// Waits for another thread that is a few instructions from done: spins, then yields the thread, because the other one may
-/// need this core.
+/// Waits for another thread that will finish within a few instructions. Spins first and then
+/// yields, because the other thread may need this core.
 pub(super) struct Backoff {
     #[cfg(not(any(treewarden_loom, treewarden_shuttle)))]
     spins: u32,

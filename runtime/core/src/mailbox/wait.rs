@@ -1,29 +1,31 @@
-//! The line of senders that wait for room.
+//! The list of senders that wait for capacity.
 //!
-//! A waiter leaves its message in the line. The consumer moves messages from the line into the queue itself, first come,
-//! first served, and wakes only those senders: there are no permits to lose, no herd, and a sender that is dropped while
-//! it waits takes its message out in place.
+//! A waiting sender stores its message in the list. The consumer moves messages from the list into
+//! the queue in FIFO order, and wakes only their senders. There are therefore no permits that could
+//! be lost, and no thundering herd. A sender that is dropped while waiting removes its message in
+//! place.
 //!
 //! # Rules
 //!
-//! * The line belongs to a lock of its queue. Nothing here runs foreign code: messages and wakers that leave the line are
-//!   handed out, to be dropped or woken after the lock is released.
-//! * Keys increase along the line. One that is not in it has been served.
-//! * Who gives up leaves a hole, because taking a place out of the middle takes long. The first place is never one, and there are
-//!   never many more holes than senders: one who waits for long does not make the line grow by all who gave up behind it.
-//! * When the queue closes, messages in the line are set aside until their senders fetch them. Those are not counted as
-//!   waiting.
-//! * Somebody outside may watch the line: who joins one that nobody watches is told so by its key, and a [look](WaitersView) that finds nobody
-//!   ends the watch.
+//! * A lock of the queue protects the list. No foreign code runs here: removed messages and wakers
+//!   are returned to the caller, which drops or wakes them after releasing the lock.
+//! * Keys increase along the list. A key that is not in the list has been served.
+//! * A cancelled sender leaves a hole, because removing from the middle is slow. The first entry is
+//!   never a hole, and holes never greatly outnumber senders. One long wait therefore does not make
+//!   the list grow with every cancellation behind it.
+//! * When the queue closes, the messages in the list are set aside until their senders fetch them.
+//!   These senders do not count as waiting.
+//! * The deadlock detector may watch the list. The key of a sender shows whether it joined an
+//!   unwatched list. A [check](WaitersView) that finds no senders ends the watch.
 //!
-//! It does not know about capacity: the queues decide who is served when.
+//! The list does not track capacity. The queues decide when to serve senders.
 
 use std::collections::VecDeque;
 use std::task::{Poll, Waker};
 
 use super::id_map::IdMap;
 
-/// Names one sender in the line of one queue.
+/// Identifies one sender in the wait list of one queue.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct WaitKey {
     ticket: u64,
@@ -31,32 +33,32 @@ pub(crate) struct WaitKey {
 }
 
 impl WaitKey {
-    /// A number that is greater than those of all who came before.
+    /// Returns a number that is greater than the ticket of every earlier sender.
     pub(crate) fn ticket(&self) -> u64 {
         self.ticket
     }
 
-    /// Whether nobody watched the line; whoever got this key sees to it.
+    /// Returns whether the list was unwatched. If so, the holder of this key must start the watch.
     pub(crate) fn is_unwatched(&self) -> bool {
         self.is_unwatched
     }
 }
 
-/// What is seen of a line in which somebody waits.
+/// A snapshot of a non-empty wait list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct WaitersView {
     /// The ticket of the sender that has waited longest.
     pub(crate) front: u64,
-    /// That of the last one.
+    /// The ticket of the last sender.
     pub(crate) last: u64,
     pub(crate) count: usize,
 }
 
-/// A line as those see it who watch it, whatever waits there.
+/// The watcher's interface to a wait list, independent of the message type.
 pub(crate) trait Watchable {
-    /// `None`: nobody waits, and nobody watches any more.
+    /// Returns a snapshot. If no sender is waiting, returns `None` and ends the watch.
     fn look(&mut self) -> Option<WaitersView>;
-    /// Of those behind `after`, up to `last`.
+    /// Returns the wakers of tickets greater than `after`, up to and including `last`.
     fn wakers(&self, after: Option<u64>, last: u64) -> Vec<Waker>;
     fn holds(&self, ticket: u64) -> bool;
 }
@@ -70,13 +72,13 @@ pub(super) struct Waiter<T> {
 /// See the [module](self).
 pub(super) struct WaitList<T> {
     next_ticket: u64,
-    /// Only there once somebody has waited.
+    /// Allocated when the first sender waits.
     entries: Option<Box<Entries<T>>>,
 }
 
 struct Entries<T> {
     line: VecDeque<WaitEntry<T>>,
-    /// How many of the line are no holes.
+    /// The number of entries that are not holes.
     waiting: usize,
     /// Messages whose queue closed, by ticket.
     returned: IdMap<T>,
@@ -91,7 +93,7 @@ struct WaitEntry<T> {
     waiter: Option<Waiter<T>>,
 }
 
-/// So many holes are left alone, however few senders there are.
+/// The number of holes that are always tolerated, even with few senders.
 const HOLES_MIN: usize = 16;
 
 impl<T> WaitList<T> {
@@ -102,7 +104,7 @@ impl<T> WaitList<T> {
         }
     }
 
-    /// Senders that wait.
+    /// Returns the number of waiting senders.
     pub(super) fn len(&self) -> usize {
         self.entries.as_ref().map_or(0, |entries| entries.waiting)
     }
@@ -111,7 +113,7 @@ impl<T> WaitList<T> {
         self.len() == 0
     }
 
-    /// Joins the end of the line.
+    /// Appends a sender to the list.
     pub(super) fn join(&mut self, value: T, waker: &Waker) -> WaitKey {
         let entries = self.entries.get_or_insert_with(|| {
             Box::new(Entries {
@@ -134,7 +136,7 @@ impl<T> WaitList<T> {
         }
     }
 
-    /// The message that is next.
+    /// Returns the message of the first waiting sender.
     pub(super) fn front(&self) -> Option<&T> {
         self.entries
             .as_ref()?
@@ -145,7 +147,7 @@ impl<T> WaitList<T> {
             .map(|waiter| &waiter.value)
     }
 
-    /// Takes the first sender out of the line; its key counts as served.
+    /// Removes the first sender. Its key then counts as served.
     pub(super) fn pop_front(&mut self) -> Option<Waiter<T>> {
         let entries = self.entries.as_mut()?;
         let waiter = entries.line.pop_front()?.waiter?;
@@ -161,19 +163,20 @@ impl<T> WaitList<T> {
         }
     }
 
-    /// The next of those whose waking was put off.
+    /// Removes the next deferred waker.
     pub(super) fn next_served(&mut self) -> Option<Waker> {
         self.entries.as_mut()?.served.pop_front()
     }
 
-    /// All of them.
+    /// Removes all deferred wakers.
     pub(super) fn take_served(&mut self) -> VecDeque<Waker> {
         let served = self.entries.as_mut().map(|it| &mut it.served);
         served.map(std::mem::take).unwrap_or_default()
     }
 
-    /// Where the sender with this key stands: served, still waiting, or its message handed back because the queue closed.
-    /// The second value is the waker that was replaced, to be dropped outside the lock.
+    /// Returns the state of this key's sender: served, still waiting, or rejected with its message
+    /// because the queue closed. Also returns any replaced waker, which the caller must drop
+    /// outside the lock.
     pub(super) fn poll(
         &mut self,
         key: &WaitKey,
@@ -195,7 +198,7 @@ impl<T> WaitList<T> {
         }
     }
 
-    /// The sender gives up: takes its message out, unless it has been served.
+    /// Cancels a wait and returns its message, unless the sender has been served.
     pub(super) fn cancel(&mut self, key: &WaitKey) -> Option<(T, Option<Waker>)> {
         let entries = self.entries.as_mut()?;
         if let Some(value) = entries.returned.remove(key.ticket) {
@@ -207,7 +210,8 @@ impl<T> WaitList<T> {
         Some((waiter.value, Some(waiter.waker)))
     }
 
-    /// The queue closed: sets all messages aside for their senders. They are to be woken, as well as those who were served.
+    /// Sets all messages aside for their senders when the queue closes. Returns the wakers of those
+    /// senders and of the served ones, which the caller must wake.
     pub(super) fn return_all(&mut self) -> Vec<Waker> {
         let Some(entries) = self.entries.as_mut() else {
             return Vec::new();
@@ -224,7 +228,7 @@ impl<T> WaitList<T> {
         wakers
     }
 
-    /// Gives memory back if nobody needs it.
+    /// Frees the list's memory if the list is empty and unwatched.
     pub(super) fn trim(&mut self) {
         if self.entries.as_ref().is_some_and(|e| {
             let is_empty = e.line.is_empty() && e.returned.is_empty() && e.served.is_empty();
@@ -293,7 +297,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn those_who_gave_up_behind_one_who_waits_do_not_pile_up() {
+    fn cancelled_entries_do_not_accumulate_behind_a_waiter() {
         let mut line = WaitList::new();
         let waker = Waker::noop();
         let mut waiting = VecDeque::from([line.join(0, waker)]);
@@ -317,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_watched_from_its_first_sender_until_a_look_finds_nobody() {
+    fn list_is_watched_from_first_sender_until_found_empty() {
         let mut line = WaitList::new();
         let waker = Waker::noop();
         assert_eq!(line.look(), None);
@@ -346,7 +350,7 @@ mod tests {
         line.pop_front();
         assert_eq!(line.look(), view(2, 1));
         line.pop_front();
-        // It keeps its memory for as long as somebody may look.
+        // The list keeps its memory while it is watched.
         line.trim();
         assert!(!line.join(3, waker).is_unwatched());
         line.pop_front();

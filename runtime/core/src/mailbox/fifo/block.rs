@@ -1,15 +1,17 @@
-//! A block of message slots, the unit in which the FIFO takes memory.
+//! A block of message slots, the FIFO's unit of allocation.
 //!
 //! # Rules
 //!
-//! * A block is reached by raw pointers only while it is shared. It is a `Box` while exactly one thread owns it: before it
-//!   is installed and after its last slot has been read.
-//! * A slot is used again and again. Each time it is written by the one sender that reserved it, marked with the number of its message
-//!   (stored with release ordering), and read by the consumer that waits for that number. Numbers grow, so an old mark is never
-//!   taken for a new one, and nobody has to wipe it out.
-//! * Storing the mark is the last thing a sender does to a block, linking the next block included. A consumer that has seen
-//!   the marks of all slots that were reserved, and has read them, may therefore free the block.
-//! * A block does not know how many of its slots hold a message: whoever frees it has emptied it.
+//! * A shared block is accessed only through raw pointers. It is a `Box` while exactly one thread
+//!   owns it: before it is installed, and after its last slot has been read.
+//! * Slots are reused. Each time, the sender that reserved the slot writes it and then marks it
+//!   with the message's number, using release ordering. The consumer waits for that number and
+//!   reads the slot. Numbers only increase, so an old mark is never mistaken for a new one and does
+//!   not need to be cleared.
+//! * Storing the mark is a sender's last access to a block, even if it also links the next block.
+//!   The consumer may therefore free the block once it has seen the marks of all reserved slots and
+//!   has read those slots.
+//! * A block does not track which slots hold a message. It must be emptied before it is freed.
 
 use std::mem::MaybeUninit;
 use std::ptr::{self, NonNull};
@@ -18,8 +20,8 @@ use super::super::prefetch::prefetch;
 use super::super::sync::UnsafeCell;
 use super::super::sync::atomic::{AtomicPtr, AtomicU64, Ordering};
 
-/// Slots of a block: with the link, messages of 8 bytes fill 504 bytes. The model checkers get small blocks, so that short
-/// schedules cross from one to the next.
+/// The number of slots in a block. With 8-byte messages, the slots and the link take 504 bytes. The
+/// model checkers use small blocks, so that short schedules cross block boundaries.
 pub(super) const SLOTS: usize = if cfg!(any(treewarden_loom, treewarden_shuttle)) {
     3
 } else {
@@ -34,12 +36,13 @@ pub(super) struct Block<T> {
 
 struct Slot<T> {
     value: UnsafeCell<MaybeUninit<T>>,
-    /// One more than the number of the message that was written last; 0: none was.
+    /// The number of the most recently written message plus one, or 0 if the slot was never
+    /// written.
     mark: AtomicU64,
 }
 
 impl<T> Block<T> {
-    /// A block without messages.
+    /// Allocates an empty block.
     pub(super) fn boxed() -> Box<Self> {
         let mut block = Box::<Self>::new_uninit();
         let fields = block.as_mut_ptr();
@@ -56,24 +59,25 @@ impl<T> Block<T> {
         }
     }
 
-    /// Puts a block that nobody uses on top of another one, or of none.
+    /// Links this unused block on top of `below`, which may be null, in the stack of spares.
     pub(super) fn put_on(&mut self, below: *mut Self) {
         self.next.store(below, Ordering::Relaxed);
     }
 
-    /// What it was put on.
+    /// Returns the next block in the stack of spares.
     pub(super) fn below(&self) -> *mut Self {
         self.next.load(Ordering::Relaxed)
     }
 
-    /// Has the processor fetch a slot. The block need not be there any more.
+    /// Prefetches a slot. The block may already have been freed.
     #[inline(always)]
     pub(super) fn prefetch(block: *const Self, index: usize) {
         let slots = block.wrapping_byte_add(std::mem::offset_of!(Self, slots));
         prefetch(slots.cast::<Slot<T>>().wrapping_add(index));
     }
 
-    /// Moves the message with this number into a slot and lets the consumer see it. The block may be gone when this returns.
+    /// Writes the message with this number into a slot and publishes it to the consumer. The block
+    /// may have been freed by the time this returns.
     ///
     /// # Safety
     ///
@@ -109,11 +113,12 @@ impl<T> Block<T> {
         }
     }
 
-    /// Where the message of a slot lies.
+    /// Returns a pointer to the message in a slot.
     ///
     /// # Safety
     ///
-    /// As [`is_ready`](Block::is_ready), which returned `true` for this slot; the message has not been read before.
+    /// The requirements of [`is_ready`](Block::is_ready) apply, and it has returned `true` for this
+    /// slot. The message has not been read before.
     #[inline(always)]
     pub(super) unsafe fn at(block: NonNull<Self>, index: usize) -> NonNull<T> {
         // SAFETY: The acquire load in `is_ready` has made the initialized value visible. No sender
@@ -138,7 +143,7 @@ impl<T> Block<T> {
         unsafe { block.as_ref().next.store(next.as_ptr(), Ordering::Relaxed) }
     }
 
-    /// The block that follows.
+    /// Returns the next block.
     ///
     /// # Safety
     ///

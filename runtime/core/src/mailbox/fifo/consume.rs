@@ -1,4 +1,5 @@
-//! Receiving, publishing and giving memory back. Once for each queue at a time: [`Claim`](super::Claim) sees to it.
+//! The consumer side of the FIFO: receiving, publishing free capacity and freeing memory.
+//! [`Claim`](super::Claim) ensures that a queue has only one consumer at a time.
 
 use std::ptr::{self, NonNull};
 
@@ -21,7 +22,8 @@ pub(in crate::mailbox) struct FifoConsumer<'a, T> {
 }
 
 impl<T> FifoConsumer<'_, T> {
-    /// The head and its block, whose slot is ready. `None`: the queue is empty.
+    /// Returns the head position and its block once that slot is ready, or `None` if the queue is
+    /// empty.
     #[inline(always)]
     fn ready(&self) -> Option<(u64, NonNull<Block<T>>)> {
         let head = self.fifo.head.load(Relaxed);
@@ -33,17 +35,18 @@ impl<T> FifoConsumer<'_, T> {
         {
             return Some((head, block));
         }
-        // An actor that gets one message at a time comes here after each.
+        // An actor that receives one message at a time reaches this check after each message.
         if position(self.fifo.tail.load(SeqCst)) == head {
             return None;
         }
         self.await_ready()
     }
 
-    /// Lets `look` see the oldest message, which stays where it is; if `look` panics it is dropped. `None`: the queue is empty.
+    /// Calls `look` on the oldest message without removing it. If `look` panics, the message is
+    /// dropped. Returns `None` if the queue is empty.
     #[inline(always)]
     pub(in crate::mailbox) fn look<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
-        /// Takes the message out: whoever could not bear the sight of it is not to see it again.
+        /// Drops the message during a panic, so that it cannot cause the same panic again.
         struct Unwinding<'c, 'a, T>(&'c mut FifoConsumer<'a, T>);
 
         impl<T> Drop for Unwinding<'_, '_, T> {
@@ -61,7 +64,7 @@ impl<T> FifoConsumer<'_, T> {
         Some(looked)
     }
 
-    /// Lets `look` see the message behind the oldest, if it is there and in the same block.
+    /// Calls `look` on the second-oldest message, if it is ready and in the same block.
     #[inline(always)]
     pub(in crate::mailbox) fn look_ahead(&self, look: impl FnOnce(&T)) {
         let next = self.fifo.head.load(Relaxed) + NEXT;
@@ -76,12 +79,13 @@ impl<T> FifoConsumer<'_, T> {
         }
     }
 
-    /// Where the oldest message lies, which is the caller's now, and stays there until the next look. `None`: the queue is
-    /// empty.
+    /// Advances the head and returns a pointer to the oldest message, or `None` if the queue is
+    /// empty. The caller owns the message. The pointer is valid until the consumer's next
+    /// operation.
     #[inline(always)]
     pub(in crate::mailbox) fn pass(&mut self) -> Option<NonNull<T>> {
         let (head, block) = self.ready()?;
-        // After the last slot of a block this is INSTALLING; the block is left at the next look.
+        // After a block's last slot, the offset is INSTALLING. The next operation leaves the block.
         self.fifo.head.store(head + NEXT, Relaxed);
         if self.fifo.publish_each {
             self.publish_in_passing(head + NEXT);
@@ -90,14 +94,15 @@ impl<T> FifoConsumer<'_, T> {
         Some(unsafe { Block::at(block, offset(head)) })
     }
 
-    /// The oldest message. `None`: the queue is empty.
+    /// Removes the oldest message. Returns `None` if the queue is empty.
     pub(in crate::mailbox) fn pop(&mut self) -> Option<T> {
         // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
         // once before its slot can be reused.
         self.pass().map(|at| unsafe { at.read() })
     }
 
-    /// The head is at the end of its block, or its slot is not ready. If it is reserved, waits for its sender.
+    /// The slow path for a head that is at the end of its block or at a slot that is not ready. If
+    /// the slot is reserved, waits for its sender to write it.
     #[cold]
     #[inline(never)]
     fn await_ready(&self) -> Option<(u64, NonNull<Block<T>>)> {
@@ -119,7 +124,8 @@ impl<T> FifoConsumer<'_, T> {
         }
     }
 
-    /// The head, at a slot: leaves the block whose last slot has been read.
+    /// Returns the head, after moving it to the next block if the current block has been fully
+    /// read.
     #[inline]
     fn leave_if_spent(&self) -> u64 {
         let head = self.fifo.head.load(Relaxed);
@@ -148,8 +154,9 @@ impl<T> FifoConsumer<'_, T> {
         head
     }
 
-    /// Shows senders the room there is, and serves those in line if half of it is free. Misses one that joins meanwhile,
-    /// who is seen the next time: there is one, because the consumer does not pause here.
+    /// Publishes the free capacity, and serves waiting senders if at least half of it is free. This
+    /// can miss a sender that starts waiting concurrently. The consumer does not pause here, so it
+    /// publishes again later and sees that sender then.
     fn publish_in_passing(&self, head: u64) {
         let fifo = self.fifo;
         fifo.published.store(number(head), Release);
@@ -161,7 +168,7 @@ impl<T> FifoConsumer<'_, T> {
         }
     }
 
-    /// Shows senders all the room there is, and serves those in line. The consumer pauses.
+    /// Publishes all free capacity and serves waiting senders. Called before the consumer pauses.
     pub(in crate::mailbox) fn publish(&mut self) {
         let fifo = self.fifo;
         fifo.published
@@ -173,7 +180,8 @@ impl<T> FifoConsumer<'_, T> {
         self.wake_served();
     }
 
-    /// Moves messages from the line into the queue, as far as there is room, and wakes the first of their senders.
+    /// Moves as many messages as fit from the wait list into the queue, and wakes the first of
+    /// their senders.
     #[cold]
     fn serve(&self) {
         let fifo = self.fifo;
@@ -201,7 +209,7 @@ impl<T> FifoConsumer<'_, T> {
         wake_all(first);
     }
 
-    /// Wakes all who were served and have not been woken by one another.
+    /// Wakes all served senders that another sender has not woken yet.
     #[inline]
     fn wake_served(&self) {
         if self.fifo.owes_wakes.load(Relaxed) {
@@ -216,10 +224,12 @@ impl<T> FifoConsumer<'_, T> {
         wake_all(served);
     }
 
-    /// `true`: the queue is empty and the next message wakes the consumer.
+    /// Tries to park. Returns `true` if the queue is empty and the next message will wake the
+    /// consumer.
     ///
-    /// Keeps its block: an actor that handles one message for each poll must not allocate for each. The next message goes into the
-    /// first slot again, which is still in the caches. Among thousands of actors that walked through their blocks, it would not be.
+    /// The block is kept, so an actor that handles one message per poll does not allocate for each.
+    /// The next message reuses the first slot, which is still cached. With thousands of actors that
+    /// each advanced through their blocks, the next slot would not be cached.
     #[inline(always)]
     pub(in crate::mailbox) fn park(&mut self) -> bool {
         let fifo = self.fifo;
@@ -246,7 +256,7 @@ impl<T> FifoConsumer<'_, T> {
         false
     }
 
-    /// If the queue is empty, gives its memory back.
+    /// Frees the queue's memory if it is empty.
     pub(in crate::mailbox) fn trim(&mut self) {
         let fifo = self.fifo;
         let head = self.leave_if_spent();
@@ -255,7 +265,7 @@ impl<T> FifoConsumer<'_, T> {
         if position(tail) != head || tail & (WAITERS | NOBLOCK) != 0 {
             return;
         }
-        // From here on senders wait until the tail moves on.
+        // After this exchange, senders wait until the tail leaves INSTALLING.
         if fifo
             .tail
             .compare_exchange(tail, tail_at_installing(tail), SeqCst, Relaxed)
@@ -267,10 +277,12 @@ impl<T> FifoConsumer<'_, T> {
         fifo.tail_block.store(ptr::null_mut(), Relaxed);
         fifo.head_block.store(ptr::null_mut(), Relaxed);
         fifo.head.store(at_first_slot(head), Relaxed);
-        // A subtraction and not a store: flags may have changed. NOBLOCK is not set, so adding sets it.
+        // Subtract instead of storing, because flags may have changed. NOBLOCK is clear, so adding
+        // it sets it.
         fifo.tail.fetch_sub(TO_FIRST_SLOT - NOBLOCK, SeqCst);
-        // SAFETY: every slot below the tail that we stopped was written and read, and none above was or will be reserved.
-        // The head and the tail were at the same position, so `head_block` was the installed block, which came from a box.
+        // SAFETY: Every slot below the stopped tail has been written and read, and no slot above it
+        // was or will be reserved. The head and the tail were at the same position, so `head_block`
+        // was the installed block, which came from a box.
         drop(unsafe { Box::from_raw(block) });
         lock(&fifo.line).trim();
     }

@@ -1,76 +1,96 @@
 //! The block-linked FIFO: one compare-and-swap for each send, none for each receive, no lock on either path.
 //!
-//! A send reserves a slot by moving the tail, writes the message and marks the slot with its number. The consumer walks through the
-//! slots, block by block, and begins its block anew whenever it goes to sleep. Memory comes in blocks: the first is installed by the first
-//! send, a spent one is kept as a spare for the next. Only senders that find no room touch a lock (see `wait`).
+//! A sender reserves a slot by advancing the tail, writes the message and marks the slot with the
+//! message's number. The consumer reads the slots block by block, and rewinds to the start of its
+//! block whenever it parks. Memory is allocated in blocks. The first send installs the first block,
+//! and a fully read block is kept as a spare. Only senders that find the queue full take a lock
+//! (see `wait`).
 //!
-//! # Who may touch what
+//! # Field access
 //!
-//! | field | written by | rules |
-//! |---|---|---|
-//! | `tail` | senders, consumer, closers | position and flags, see `position`; every change is a read-modify-write |
-//! | `tail_block` | whoever moves the tail from or to [`INSTALLING`](position::INSTALLING), and senders under NOBLOCK from null | the block in which the tail stands |
-//! | `published` | the consumer | number of messages taken out, as far as senders know |
-//! | `head` | the consumer | position of the next message to take; [`INSTALLING`](position::INSTALLING) from the last slot of a block to the next look |
-//! | `head_block` | the consumer; when null, the sender of slot 0 | the block in which the head stands |
-//! | `spares` | anybody | blocks to be used again, see `spares` |
-//! | `owes_wakes` | the consumer | whether `line` may hold wakers of senders that were served |
-//! | `line` | holders of its lock | WAITERS is set and cleared only under this lock |
+//! * `tail` holds a position and flags (see `position`). Senders, the consumer and `close` change
+//!   it, always with a read-modify-write operation.
+//! * `tail_block` is the block that contains the tail. It is written by the thread that moves the
+//!   tail from or to [`INSTALLING`](position::INSTALLING). Under NOBLOCK, senders also set it if it
+//!   is null.
+//! * `published` is the number of dequeued messages that senders know of. The consumer writes it.
+//! * `head` is the position of the next message to dequeue. The consumer writes it. After the last
+//!   slot of a block, it is at [`INSTALLING`](position::INSTALLING) until the next operation.
+//! * `head_block` is the block that contains the head. The consumer writes it. If it is null, the
+//!   sender of slot 0 sets it.
+//! * `spares` holds blocks for reuse (see `spares`). Any thread may change it.
+//! * `owes_wakes` is set if `line` may hold wakers of served senders. The consumer writes it.
+//! * `line` is the wait list. WAITERS is set and cleared only under its lock.
 //!
 //! # Why it is sound
 //!
-//! **A slot has one writer.** Positions are handed out by compare-and-swap on `tail`. A sender reads `tail`, then
-//! `tail_block`, then swaps `tail`. The word never comes back to what it was before a change of `tail_block` (to the next block, to null),
-//! because the number grows with each message, and NOBLOCK stays until there is another one. So if the swap succeeds, the block that was
-//! read is the right one. Before that the block is not touched: it may be gone. Afterwards it stays until the reserved slot has been read.
+//! **A slot has one writer.** Positions are assigned by compare-and-swap on `tail`. A sender reads
+//! `tail`, then `tail_block`, and then swaps `tail`. After `tail_block` changes (to the next block
+//! or to null), `tail` never returns to an earlier value: the number increases with each message,
+//! and NOBLOCK stays set until the next message. If the swap succeeds, the sender has therefore
+//! read the right block. It does not access the block before the swap, because the block may have
+//! been freed. After the swap, the block lives until the reserved slot has been read.
 //!
-//! **A slot is written again only after it was read.** A consumer that finds its queue empty moves the tail back to the first slot in the same
-//! swap that says that it sleeps. All reservations before it have been read then, and all later ones see what it did before. Marks are
-//! numbers that only grow, so the old ones in the block are not taken for new ones.
+//! **A slot is rewritten only after it has been read.** A consumer that finds the queue empty
+//! rewinds the tail to the first slot, in the same swap that sets PARKED. All earlier reservations
+//! have been read by then, and all later ones happen after those reads. Marks only increase, so old
+//! marks in the block are not mistaken for new ones.
 //!
-//! **The last slot.** The sender that reserves it leaves the tail at INSTALLING, at which other senders wait. It links the
-//! block it has allocated *before*, sets `tail_block`, and moves the tail on; there is no allocation and no foreign code in
-//! between. Then it marks its slot ready. A consumer that sees the last slot ready therefore sees the link, and a tail that
-//! has moved on.
+//! **The last slot.** The sender that reserves it leaves the tail at INSTALLING, which makes other
+//! senders wait. The sender links a block that it allocated *beforehand*, sets `tail_block` and
+//! advances the tail. No allocation or foreign code runs between these steps. It then marks its
+//! slot ready. A consumer that sees the last slot ready therefore also sees the link and the
+//! advanced tail.
 //!
-//! **A block is freed by the consumer alone**, after it has read all slots that were ever reserved: either all of them, or
-//! (in [`trim`](FifoConsumer::trim)) all up to a tail that it has moved to INSTALLING at that instant. The head passes a message
-//! before it is read, from where it lies; so a block is left not with its last message, but when the consumer looks for
-//! another one, sleeps or trims.
+//! **Only the consumer frees a block**, after it has read every reserved slot. These are either all
+//! slots of the block or, in [`trim`](FifoConsumer::trim), all slots below a tail that it has just
+//! moved to INSTALLING. The head advances past a message before the message is read in place. The
+//! consumer therefore does not leave a block with its last message, but when it next checks for a
+//! message, parks or trims.
 //!
-//! **NOBLOCK.** Senders install a block in `tail_block` if it is null, then reserve slot 0 by a swap that clears the flag. The
-//! one that succeeds sets `head_block`, which is null then: the consumer nulls it before it lets the tail go on.
+//! **NOBLOCK.** A sender installs a block in `tail_block` if that is null, and then reserves slot 0
+//! with a swap that clears the flag. The sender that succeeds sets `head_block`, which is null at
+//! that point, because the consumer clears it before it releases the tail.
 //!
-//! **Capacity** counts from the tail's number to `published`. Admission is checked before the swap, and `published` only grows, so the
-//! bound holds when the swap succeeds. The consumer publishes for each message if the capacity is small, else at the end of
-//! each block, and when it parks or pauses. Slots that are passed over, by whoever parks or trims, have no numbers and count for nothing.
+//! **Capacity** limits the difference between the tail's number and `published`. A sender checks it
+//! before the swap. `published` only increases, so the bound still holds when the swap succeeds.
+//! The consumer publishes after each message if the capacity is small, and otherwise at the end of
+//! each block. It also publishes when it parks or pauses. Slots that parking or trimming skips have
+//! no numbers and do not count.
 //!
-//! **No lost wake-up.** PARKED lies in the word that senders swap: the consumer sets it only while the tail is where its head is, and the
-//! sender that reserves the next slot takes it away, writes its message, and wakes the consumer. A consumer that was woken by somebody else
-//! leaves the flag; then one sender wakes it in vain. Whom to wake is the business of the `signal`.
+//! **No lost wake-up.** PARKED is part of the word that senders swap. The consumer sets it only
+//! while the tail equals the head. The sender that reserves the next slot clears the flag, writes
+//! its message and wakes the consumer. A consumer that is woken for another reason leaves the flag
+//! set. The next sender then causes one spurious wake-up. `signal` stores the waker.
 //!
-//! **No lost waiter.** A sender joins the line by setting WAITERS and then reading `published`; it stays only if that says full.
-//! Before it pauses the consumer writes `published`, then reads WAITERS in `tail`. All are sequentially consistent, so either
-//! the consumer sees WAITERS and takes the line's lock, or the sender sees all the room there is. If the sender still finds
-//! the queue full, then messages were pushed after the consumer's look, and those pushes wake it. While the line is not
-//! empty only the holder of its lock (who serves it in order) and pushes into reserved slots move the tail.
+//! **No lost waiter.** A sender joins the wait list by setting WAITERS and then reading
+//! `published`. It stays only if the queue is still full. Before the consumer pauses, it writes
+//! `published` and then reads WAITERS in `tail`. All four operations are sequentially consistent,
+//! so either the consumer sees WAITERS and locks the wait list, or the sender sees all free
+//! capacity. If the sender still finds the queue full, messages were pushed after the consumer's
+//! check, and those pushes wake the consumer. While senders wait, the tail is advanced only by the
+//! holder of the list's lock, which serves them in order, and by pushes into reserved slots.
 //!
-//! **Those who were served come back one after the other.** The consumer wakes only the first; each that hears that its message is
-//! queued, or gives up, wakes the next. On the same worker that is quiet and quick, while all at once would call another worker, and
-//! have both compete for the tail. At any time one more has been woken than has come back, until all are: so the row ends early only
-//! if somebody is woken and does not come. For these the consumer wakes all that are left whenever it
-//! pauses, or serves again. A fast consumer does one or the other soon; a slow one pauses after each message.
+//! **Served senders wake each other in a chain.** The consumer wakes only the first. Each sender
+//! that sees its message queued, or that cancels, wakes the next. This is cheap on one worker
+//! thread. Waking all at once would start another worker, and both would contend for the tail.
+//! Until all are woken, one more sender has been woken than has resumed, so the chain breaks only
+//! if a woken sender is never polled. To cover that case, the consumer wakes all remaining senders
+//! whenever it pauses or serves again. A fast consumer soon does one or the other, and a slow one
+//! pauses after each message.
 //!
-//! **Closing** sets CLOSED in the same word that sends swap, so no send succeeds afterwards, and nobody begins a line. If there is one
-//! already, it happens under its lock, and all who wait get their messages back.
+//! **Closing** sets CLOSED in the word that senders swap, so no later send succeeds and no sender
+//! starts waiting. If senders are already waiting, the flag is set under the wait list's lock, and
+//! all of them get their messages back.
 //!
-//! **Waiting.** A sender waits for one that installs a block, and the consumer for one that is between reserving and ready:
-//! both a few instructions, for which they spin and then yield the thread. In exchange `pop` returns `None` only if the queue
-//! is empty, so whoever drains a closed queue has drained it.
+//! **Spinning.** A sender waits for another sender that is installing a block. The consumer waits
+//! for a sender that has reserved a slot but not yet marked it. Both waits last a few instructions,
+//! so the thread spins and then yields. In exchange, `pop` returns `None` only if the queue is
+//! empty, so draining a closed queue is guaranteed to remove every message.
 //!
-//! **A block is begun anew whenever its actor sleeps**, because whoever tells each of ten thousand actors something would otherwise write
-//! into ten thousand slots that nobody has touched for long, and the actors would read them from far away: a quarter of the time went
-//! there.
+//! **Parking rewinds the block** to avoid cache misses. Otherwise, sending one message to each of
+//! ten thousand actors would write to ten thousand cold slots, which the actors would then have to
+//! fetch. Those misses take a quarter of the time in such a workload.
 
 #![allow(unsafe_code)]
 
@@ -94,9 +114,10 @@ use spares::Spares;
 
 pub(super) use consume::FifoConsumer;
 
-/// What "as many as memory holds" is counted as, so that sums with it do not overflow.
+/// The capacity of an unbounded queue. It is small enough that sums with it do not overflow.
 const UNBOUNDED: u64 = u64::MAX / 2;
-/// Below this capacity each message taken out is published at once: a block of early refusals would be felt.
+/// Below this capacity, each dequeue is published immediately. Publishing once per block would
+/// noticeably refuse messages too early.
 const PUBLISH_EACH_BELOW: u64 = 64;
 
 /// Up to this capacity all blocks are kept until the queue is trimmed.
@@ -104,20 +125,21 @@ const KEEPS_ALL_UP_TO: u64 = 4096;
 
 /// See the [module](self).
 ///
-/// The fields of senders, those for the rare case and those of the consumer come in this order. The middle is longer than
-/// a cache line, so the two ends never share one, without the alignment that would make allocating an actor slower.
+/// The senders' fields come first, then the rarely used fields, then the consumer's. The middle
+/// group is longer than a cache line, so the other two never share one. This needs no extra
+/// alignment, which would make allocating an actor slower.
 #[repr(C)]
 pub(super) struct Fifo<T> {
-    // Senders, for each message.
+    // Used by senders for each message.
     tail: AtomicU64,
     tail_block: AtomicPtr<Block<T>>,
     published: AtomicU64,
     capacity: u64,
     signal: Signal,
-    // Now and then.
+    // Rarely used.
     line: Mutex<WaitList<T>>,
     spares: Spares<T>,
-    // The consumer, for each message.
+    // Used by the consumer for each message.
     head: AtomicU64,
     head_block: AtomicPtr<Block<T>>,
     publish_each: bool,
@@ -134,7 +156,7 @@ pub(super) enum Denied {
 }
 
 impl<T> Fifo<T> {
-    /// Whether a block is allocated, as the consumer last left it.
+    /// Returns whether a block is allocated, as of the consumer's last operation.
     #[inline]
     pub(super) fn holds_memory(&self) -> bool {
         !self.head_block.load(Relaxed).is_null()
@@ -160,7 +182,8 @@ impl<T> Fifo<T> {
         }
     }
 
-    /// Has the processor fetch the next message while its consumer gets ready: among thousands of actors it lies far away.
+    /// Prefetches the next message while the consumer prepares to run. With thousands of actors,
+    /// the message is unlikely to be cached.
     #[inline(always)]
     pub(super) fn prefetch_next(&self) {
         let (head, block) = (self.head.load(Relaxed), self.head_block.load(Relaxed));
@@ -175,8 +198,7 @@ impl<T> Fifo<T> {
         self.tail.load(SeqCst) & CLOSED != 0
     }
 
-    /// Messages that were sent and not taken out; while both go on, a number that was true a moment ago.
-    /// `usize::MAX` if unbounded.
+    /// Returns the capacity in messages, or `usize::MAX` if the queue is unbounded.
     pub(super) fn capacity(&self) -> usize {
         match self.capacity {
             UNBOUNDED => usize::MAX,
@@ -192,7 +214,8 @@ impl<T> Fifo<T> {
 
     // Blocks.
 
-    /// Puts the next block in. Only for the sender that reserved the last slot, before it writes it.
+    /// Installs the next block. Only the sender that reserved the last slot may call this, before
+    /// it writes that slot.
     #[cold]
     fn install(&self, full: NonNull<Block<T>>, fresh: Box<Block<T>>) {
         // SAFETY: `Box::into_raw` never returns null.
@@ -204,7 +227,7 @@ impl<T> Fifo<T> {
         self.tail.fetch_sub(TO_FIRST_SLOT, SeqCst);
     }
 
-    /// The block for slot 0 under NOBLOCK: that of whoever was first.
+    /// Returns the block for slot 0 under NOBLOCK. If senders race to install one, the first wins.
     #[cold]
     fn first_block(&self) -> *mut Block<T> {
         let installed = self.tail_block.load(Acquire);
@@ -234,12 +257,13 @@ impl<T> Fifo<T> {
         }
     }
 
-    /// Keeps a block for another use. A queue that may be long keeps only one, or its longest time would decide what it weighs.
+    /// Keeps a block for reuse. A queue with a large capacity keeps only one spare, so that it does
+    /// not retain its peak memory.
     fn keep(&self, block: Box<Block<T>>) {
         self.spares.put(block, self.capacity > KEEPS_ALL_UP_TO);
     }
 
-    // Life.
+    // Lifecycle.
 
     pub(super) fn close(&self) {
         let nobody_waits = |tail| (tail & WAITERS == 0).then_some(tail | CLOSED);
@@ -261,7 +285,7 @@ impl<T> Fifo<T> {
         self.tail.fetch_and(!CLOSED, SeqCst);
     }
 
-    /// Where the fields that senders use for each message end, and where the consumer's begin, in bytes.
+    /// Returns the byte offsets at which the senders' hot fields end and the consumer's begin.
     #[cfg(all(test, not(any(treewarden_loom, treewarden_shuttle))))]
     pub(super) fn hot_fields() -> (usize, usize) {
         (
@@ -281,11 +305,12 @@ impl<T> Fifo<T> {
 
 impl<T> Drop for Fifo<T> {
     fn drop(&mut self) {
-        // Most have given their memory back, or never had any.
+        // Most queues have already freed their memory, or never allocated any.
         if self.tail_block.load(Relaxed).is_null() && !self.holds_memory() {
             return self.spares.clear();
         }
-        // `consume` fails only if a consumer was forgotten. Then it can do nothing any more.
+        // The claim is still taken only if a consumer was leaked, and that consumer can no longer
+        // run.
         self.claim = Claim::new();
         if let Some(mut consumer) = self.consume() {
             while consumer.pop().is_some() {}

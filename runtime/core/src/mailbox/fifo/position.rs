@@ -1,32 +1,34 @@
-//! The words of the FIFO.
+//! The bit layout of the FIFO's head and tail words.
 //!
-//! A *position* has two parts: its *number*, which is how many messages were sent before it, and its *offset*, which is a slot of its
-//! block, or [`INSTALLING`]. Both grow by one with each message; the offset goes back to 0 where a block begins, and wherever the
-//! consumer says so. The tail word is the position of the next send above four flags. That leaves 55 bits for the number: 36 years at 30
-//! million messages a second, so nothing here wraps.
+//! A *position* has two parts. Its *number* is the count of messages sent before it. Its *offset*
+//! is a slot index in its block, or [`INSTALLING`]. Both increase by one with each message. The
+//! offset returns to 0 at the start of a block, and when the consumer rewinds it. The tail word
+//! holds the position of the next send above four flag bits. That leaves 55 bits for the number,
+//! which lasts 36 years at 30 million messages per second, so wrapping is not handled.
 
 use super::block::SLOTS;
 
-/// Nothing more is taken.
+/// The queue accepts no more messages.
 pub(super) const CLOSED: u64 = 1;
-/// Senders wait in line, others must not overtake.
+/// Senders are waiting for capacity, and other senders must not overtake them.
 pub(super) const WAITERS: u64 = 1 << 1;
 /// No block is installed; the offset is 0.
 pub(super) const NOBLOCK: u64 = 1 << 2;
-/// The consumer sleeps. Whoever reserves the next slot takes the flag away, and wakes it.
+/// The consumer is parked. The sender that reserves the next slot clears the flag and wakes it.
 pub(super) const PARKED: u64 = 1 << 3;
 
 const FLAGS: u32 = 4;
 const PLACES: u64 = SLOTS as u64 + 1;
 const _: () = assert!(PLACES.is_power_of_two(), "the offset is a mask");
 
-/// One message, as it is added to a position.
+/// The increment of a position for one message.
 pub(super) const NEXT: u64 = PLACES + 1;
-/// One message, as it is added to the tail word.
+/// The increment of the tail word for one message.
 pub(super) const ONE: u64 = NEXT << FLAGS;
-/// The offset at which no slot is. The tail stands there while its block changes, and the head until the consumer leaves its block.
+/// The offset past the last slot. The tail has it while its block is being replaced, and the head
+/// has it until the consumer leaves its block.
 pub(super) const INSTALLING: usize = SLOTS;
-/// From [`INSTALLING`] to the first slot, as it is subtracted from the tail word.
+/// Subtracting this from the tail word moves it from [`INSTALLING`] to the first slot.
 pub(super) const TO_FIRST_SLOT: u64 = (INSTALLING as u64) << FLAGS;
 
 /// The position in a tail word.

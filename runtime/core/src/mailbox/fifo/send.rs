@@ -1,4 +1,4 @@
-//! Sending: reserving slots, writing them, and waiting in line.
+//! The sender side of the FIFO: reserving slots, writing them and waiting for capacity.
 
 use std::collections::VecDeque;
 use std::ptr::NonNull;
@@ -14,14 +14,14 @@ use super::position::{
 };
 use super::{Denied, Fifo};
 
-/// How a send gets in.
+/// The conditions under which a send is admitted.
 #[derive(Clone, Copy)]
 pub(super) enum Entry {
-    /// If there is room and nobody waits.
+    /// Requires free capacity and no waiting senders.
     Ordinary,
-    /// If there is room; only under the line's lock.
+    /// Requires free capacity. The caller holds the wait list's lock.
     FromLine,
-    /// Into a slot reserved elsewhere.
+    /// Ignores the capacity, because the slot was reserved elsewhere.
     Reserved,
 }
 
@@ -30,9 +30,9 @@ pub(super) struct Reserved<T> {
     block: NonNull<Block<T>>,
     first: usize,
     count: usize,
-    /// Of the first message.
+    /// The number of the first message.
     number: u64,
-    /// The consumer sleeps, and the holder is to wake it when all is written.
+    /// Whether the consumer is parked. If so, the holder must wake it after writing all slots.
     pub(super) wakes: bool,
 }
 
@@ -89,7 +89,8 @@ impl<T> Fifo<T> {
         Ok(())
     }
 
-    /// One reservation for each block that the messages reach. Returns how many were pushed, and why no more.
+    /// Pushes messages with one reservation per block. Returns how many were pushed, and the reason
+    /// if some were not.
     pub(in crate::mailbox) fn push_all<U: Into<T>>(
         &self,
         values: &mut VecDeque<U>,
@@ -121,13 +122,13 @@ impl<T> Fifo<T> {
         (pushed, denied)
     }
 
-    /// Enters the line, unless there is room by now.
+    /// Joins the wait list, or queues the message if capacity has become free.
     pub(in crate::mailbox) fn join_wait(&self, value: T, waker: &Waker) -> Result<Joined, T> {
         let wakes = {
             let mut line = lock(&self.line);
             self.tail.fetch_or(WAITERS, SeqCst);
             dekker();
-            // With others in line, the rule about them holds for us too.
+            // A new sender must not overtake senders that are already waiting.
             let pushed = match line.is_empty() {
                 true => self.push(value, Entry::FromLine),
                 false => Err((Denied::Full, value)),
@@ -185,7 +186,7 @@ impl<T> Fifo<T> {
         act(&mut *lock(&self.line))
     }
 
-    /// Returns whether the caller is to wake the consumer.
+    /// Pushes one message. Returns whether the caller must wake the consumer.
     #[cold]
     fn push(&self, value: T, entry: Entry) -> Result<bool, (Denied, T)> {
         match self.reserve(1, entry) {
@@ -198,8 +199,8 @@ impl<T> Fifo<T> {
         }
     }
 
-    /// The common case of [`reserve`](Self::reserve), at half its price: one slot, with room, not the last of its block, at
-    /// the first attempt. `None`: anything else.
+    /// The fast path of [`reserve`](Self::reserve), at half the cost. Makes one attempt to reserve
+    /// a single slot that is not the last of its block. Returns `None` in every other case.
     #[inline(always)]
     fn reserve_within_block(&self) -> Option<Reserved<T>> {
         let tail = self.tail.load(Acquire);
@@ -245,7 +246,8 @@ impl<T> Fifo<T> {
             let mut count = wanted.min(SLOTS - first);
             if !matches!(entry, Entry::Reserved) {
                 let limit = self.published.load(SeqCst) + self.capacity;
-                // If the tail is out of date this may be less than 0 or too much, and the swap will fail.
+                // With a stale tail, this difference may be negative or too large, but the swap
+                // then fails.
                 match limit.saturating_sub(number(position(tail))) {
                     0 => break Denied::Full,
                     room => count = count.min(usize::try_from(room).unwrap_or(usize::MAX)),
@@ -268,8 +270,8 @@ impl<T> Fifo<T> {
                 tail = now;
                 continue;
             }
-            // SAFETY: the swap succeeded, so the block that was read before is that of our position, see the module; it is
-            // not null, since only NOBLOCK allows that.
+            // SAFETY: The swap has succeeded, so `block` is the block of the reserved position (see
+            // the module documentation). It is not null, because only NOBLOCK allows that.
             let block = unsafe { NonNull::new_unchecked(block) };
             if tail & NOBLOCK != 0 {
                 self.head_block.store(block.as_ptr(), Release);

@@ -1,7 +1,8 @@
-//! Blocks that have been read to the end and are to be used again: a stack without a lock.
+//! A lock-free stack of fully read blocks that are kept for reuse.
 //!
-//! Anybody puts a block on top. Whoever wants one takes the whole stack and puts back what is below the first, so nobody looks at a
-//! block that another thread may have taken meanwhile.
+//! Any thread can push a block. To pop one, a thread takes the whole stack and puts back all but
+//! the top block. No thread therefore reads a block that another thread may have taken
+//! concurrently.
 
 use std::ptr;
 
@@ -10,7 +11,8 @@ use super::block::Block;
 
 /// See the [module](self).
 pub(super) struct Spares<T> {
-    /// Null, or a block that came from a box, linked to the one below it. The word owns them all.
+    /// Null, or a boxed block that is linked to the one below it. This pointer owns the whole
+    /// stack.
     top: AtomicPtr<Block<T>>,
 }
 
@@ -21,7 +23,7 @@ impl<T> Spares<T> {
         }
     }
 
-    /// The block that was put here last, as it was then.
+    /// Pops the most recently pushed block, without resetting its slots.
     pub(super) fn take(&self) -> Option<Box<Block<T>>> {
         let top = self.take_all();
         // SAFETY: `take_all` has given this thread the whole stack, whose pointers came from
@@ -31,7 +33,7 @@ impl<T> Spares<T> {
         Some(top)
     }
 
-    /// Puts a stack back that is ours, under whatever others have put here meanwhile.
+    /// Puts back a stack that this thread owns, below any blocks pushed in the meantime.
     fn put_back(&self, mut stack: *mut Block<T>) {
         while !stack.is_null()
             && self
@@ -53,7 +55,7 @@ impl<T> Spares<T> {
         }
     }
 
-    /// Puts a block on top; or frees it, if there are others and it is to be `alone`.
+    /// Pushes a block. If `alone` is set and the stack is not empty, frees the block instead.
     pub(super) fn put(&self, mut block: Box<Block<T>>, alone: bool) {
         let mut top = self.top.load(Relaxed);
         while top.is_null() || !alone {
@@ -69,7 +71,7 @@ impl<T> Spares<T> {
         }
     }
 
-    /// Frees all.
+    /// Frees all blocks.
     pub(super) fn clear(&self) {
         // SAFETY: `take_all` has given this thread exclusive ownership of the stack.
         unsafe { free(self.take_all()) };
@@ -102,7 +104,7 @@ mod loom_tests {
     use super::*;
 
     #[test]
-    fn loom_no_spare_is_lost_when_one_comes_while_another_is_taken() {
+    fn loom_concurrent_put_and_take_lose_no_spare() {
         loom::model(|| {
             let spares = Arc::new(Spares::<u8>::new());
             for _ in 0..3 {

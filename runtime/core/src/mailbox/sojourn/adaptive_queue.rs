@@ -1,11 +1,13 @@
-//! The discipline *adaptive*: a queue for each class, the critical one first; see [`Shedding::adaptive`].
+//! The *adaptive* discipline: one queue for each class, with the most critical served first. See
+//! [`Shedding::adaptive`].
 //!
 //! # Rules
 //!
-//! * Within a class the oldest message is at the front. Serving takes from the front, or from the back where the queue
-//!   stands; shedding and making room take from the front.
-//! * Every queue is looked at whenever a message is taken out, also those that are not reached: a queue that starves is
-//!   one that stands.
+//! * Within a class, the oldest message is at the front. Messages are served from the front, or
+//!   from the back if the queue is standing (congested). Shedding and displacement remove from the
+//!   front.
+//! * Every dequeue checks all classes, including those that are not served. A starved queue
+//!   therefore counts as standing.
 //! * Messages in reserved slots have a queue of their own, which is served first and never shed.
 
 use std::collections::VecDeque;
@@ -21,7 +23,7 @@ pub(in crate::mailbox) struct AdaptiveQueue<T> {
     reserved: VecDeque<T>,
     /// The least critical first, as [`Criticality`] is ordered.
     classes: [Class<T>; 3],
-    /// The longest wait in a queue that stands.
+    /// The maximum waiting time in a standing queue.
     patience: Duration,
 }
 
@@ -50,15 +52,17 @@ impl<T> AdaptiveQueue<T> {
         self.reserved.len() + ordinary
     }
 
-    /// Whether a newcomer of this class has no prospect: a more critical queue stands, so this one is not reached. One that has been
-    /// emptied since the last look, which may be long ago, stands no more.
+    /// Returns whether a more critical queue is standing, so that a new message of this class would
+    /// not be served. A queue that has been emptied since the last check, which may be long ago,
+    /// does not count as standing.
     pub(in crate::mailbox) fn is_hopeless(&self, criticality: Criticality) -> bool {
         self.classes[criticality as usize + 1..]
             .iter()
             .any(|class| !class.waiting.is_empty() && class.standing.stands())
     }
 
-    /// How many messages, of what weight, would go to make room for a newcomer of this class.
+    /// Returns the number and total weight of the messages that a new message of this class may
+    /// displace.
     pub(in crate::mailbox) fn yielding_to(&self, criticality: Criticality) -> (usize, usize) {
         self.yielding_classes(criticality)
             .map(|index| &self.classes[index])
@@ -70,13 +74,14 @@ impl<T> AdaptiveQueue<T> {
             })
     }
 
-    /// Those below, and its own if that stands: there the newest is served first.
+    /// Returns the less critical classes, and this class if it is standing, because a standing
+    /// queue serves its newest message first.
     fn yielding_classes(&self, criticality: Criticality) -> std::ops::Range<usize> {
         let own = criticality as usize;
         0..own + usize::from(self.classes[own].standing.stands())
     }
 
-    /// Takes a message out that goes for a newcomer of this class.
+    /// Removes one message to make room for a new message of this class.
     pub(in crate::mailbox) fn displace_for(
         &mut self,
         criticality: Criticality,

@@ -1,12 +1,17 @@
-//! CoDel's control law as a machine: how long a message has waited in, what to do with it out.
+//! CoDel's control law as a sans-I/O state machine. It decides from a message's waiting time
+//! whether to serve or shed it.
 //!
-//! RFC 8289, section 5 (Nichols and Jacobson). Names follow the RFC. Differences: one call judges one message, so what is
-//! one loop there is one call for each message here; "less than a packet is queued" becomes "this is the last one"; and a
-//! message that ends the dropping state ends it at once also directly after the first drop.
+//! It follows RFC 8289, section 5 (Nichols and Jacobson), including the names, with these
+//! differences:
+//!
+//! * Each call judges one message, so the RFC's loop becomes one call per message.
+//! * "Less than a packet is queued" becomes "this is the last message".
+//! * A message that ends the dropping state does so immediately, even directly after the first
+//!   drop.
 
 use std::time::{Duration, Instant};
 
-/// What is to become of a message that is taken out.
+/// The decision for a dequeued message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Serve,
@@ -18,18 +23,19 @@ pub(super) enum Action {
 pub(super) struct Codel {
     target: Duration,
     interval: Duration,
-    /// When the wait will have been above the target for an interval; `None`: it is below.
+    /// When the waiting time will have exceeded the target for a whole interval. `None` while it is
+    /// below the target.
     first_above: Option<Instant>,
     dropping: bool,
     /// When the next one is shed, while dropping.
     drop_next: Option<Instant>,
     /// How many were shed since dropping began.
     count: u32,
-    /// `count` when dropping began last.
+    /// The value of `count` when the dropping state was last entered.
     last_count: u32,
 }
 
-/// Dropping that begins again within so many intervals goes on where it had ended.
+/// If dropping restarts within this many intervals, it resumes at its previous rate.
 const REMEMBERED_INTERVALS: u32 = 16;
 
 impl Codel {
@@ -69,7 +75,7 @@ impl Codel {
         }
     }
 
-    /// Whether each message has waited too long for an interval.
+    /// Returns whether every message has exceeded the target for a whole interval.
     fn is_above(&mut self, now: Instant, sojourn: Duration, is_last: bool) -> bool {
         if sojourn < self.target || is_last {
             self.first_above = None;
@@ -101,7 +107,8 @@ mod tests {
     const TARGET: Duration = Duration::from_millis(5);
     const INTERVAL: Duration = Duration::from_millis(100);
 
-    /// When messages of this wait are shed, looked at each millisecond, in milliseconds from the beginning.
+    /// Judges one message with this waiting time per millisecond. Returns the times at which
+    /// messages are shed, in milliseconds since `begin`.
     fn shed_at(
         codel: &mut Codel,
         begin: Instant,
@@ -117,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_shed_before_the_wait_was_above_the_target_for_an_interval() {
+    fn sheds_only_after_target_is_exceeded_for_an_interval() {
         let begin = Instant::now();
         let mut codel = Codel::new(TARGET, INTERVAL);
         assert_eq!(shed_at(&mut codel, begin, 0..100, 2 * TARGET), []);
@@ -140,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_below_the_target_ends_it_and_a_soon_return_goes_on_at_the_rate_that_was_found() {
+    fn dropping_resumes_at_previous_rate_after_short_recovery() {
         let begin = Instant::now();
         let mut codel = Codel::new(TARGET, INTERVAL);
         let before = shed_at(&mut codel, begin, 0..2000, 2 * TARGET).len() as u32;
@@ -157,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_return_begins_anew() {
+    fn drop_rate_is_reset_after_long_recovery() {
         let begin = Instant::now();
         let mut codel = Codel::new(TARGET, INTERVAL);
         shed_at(&mut codel, begin, 0..2000, 2 * TARGET);

@@ -1,4 +1,4 @@
-//! The discipline *codel*: first in, first out, under RFC 8289's law.
+//! The *codel* discipline: a FIFO queue that sheds by the control law of RFC 8289.
 
 use std::collections::VecDeque;
 use std::time::Instant;

@@ -1,4 +1,4 @@
-//! [`Shedding`]: which discipline, and its two times.
+//! [`Shedding`]: the choice of discipline, with its target and interval.
 
 use std::time::Duration;
 
@@ -43,13 +43,13 @@ impl Shedding {
     /// arrival. In a congested queue:
     ///
     /// - the newest message is served first (its sender still waits for it),
-    /// - what has waited longer than half the interval is shed (so its sender is notified before
-    ///   its deadline),
+    /// - messages that have waited longer than half the interval are shed (so their senders are
+    ///   notified before their deadlines),
     /// - messages of every *less* critical class are refused on arrival: they would not be reached.
     ///
-    /// A full mailbox sheds its oldest message of the least critical class below the newcomer's. If
-    /// there is none, a newcomer whose queue is congested replaces the oldest there, and any other
-    /// is refused.
+    /// A full mailbox sheds the oldest message of the least critical class below that of the new
+    /// message. If there is none and the new message's queue is congested, the new message replaces
+    /// the oldest one in that queue. Otherwise it is refused.
     ///
     /// A sender's messages of one class stay in order while that class is not congested. Monitor
     /// messages come before all others.
@@ -60,10 +60,11 @@ impl Shedding {
         Self::of(Discipline::Adaptive)
     }
 
-    /// CoDel as published: for senders that slow down when they are refused.
+    /// Creates the standard CoDel policy, for senders that slow down when they are refused.
     ///
-    /// First in, first out. Once each message has waited longer than the target for an interval, one is shed, and more
-    /// and more often while that lasts. It knows no classes. A full mailbox refuses what arrives.
+    /// Messages are served in arrival order. Once every message has exceeded the target for a whole
+    /// interval, one is shed, and the shedding rate increases while that lasts. Criticality is
+    /// ignored. A full mailbox refuses new messages.
     ///
     /// Source: RFC 8289, section 5, with the parts that concern packets left out.
     pub fn codel() -> Self {

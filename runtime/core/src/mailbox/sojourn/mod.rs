@@ -1,29 +1,35 @@
-//! Shedding by waiting time: what leaves the queue when more comes in than can be handled.
+//! Load shedding by waiting time, for mailboxes that receive more than their actor can handle.
 //!
-//! A queue that is full for a moment is a good queue; one that never empties only adds waiting to everything. What tells the
-//! two apart is not length but the time that messages spend in it, which is the discovery of CoDel. A queue of requests
-//! differs from CoDel's queue of packets in three ways: nobody slows down because a request was shed, a request has a
-//! deadline after which handling it is a waste, and some requests matter more than others. So there are two disciplines:
+//! A queue that is briefly full absorbs a burst, but one that never empties only adds latency.
+//! CoDel distinguishes the two by the time that messages spend in the queue, not by its length.
+//! Requests differ from CoDel's packets in three ways: senders do not slow down when a request is
+//! shed, a request is useless after its deadline, and some requests are more critical than others.
+//! There are therefore two disciplines:
 //!
 //! | file | subject |
 //! |---|---|
-//! | `config` | [`Shedding`], as the user says it |
-//! | `codel` | RFC 8289's control law; pure |
-//! | `codel_queue` | the discipline *codel*: first in, first out, under that law |
-//! | `standing` | whether a queue stands; pure |
-//! | `adaptive_queue` | the discipline *adaptive*: the critical first, newest first where a queue stands, what waited too long is shed |
+//! | `config` | [`Shedding`], the user's configuration |
+//! | `codel` | RFC 8289's control law; sans-I/O |
+//! | `codel_queue` | the *codel* discipline: FIFO with that control law |
+//! | `standing` | detection of a standing (congested) queue; sans-I/O |
+//! | `adaptive_queue` | the *adaptive* discipline: by criticality, LIFO and shedding if standing |
 //!
-//! Time comes in with each message and each look; nothing here reads a clock, takes a lock or runs foreign code. What is
-//! shed is handed out like a message, with the reason.
+//! The time is passed in with each push and pop. This module never reads a clock, takes a lock or
+//! runs foreign code. A shed message is returned like any other, together with the reason.
 //!
-//! Published CoDel drops one packet now and then, and TCP halves its rate. Independent callers do not slow down after one refusal, so at
-//! twice the load the queue stays full, and the worker serves requests that nobody waits for any more. That is why *adaptive* is the one to
-//! use for requests. What was tried for it and is worse:
+//! Standard CoDel drops an occasional packet, and TCP then halves its rate. Independent callers do
+//! not slow down after one refusal. At twice the sustainable load, the queue therefore stays full,
+//! and the worker serves requests whose callers have given up. Use *adaptive* for requests. These
+//! variations of it perform worse:
 //!
-//! - priorities only once a queue stands: the backlog of the first 100 ms would cost critical requests their deadline;
-//! - in a standing queue, shedding only after the whole interval: askers whose deadline is about the interval would get no certain answer before it;
-//! - shedding after the target alone: the state flaps, and p99 at ten times the load rises from 5 to 86 ms;
-//! - leaving the standing state by the waiting time of served messages: with newest first, that is always short.
+//! - Applying priorities only once a queue is standing. The backlog of the first 100 ms makes
+//!   critical requests miss their deadlines.
+//! - Shedding from a standing queue only after the whole interval. Askers whose deadline is about
+//!   one interval get no definite response before it.
+//! - Shedding as soon as the target is exceeded. The state flaps, and p99 at ten times the load
+//!   rises from 5 to 86 ms.
+//! - Leaving the standing state based on the waiting time of served messages. With LIFO, that time
+//!   is always short.
 
 mod adaptive_queue;
 mod codel;

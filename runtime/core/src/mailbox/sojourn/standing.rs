@@ -1,9 +1,10 @@
-//! Whether a queue stands: a machine that is told at each look how long the oldest message has waited.
+//! Detection of a standing (congested) queue, from samples of its oldest message's waiting time.
 //!
-//! A queue stands when its oldest message has been waiting longer than the target at every look for a whole interval: CoDel's
-//! criterion. It also stands when one message has waited longer than target and interval together, however few looks
-//! there were: a handler that took long leaves such a queue behind, and all of it waited for at least the target
-//! throughout the interval. It stands no more once the oldest message has waited for less than the target, or nothing waits.
+//! A queue is standing when its oldest message has exceeded the target at every check for a whole
+//! interval, which is CoDel's criterion. It is also standing when one message has waited longer
+//! than the target plus the interval, regardless of the number of checks. A slow handler leaves
+//! such a queue behind, and its oldest message has exceeded the target throughout the interval. The
+//! state ends when the oldest message has waited less than the target, or the queue is empty.
 
 use std::time::{Duration, Instant};
 
@@ -27,12 +28,12 @@ impl Standing {
         }
     }
 
-    /// What the last look found.
+    /// Returns whether the queue was congested at the last check.
     pub fn stands(&self) -> bool {
         self.stands
     }
 
-    /// Looks: `oldest_waited` is `None` if nothing waits.
+    /// Records the waiting time of the oldest message. Pass `None` if the queue is empty.
     pub fn look(&mut self, now: Instant, oldest_waited: Option<Duration>) {
         match oldest_waited {
             Some(waited) if waited >= self.target => {
@@ -55,7 +56,8 @@ mod tests {
     const TARGET: Duration = Duration::from_millis(5);
     const INTERVAL: Duration = Duration::from_millis(100);
 
-    /// Looks at these times, in milliseconds, each with the wait of the oldest; says where the queue stands.
+    /// Checks at each `(time, oldest wait)` in milliseconds. Returns the times at which the queue
+    /// is standing.
     fn stands_at(looks: impl IntoIterator<Item = (u64, Option<u64>)>) -> Vec<u64> {
         let begin = Instant::now();
         let mut standing = Standing::new(TARGET, INTERVAL);
@@ -77,13 +79,13 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_that_is_worked_off_within_the_interval_is_no_standing_queue() {
+    fn burst_cleared_within_the_interval_is_not_congestion() {
         let burst = (0..300).map(|ms| (ms, Some(if ms % 90 == 89 { 4 } else { 50 })));
         assert_eq!(stands_at(burst), []);
     }
 
     #[test]
-    fn it_ends_when_the_oldest_is_young_or_nothing_waits() {
+    fn congestion_ends_below_target_or_when_queue_is_empty() {
         for end in [None, Some(4)] {
             let looks = (0..=100)
                 .map(|ms| (ms, Some(6)))
@@ -93,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn one_look_suffices_after_a_handler_that_took_long() {
+    fn one_check_detects_congestion_after_a_slow_handler() {
         assert_eq!(stands_at([(0, Some(104))]), []);
         assert_eq!(stands_at([(0, Some(105)), (1, Some(50))]), [0, 1]);
     }

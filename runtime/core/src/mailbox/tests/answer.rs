@@ -1,4 +1,5 @@
-//! The slot of an answer, in one thread and in several. Also run under Miri, which finds a slot that is not freed.
+//! Single- and multi-threaded tests of the reply slot. They also run under Miri, which detects a
+//! leaked slot.
 
 use std::sync::mpsc;
 use std::task::{Poll, Wake, Waker};
@@ -49,7 +50,7 @@ fn check(run: impl FnOnce(Right<Counted>, Asker, Counted)) {
 }
 
 #[test]
-fn an_answer_to_an_asker_that_gave_up_calls_its_note_and_a_refusal_does_not() {
+fn late_reply_wakes_the_note_but_a_refusal_does_not() {
     for (waits, refuses) in [(false, false), (true, false), (false, true), (true, true)] {
         check(|mut right, mut asker, value| {
             if waits {
@@ -70,7 +71,7 @@ fn an_answer_to_an_asker_that_gave_up_calls_its_note_and_a_refusal_does_not() {
 }
 
 #[test]
-fn who_gives_up_too_late_gets_the_answer() {
+fn give_up_returns_a_reply_that_has_already_arrived() {
     check(|mut right, asker, value| {
         right.answer(value);
         let answer = asker.answer.give_up(Waker::noop().clone());
@@ -105,7 +106,7 @@ fn an_answer_wakes_the_asker_once_whether_it_was_polled_or_not() {
 }
 
 #[test]
-fn the_last_waker_counts() {
+fn only_the_latest_waker_is_woken() {
     check(|mut right, mut asker, value| {
         assert_eq!(asker.poll(), Poll::Pending);
         let first = std::mem::take(&mut asker.alarm);
@@ -117,7 +118,7 @@ fn the_last_waker_counts() {
 }
 
 #[test]
-fn a_right_that_is_dropped_says_that_there_is_no_answer() {
+fn dropped_right_wakes_the_asker_without_a_reply() {
     check(|right, mut asker, _value| {
         assert_eq!(asker.poll(), Poll::Pending);
         drop(right);
@@ -127,7 +128,7 @@ fn a_right_that_is_dropped_says_that_there_is_no_answer() {
 }
 
 #[test]
-fn an_asker_that_goes_away_leaves_no_waker_behind() {
+fn dropped_asker_releases_its_waker() {
     check(|mut right, mut asker, value| {
         assert_eq!(asker.poll(), Poll::Pending);
         assert!(!right.is_abandoned());
@@ -140,7 +141,7 @@ fn an_asker_that_goes_away_leaves_no_waker_behind() {
 }
 
 #[test]
-fn an_answer_that_nobody_takes_is_dropped() {
+fn unread_reply_is_dropped() {
     check(|mut right, asker, value| {
         right.answer(value);
         drop(asker);
@@ -200,7 +201,7 @@ fn askers_and_repliers_on_two_threads_lose_nothing() {
     for number in 0..rounds {
         let (right, mut answer) = channel(sleeper.clone());
         rights.send((number, right)).expect("the replier lives");
-        // With another waker first, which may find the answer already.
+        // Some rounds first poll with another waker, and may already find the reply.
         let mut polled = match number % 3 {
             0 => answer.poll(Waker::noop()),
             _ => Poll::Pending,

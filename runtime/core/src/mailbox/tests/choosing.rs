@@ -1,6 +1,6 @@
-//! The queues that choose: shedding by waiting time and class, and turns for keys.
+//! Tests of shedding by waiting time and class, and of fair queuing by key.
 //!
-//! Time is a number that the test sets. `TREEWARDEN_SEED=n` runs one seed of a property alone.
+//! The tests set the clock. `TREEWARDEN_SEED=n` runs a property test with only that seed.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -68,7 +68,7 @@ fn pop(queue: &Queue<Letter>) -> Option<Letter> {
     queue.consume().expect("no other consumer").pop()
 }
 
-/// The numbers that come out, the shed ones negative.
+/// Drains the queue and returns the message numbers, negated for shed messages.
 fn drain(queue: &Queue<Letter>) -> Vec<i64> {
     std::iter::from_fn(|| pop(queue))
         .map(|letter| match letter.discard_reason {
@@ -84,7 +84,8 @@ fn push_all(queue: &Queue<Letter>, letters: impl IntoIterator<Item = Letter>) {
     }
 }
 
-/// Two requests of this class, and looks at them until their line stands: for an interval above the target.
+/// Makes the queue of this class congested, by letting two requests exceed the target for an
+/// interval.
 fn make_stand(queue: &Queue<Letter>, class: Criticality) {
     at_ms(0);
     push_all(queue, [letter(1, class), letter(2, class)]);
@@ -99,7 +100,7 @@ fn make_stand(queue: &Queue<Letter>, class: Criticality) {
 }
 
 #[test]
-fn a_calm_mailbox_serves_the_critical_first_and_each_class_in_order() {
+fn uncongested_mailbox_serves_by_class_then_in_order() {
     let queue = adaptive(10);
     push_all(
         &queue,
@@ -116,7 +117,7 @@ fn a_calm_mailbox_serves_the_critical_first_and_each_class_in_order() {
 }
 
 #[test]
-fn a_line_that_stands_sheds_what_is_too_old_and_serves_the_newest_first() {
+fn congested_queue_sheds_old_messages_and_serves_newest_first() {
     let queue = adaptive(10);
     make_stand(&queue, Ordinary);
     assert_eq!(drain(&queue), [-2, 3, 4]);
@@ -130,7 +131,7 @@ fn a_line_that_stands_sheds_what_is_too_old_and_serves_the_newest_first() {
 }
 
 #[test]
-fn a_line_that_has_emptied_is_served_in_order_again() {
+fn drained_queue_is_served_in_order_again() {
     let queue = adaptive(10);
     make_stand(&queue, Ordinary);
     drain(&queue);
@@ -139,7 +140,7 @@ fn a_line_that_has_emptied_is_served_in_order_again() {
 }
 
 #[test]
-fn a_less_critical_newcomer_is_refused_while_a_more_critical_line_stands() {
+fn congested_class_causes_refusal_of_less_critical_messages() {
     let queue = adaptive(10);
     make_stand(&queue, Ordinary);
     let refused = queue.try_push(letter(9, Sheddable));
@@ -151,9 +152,9 @@ fn a_less_critical_newcomer_is_refused_while_a_more_critical_line_stands() {
     push_all(&queue, [letter(12, Sheddable)]);
 }
 
-/// Until the handler of the last one returns nobody looks, and that can take long.
+/// The queue is not checked until the last message's handler returns, which can take a long time.
 #[test]
-fn a_less_critical_newcomer_is_queued_once_a_line_that_stood_is_empty() {
+fn less_critical_message_is_queued_once_congested_class_is_empty() {
     let queue = adaptive(10);
     make_stand(&queue, Ordinary);
     at_ms(115);
@@ -164,7 +165,7 @@ fn a_less_critical_newcomer_is_queued_once_a_line_that_stood_is_empty() {
 }
 
 #[test]
-fn a_full_mailbox_gives_up_its_oldest_of_the_least_critical_class() {
+fn full_mailbox_sheds_oldest_message_of_least_critical_class() {
     let queue = adaptive(3);
     push_all(
         &queue,
@@ -197,7 +198,7 @@ fn a_full_mailbox_gives_up_its_oldest_of_the_least_critical_class() {
 }
 
 #[test]
-fn a_newcomer_that_would_not_fit_even_then_displaces_nobody() {
+fn message_that_cannot_fit_displaces_nothing() {
     let by_weight = Mailbox::bounded(10)
         .weigh(100, |letter: &Letter| letter.weight_bytes)
         .shed(Shedding::adaptive());
@@ -253,7 +254,7 @@ fn keys_take_turns_and_each_keeps_its_order() {
 }
 
 #[test]
-fn the_longest_key_gives_way_and_refuses_itself() {
+fn longest_key_is_displaced_and_its_new_messages_are_refused() {
     let queue = fair(4);
     push_all(&queue, (0..4).map(|number| keyed(number, 1)));
     assert_eq!(
@@ -269,7 +270,8 @@ fn the_longest_key_gives_way_and_refuses_itself() {
             other => panic!("expected to displace, got {other:?}"),
         }
     }
-    // 2, 1 and 1 are queued now: one more of another key would make that as long as the longest.
+    // The keys now have 2, 1 and 1 messages. Only a new key stays below the longest queue with one
+    // more.
     let displaces = queue.try_push(keyed(30, 4));
     assert!(matches!(displaces, Ok(Pushed::Displaced(_))));
     let refused = queue.try_push(keyed(31, 5));
@@ -278,7 +280,7 @@ fn the_longest_key_gives_way_and_refuses_itself() {
 }
 
 #[test]
-fn heavy_messages_take_as_many_bytes_as_light_ones() {
+fn keys_get_equal_bytes_regardless_of_message_weight() {
     let by_weight = Mailbox::bounded(10_000)
         .weigh(64 * 1000, |letter: &Letter| letter.weight_bytes)
         .fair_by(|letter: &Letter| letter.key);
@@ -306,9 +308,10 @@ fn seeds() -> Vec<u64> {
     }
 }
 
-/// Whatever happens, each message comes out once: served, shed, displaced or handed back; and the bounds hold.
+/// Each message leaves exactly once (served, shed, displaced or refused), and the bounds always
+/// hold.
 #[test]
-fn every_message_has_one_fate_and_the_bounds_hold() {
+fn every_message_leaves_once_and_the_bounds_hold() {
     let messages: u32 = if cfg!(miri) { 200 } else { 2000 };
     let mailbox = Mailbox::bounded(20);
     let mailboxes = [
@@ -332,7 +335,7 @@ fn every_message_has_one_fate_and_the_bounds_hold() {
             let (mut refused, mut shed) = (0, 0);
             for number in 0..messages {
                 let at = format!("seed {seed}, message {number}, {mailbox:?}");
-                // Slow and fast times, so that lines stand and recover.
+                // Alternate slow and fast phases, so that queues become congested and recover.
                 ms += random.below(if (number / 300) % 2 == 0 { 30 } else { 3 });
                 at_ms(ms);
                 let class = [Sheddable, Ordinary, Critical][random.below(3) as usize];
@@ -391,8 +394,8 @@ fn every_message_has_one_fate_and_the_bounds_hold() {
     }
 }
 
-/// However hard one key floods: a key that sends less than its share loses nothing, and waits for no more than one turn of
-/// each key before each of its messages.
+/// However much one key floods the mailbox, a key that sends less than its share loses no messages.
+/// Each of its messages waits for at most one turn of every key.
 #[test]
 fn a_flooding_key_neither_starves_nor_displaces_the_others() {
     for seed in seeds() {
@@ -440,7 +443,7 @@ fn a_flooding_key_neither_starves_nor_displaces_the_others() {
 }
 
 #[test]
-fn a_weighed_fair_mailbox_keeps_its_bound_when_others_have_no_weight_to_give() {
+fn fair_mailbox_keeps_weight_limit_with_weightless_messages() {
     let mailbox = Mailbox::bounded(1000)
         .weigh(100, |letter: &Letter| letter.weight_bytes)
         .fair_by(|letter: &Letter| letter.key);
@@ -453,7 +456,7 @@ fn a_weighed_fair_mailbox_keeps_its_bound_when_others_have_no_weight_to_give() {
     for number in 1..=200 {
         queue.try_push(keyed(number, 2)).unwrap();
     }
-    // The other key has the longer line, but all of it would make no room.
+    // The other key has the longer queue, but dropping all its messages would free no weight.
     let pushed = queue.try_push(heavy(201, 60));
     assert!(matches!(pushed, Err(Rejected::Refused(_))));
     assert_eq!(queue.load().weight_bytes, 60);

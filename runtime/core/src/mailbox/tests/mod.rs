@@ -1,4 +1,5 @@
-//! Tests of the mailbox under `std`; the models for loom and shuttle are next to this folder.
+//! Tests of the mailbox with `std` primitives. The loom and shuttle models are in the parent
+//! directory.
 
 mod answer;
 mod choosing;
@@ -20,7 +21,7 @@ fn queue_of<T: 'static>(mailbox: &Mailbox) -> Queue<T> {
         .expect("weighs these messages")
 }
 
-/// A number, and how many of its kind are alive.
+/// A number that maintains a count of its live instances.
 #[derive(Debug)]
 struct Counted {
     value: u64,
@@ -43,7 +44,7 @@ impl Drop for Counted {
     }
 }
 
-/// Numbers from a seed, as the messages of these tests have them.
+/// A seeded random number generator that returns `u64`, like the values of the test messages.
 struct Random(treewarden_base::random::Random);
 
 impl Random {
@@ -64,7 +65,7 @@ fn seed(default: u64) -> u64 {
         .unwrap_or(default)
 }
 
-/// Under Miri a fraction of the work must do.
+/// Reduces an iteration count under Miri.
 fn scaled(count: u64) -> u64 {
     if cfg!(miri) {
         (count / 1000).max(10)

@@ -7,14 +7,14 @@ use std::task::{Poll, Waker};
 
 use super::*;
 
-/// What the queue has to be.
+/// The expected state of the queue.
 struct Model {
     capacity: usize,
     queued: VecDeque<u64>,
     waiting: VecDeque<(WaitKey, u64)>,
     returned: Vec<(WaitKey, u64)>,
     closed: bool,
-    /// Messages queued without need of room: they take room in a FIFO and none in a locked queue.
+    /// Whether force-pushed messages use capacity. They do in a FIFO, but not in a locked queue.
     reserved_take_room: bool,
     reserved: VecDeque<u64>,
 }
@@ -71,8 +71,9 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
     for step in 0..steps {
         let at = format!("seed {seed}, step {step}, {mailbox:?}");
         match random.below(20) {
-            // A push is refused or queued as the model says. The queue may show room late, but only until the consumer
-            // publishes, which every other operation of this test that looks at room does first.
+            // A push must be refused or queued as in the model. The queue may report free capacity
+            // late, until the consumer publishes. Every operation here that depends on capacity
+            // therefore publishes first.
             0..=5 => {
                 queue.consume().expect(&at).publish();
                 assert_served(&queue, model.serve(), &at);

@@ -10,7 +10,7 @@ fn queue(mailbox: Mailbox) -> Queue<u32> {
     queue_of(&mailbox)
 }
 
-/// Every mailbox in which senders wait, all with room for `capacity` messages.
+/// Returns one queue of each type in which senders wait, each with this capacity.
 fn waiting_queues(capacity: usize) -> Vec<Queue<u32>> {
     vec![
         queue(Mailbox::bounded(capacity)),
@@ -51,25 +51,25 @@ fn messages_leave_in_the_order_in_which_they_came() {
 }
 
 #[test]
-fn the_first_message_after_a_rest_lies_where_the_first_one_lay() {
+fn first_message_after_parking_reuses_the_first_slot() {
     let queue = queue(Mailbox::bounded(100));
     let mut places = Vec::new();
     for round in 0..100 {
-        // More than a block holds, and fewer.
+        // Some rounds push more messages than a block holds, and some fewer.
         fill(&queue, 0..=round % 50);
         let mut consumer = queue.consume().expect("no other consumer");
         places.extend(consumer.look(|value| std::ptr::from_ref(value).addr()));
         while consumer.pop().is_some() {}
         assert!(consumer.park());
     }
-    // Up to 50 messages take two blocks, which take turns.
+    // Up to 50 messages need two blocks, which alternate.
     places.sort_unstable();
     places.dedup();
     assert!(places.len() <= 2, "{places:x?}");
 }
 
 #[test]
-fn a_message_that_was_looked_at_is_the_next_to_leave_unless_the_sight_of_it_was_too_much() {
+fn peeked_message_stays_queued_unless_the_closure_panics() {
     for queue in waiting_queues(100) {
         fill(&queue, 0..100);
         let mut consumer = queue.consume().expect("no other consumer");
@@ -108,7 +108,7 @@ fn capacity_is_never_exceeded_and_comes_back_when_the_consumer_parks() {
 }
 
 #[test]
-fn a_closed_queue_takes_nothing_and_keeps_what_it_has() {
+fn closed_queue_rejects_pushes_and_keeps_queued_messages() {
     for queue in waiting_queues(2) {
         fill(&queue, [1, 2]);
         let key = wait(&queue, 3);
@@ -150,7 +150,7 @@ fn waiting_senders_are_served_in_order_and_late_senders_cannot_overtake() {
 }
 
 #[test]
-fn a_cancelled_sender_gets_its_message_back_and_leaves_no_hole() {
+fn cancelled_sender_gets_message_back_and_blocks_no_others() {
     for queue in waiting_queues(1) {
         fill(&queue, [0]);
         let keys: Vec<_> = (1..5).map(|value| wait(&queue, value)).collect();
@@ -179,7 +179,7 @@ fn when_the_last_waiting_sender_gives_up_others_may_push_again() {
 }
 
 #[test]
-fn a_sender_that_joins_the_line_too_late_is_queued() {
+fn join_wait_queues_the_message_if_capacity_is_free() {
     for queue in waiting_queues(1) {
         fill(&queue, [0]);
         assert_eq!(drain(&queue), [0]);
@@ -200,7 +200,7 @@ fn a_forced_message_needs_no_room_and_keeps_its_place() {
 }
 
 #[test]
-fn push_all_queues_what_there_is_room_for() {
+fn push_all_queues_messages_up_to_capacity() {
     for queue in waiting_queues(100) {
         let mut values: VecDeque<u32> = (0..130).collect();
         let batch = queue.push_all(&mut values);
@@ -211,7 +211,7 @@ fn push_all_queues_what_there_is_room_for() {
 }
 
 #[test]
-fn each_policy_says_what_happens_to_a_message_that_finds_no_room() {
+fn each_overflow_policy_applies_when_the_queue_is_full() {
     let check = |overflow, expected, left: &[u32]| {
         let queue = queue(Mailbox::bounded(2).overflow(overflow));
         fill(&queue, [0, 1]);

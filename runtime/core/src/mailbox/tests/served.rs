@@ -1,11 +1,11 @@
-//! In which order senders that waited for room are woken.
+//! Tests of the order in which waiting senders are woken.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::task::{Poll, Wake, Waker};
 
 use super::*;
 
-/// Who was woken, as digits: 12 is the first, then the second.
+/// The woken senders as decimal digits: 12 means the first sender and then the second.
 #[derive(Default)]
 struct Woken(AtomicU32);
 
@@ -18,7 +18,7 @@ impl Wake for Sender {
     }
 }
 
-/// A full queue with three senders in line, and a consumer that has just made room for them in passing.
+/// Fills a queue, adds three waiting senders, and pops without pausing until they are served.
 fn check(then: impl FnOnce(&Queue<u32>, &mut Consumer<'_, u32>, [WaitKey; 3], &dyn Fn() -> u32)) {
     const CAPACITY: u32 = 100;
     let queue = queue_of(&Mailbox::bounded(CAPACITY as usize));
@@ -43,7 +43,7 @@ fn check(then: impl FnOnce(&Queue<u32>, &mut Consumer<'_, u32>, [WaitKey; 3], &d
 }
 
 #[test]
-fn each_that_comes_back_or_gives_up_wakes_the_next() {
+fn served_sender_wakes_the_next_when_polled_or_cancelled() {
     check(|queue, _, [first, second, third], woken| {
         assert_eq!(woken(), 1);
         assert_eq!(queue.poll_wait(&first, Waker::noop()), Poll::Ready(Ok(())));
@@ -56,7 +56,7 @@ fn each_that_comes_back_or_gives_up_wakes_the_next() {
 }
 
 #[test]
-fn if_the_first_does_not_come_back_a_consumer_that_pauses_wakes_the_others() {
+fn pausing_consumer_wakes_all_remaining_served_senders() {
     check(|_, consumer, _, woken| {
         consumer.publish();
         assert_eq!(woken(), 123);
@@ -69,7 +69,7 @@ fn if_the_first_does_not_come_back_a_consumer_that_pauses_wakes_the_others() {
 }
 
 #[test]
-fn a_queue_that_closes_wakes_them_as_well() {
+fn close_wakes_all_served_senders() {
     check(|queue, _, _, woken| {
         queue.close();
         assert_eq!(woken(), 123);

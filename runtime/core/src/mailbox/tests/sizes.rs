@@ -1,4 +1,4 @@
-//! What a mailbox costs an idle actor, and what may cross threads.
+//! Tests of the mailbox's size, layout and `Send` and `Sync` bounds.
 
 use crate::mailbox::signal::Signal;
 use std::mem::size_of;

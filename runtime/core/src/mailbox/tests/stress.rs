@@ -1,4 +1,5 @@
-//! Real threads: nothing lost, nothing twice, order kept, capacity kept, nobody sleeps for ever.
+//! Stress tests with real threads. They check order and capacity, and that no message or wake-up is
+//! lost and no message is duplicated.
 
 use std::future::{Future, poll_fn};
 use std::pin::pin;
@@ -60,7 +61,8 @@ fn send(queue: &Queue<Counted>, message: Counted, random: &mut Random) -> bool {
     }))
 }
 
-/// Consumes as a run loop does, a budget for each poll, until `until` says that all is over and the queue is empty.
+/// Consumes like a run loop, with a budget for each poll, until `until` returns `true` and the
+/// queue is empty.
 fn consume(queue: &Queue<Counted>, mut each: impl FnMut(Counted), until: impl Fn() -> bool) {
     let mut random = Random::new(7);
     block_on(poll_fn(|cx| {
@@ -121,7 +123,8 @@ fn stress(mailbox: &Mailbox, senders: u64, for_each: u64) {
             );
             last[sender] = Some(sequence);
             count += 1;
-            // What is queued, the one in hand, and one in the hand of each sender.
+            // The live messages are the queued ones, the consumer's current one, and one for each
+            // sender.
             let live = alive.load(Ordering::Relaxed) as usize;
             assert!(
                 live <= capacity.saturating_add(1 + senders as usize),
