@@ -1,4 +1,4 @@
-//! A store begins exactly once.
+//! A store is bootstrapped exactly once.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use crate::lab::{ABC, Part};
 
 const MOMENT: Duration = Duration::from_millis(500);
 
-/// Whether a node writes nothing, and says this. On a busy machine it may say for a while that
-/// nobody answers.
+/// Returns `Some` if a write is rejected with a reason that contains `said`. On a busy machine, it
+/// may first fail for a while because no voter responds.
 async fn refuses(part: &Part, said: &str) -> Option<()> {
     match part.consensus.within(MOMENT).put("k", "v").await {
         Ok(revision) => panic!("a store has begun: {revision}"),
@@ -22,7 +22,7 @@ async fn refuses(part: &Part, said: &str) -> Option<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_begins_when_all_voters_are_there_and_not_before() {
+async fn store_is_bootstrapped_only_when_all_voters_are_up() {
     let scratch = temp_dir();
     let a = Part::start("a", &ABC, &scratch.path().join("a"), &[]).await;
     let b = Part::start("b", &ABC, &scratch.path().join("b"), &[&a]).await;
@@ -35,7 +35,7 @@ async fn a_store_begins_when_all_voters_are_there_and_not_before() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn voters_whose_lists_differ_begin_nothing() {
+async fn voters_with_different_lists_do_not_bootstrap() {
     let scratch = temp_dir();
     let a = Part::start("a", &ABC, &scratch.path().join("a"), &[]).await;
     let _b = Part::start("b", &["b", "a", "c"], &scratch.path().join("b"), &[&a]).await;
@@ -44,7 +44,7 @@ async fn voters_whose_lists_differ_begin_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_voters_stop_and_start_again_with_what_they_had() {
+async fn data_survives_a_restart_of_all_voters() {
     let scratch = temp_dir();
     let parts = crate::lab::start(&scratch, &ABC).await;
     let revision = soon(parts[0].consensus.put("k", "v")).await.unwrap();

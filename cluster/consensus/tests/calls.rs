@@ -63,7 +63,7 @@ async fn voters_and_clients_use_the_same_leases_and_the_same_map() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_can_never_be_is_refused_with_the_limit() {
+async fn invalid_request_is_rejected_with_the_limit() {
     let scratch = temp_dir();
     let parts = start(&scratch, &["a", "b", "c", "d"]).await;
     for (key, bytes, limit) in [
@@ -99,7 +99,7 @@ async fn oversized_input_is_rejected_without_asking_a_voter() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_the_leader_stops_calls_wait_for_the_next_one_and_tokens_rise() {
+async fn calls_wait_for_the_next_leader_and_tokens_increase() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
@@ -122,7 +122,7 @@ async fn when_the_leader_stops_calls_wait_for_the_next_one_and_tokens_rise() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
+async fn minority_fails_fast_and_names_the_missing_voters() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     soon(parts[3].consensus.put("k", "v")).await.unwrap();
@@ -130,7 +130,7 @@ async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
     c.stop().await;
     parts.pop().unwrap().stop().await;
     let a = &parts[0];
-    // The voter has to miss them first.
+    // The voter must first detect that the others are gone.
     until_some("the loss of the majority", || async {
         a.consensus.report().await.ok()?.no_majority_for
     })
@@ -153,16 +153,16 @@ async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
 }
 
 #[tokio::test]
-async fn a_client_that_asks_nothing_sends_nothing_and_has_no_task() {
+async fn idle_client_sends_nothing_and_has_no_task() {
     let scratch = temp_dir();
     let a = Part::start("a", &["a"], &scratch.path().join("a"), &[]).await;
     let metrics = tokio::runtime::Handle::current().metrics();
     let d = Part::start("d", &["a"], &scratch.path().join("d"), &[&a]).await;
     until_some("the member", || async { d.node.member("a") }).await;
-    // The child has ended, in order: only its supervisor is there.
+    // The child has exited normally, so only its supervisor remains.
     let children = d.tree.count_children().await.unwrap();
     assert_eq!(children.active, 0);
-    // The newest actor of a voter is the one that is asked.
+    // The voter's newest actor is the one that receives requests.
     let asked = || {
         let roots = a.node.system().snapshot().roots;
         let actor = roots.iter().rfind(|root| root.kind == "actor");

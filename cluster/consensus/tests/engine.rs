@@ -16,14 +16,14 @@ use treewarden_persistence::storage::{Fault, Files, Operation, SimulatedDisk};
 
 const TTL: Duration = Duration::from_secs(10);
 
-/// Voters that reach each other, unless they are gone.
+/// Voters that can reach each other unless they have been stopped.
 #[derive(Clone, Default)]
 struct Cluster {
     engines: Arc<Mutex<BTreeMap<u64, Engine>>>,
     disks: Arc<Mutex<BTreeMap<u64, SimulatedDisk>>>,
-    /// How often one has called another.
+    /// The number of calls between voters.
     calls: Arc<AtomicU64>,
-    /// Who is gone after its next answer; 0 for nobody.
+    /// The voter that stops after its next response, or 0 for none.
     dying: Arc<AtomicU64>,
 }
 
@@ -37,7 +37,7 @@ impl Peers for Wire {
         self.cluster.calls.fetch_add(1, Ordering::Relaxed);
         Box::pin(async move {
             let gone = || PeerError::Unreachable("it is gone".into());
-            // Whoever is gone sends nothing either.
+            // A stopped voter cannot send either.
             self.cluster.get(self.me.0).ok_or_else(gone)?;
             let peer = self.cluster.get(to.0).ok_or_else(gone)?;
             let answer = timeout(limit, peer.receive(self.me, &request)).await;
@@ -95,7 +95,7 @@ impl Cluster {
                 engines.iter().map(|(id, e)| (*id, e.clone())).collect()
             };
             for (id, engine) in engines {
-                // A leader that has just begun may be none any more.
+                // A newly elected leader may already have been replaced, so a read confirms it.
                 if engine.status().role == Role::Leader && engine.read(|_| ()).await.is_ok() {
                     return (id, engine);
                 }
@@ -129,11 +129,11 @@ async fn granted(engine: &Engine, name: &str, owner: &str) -> Token {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_voter_is_a_store_and_keeps_it_over_a_restart() {
+async fn single_voter_store_survives_a_restart() {
     let cluster = Cluster::founded(1).await;
     let (_, engine) = cluster.leader().await;
     let token = granted(&engine, "job", "a").await;
-    // What had tokens from a wall clock before accepts these.
+    // A resource that has seen wall-clock tokens before also accepts these tokens.
     assert!(token.0 > 1_700_000_000_000);
     engine.propose(put("k", "v")).await.unwrap();
     cluster.stop(1).await;
@@ -160,7 +160,7 @@ async fn a_lease_outlives_its_leader_and_ends_when_its_owner_is_silent() {
     let (_, engine) = cluster.leader().await;
     let elected = Instant::now();
     assert_eq!(granted(&engine, "job", "a").await, token);
-    // From the last renewal on, nobody else has it for the whole time.
+    // No other owner gets the lease for a full TTL after the last renewal.
     let next = loop {
         match engine.propose(acquire("job", "b")).await {
             Ok(Answer::Granted { token }) => break token,
@@ -187,7 +187,7 @@ async fn renewals_are_not_in_the_log() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn while_nobody_asks_the_leader_shows_that_it_is_there_and_nothing_is_written() {
+async fn idle_leader_sends_heartbeats_and_writes_nothing() {
     const BEATS: u32 = 200;
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;
@@ -204,7 +204,7 @@ async fn while_nobody_asks_the_leader_shows_that_it_is_there_and_nothing_is_writ
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_minority_says_at_once_whom_it_waits_for_and_grants_nothing() {
+async fn minority_fails_fast_names_missing_voters_and_grants_nothing() {
     let cluster = Cluster::founded(3).await;
     let (id, engine) = cluster.leader().await;
     granted(&engine, "job", "a").await;
@@ -212,7 +212,7 @@ async fn a_minority_says_at_once_whom_it_waits_for_and_grants_nothing() {
     for other in &others {
         cluster.stop(*other).await;
     }
-    // Not known yet, so it may be done or not; but it ends.
+    // The leader has not yet detected the lost majority. The outcome is unknown, but the call ends.
     let begun = Instant::now();
     engine.propose(put("k", "v")).await.unwrap_err();
     assert!(begun.elapsed() < Duration::from_secs(6));
@@ -237,7 +237,7 @@ async fn a_minority_says_at_once_whom_it_waits_for_and_grants_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_voter_is_replaced_in_one_step_and_the_new_one_knows_everything() {
+async fn voter_is_replaced_in_one_step_and_gets_the_whole_state() {
     let cluster = Cluster::founded(3).await;
     let (id, engine) = cluster.leader().await;
     engine.propose(put("k", "v")).await.unwrap();
@@ -257,7 +257,7 @@ async fn a_voter_is_replaced_in_one_step_and_the_new_one_knows_everything() {
     let expected: Vec<u64> = (1..=4).filter(|other| *other != lost).collect();
     assert_eq!((voters, status.is_changing), (expected, false));
 
-    // The new one is as good as any: with it, another can go.
+    // The new voter counts toward the majority, so another voter can stop.
     let gone = (1..=3).find(|other| *other != lost && *other != id);
     cluster.stop(gone.unwrap()).await;
     engine.propose(put("k", "w")).await.unwrap();
@@ -325,10 +325,10 @@ async fn a_new_voter_that_does_not_answer_is_not_added() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_voter_that_dies_while_it_learns_is_given_up() {
+async fn adding_a_voter_fails_if_it_dies_while_catching_up() {
     let cluster = Cluster::founded(1).await;
     let (_, engine) = cluster.leader().await;
-    // More than a voter may be behind.
+    // This is more entries than a new voter may lag behind.
     for _ in 0..2_100 {
         engine.propose(put("k", "v")).await.unwrap();
     }
@@ -348,11 +348,11 @@ async fn a_new_voter_that_dies_while_it_learns_is_given_up() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_voter_whose_disk_fails_ends_and_says_why_and_the_others_go_on() {
+async fn disk_failure_stops_only_that_voter_and_is_reported() {
     let cluster = Cluster::founded(3).await;
     let (id, engine) = cluster.leader().await;
     cluster.disk(id).inject(Operation::Sync, 0, Fault::Fails);
-    // The others may have it already.
+    // The outcome is unknown, because the other voters may already have the entry.
     let _ = engine.propose(put("k", "1")).await;
     sleep(Duration::from_secs(1)).await;
     let status = engine.status();
@@ -367,7 +367,7 @@ async fn a_voter_whose_disk_fails_ends_and_says_why_and_the_others_go_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_voter_with_a_full_disk_waits_for_room_and_the_others_go_on() {
+async fn voter_with_a_full_disk_waits_while_the_others_continue() {
     let cluster = Cluster::founded(3).await;
     let (id, engine) = cluster.leader().await;
     let full = id % 3 + 1;
@@ -406,7 +406,7 @@ async fn a_leader_with_a_full_disk_resigns_although_it_is_kept_busy() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_survivor_founds_the_store_anew_and_the_lost_voters_stay_out() {
+async fn recovered_store_excludes_the_lost_voters() {
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;
     let token = granted(&engine, "job", "a").await;
@@ -420,8 +420,8 @@ async fn a_survivor_founds_the_store_anew_and_the_lost_voters_stay_out() {
     assert_eq!((recovered.leases, recovered.keys), (1, 1));
     assert_eq!(recovered.voters.len(), 3);
 
-    // The other two are back as well, and go on without it. Neither store takes anything from the
-    // other.
+    // The two lost voters also return, and continue as the old store. Neither store accepts
+    // requests from the other.
     for id in [1, 3, 4] {
         cluster.start(id).await.unwrap();
     }
@@ -438,7 +438,7 @@ async fn a_survivor_founds_the_store_anew_and_the_lost_voters_stay_out() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_can_never_fit_is_refused_before_it_is_in_the_log() {
+async fn oversized_request_is_rejected_before_it_reaches_the_log() {
     let cluster = Cluster::founded(1).await;
     let (_, engine) = cluster.leader().await;
     let applied = engine.status().applied;
@@ -479,7 +479,7 @@ async fn malformed_requests_are_rejected_and_the_voter_continues() {
 }
 
 #[tokio::test]
-async fn the_files_of_a_voter_are_free_when_it_is_closed_and_nobody_else_opens_them_before() {
+async fn voter_files_are_locked_until_it_is_closed() {
     let directory = treewarden_test_support::temp_dir();
     let open = || {
         let files = Files::at(directory.path()).file_length(64 << 10);

@@ -1,4 +1,4 @@
-//! A voter that dies without a word, as a process that is killed.
+//! A voter that dies without notice, like a killed process.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ fn runtime() -> Runtime {
 }
 
 #[test]
-fn when_the_leader_is_killed_a_call_waits_for_the_election_and_not_for_the_dead_node() {
+fn call_waits_for_the_election_and_not_for_the_killed_leader() {
     let scratch = temp_dir();
     let timing = Timing {
         heartbeat: Duration::from_millis(50),
@@ -39,7 +39,8 @@ fn when_the_leader_is_killed_a_call_waits_for_the_election_and_not_for_the_dead_
     };
     let node = never_gives_up;
     let options = Options { timing, node };
-    // Each in a runtime of its own: nothing of it goes on afterwards, and its socket stays silent.
+    // Each node has its own runtime. Shutting that down stops all its tasks, and its socket goes
+    // silent.
     let mut all: Vec<(Runtime, Part)> = Vec::new();
     for name in ["a", "b", "c", "d"] {
         let runtime = runtime();

@@ -1,4 +1,4 @@
-//! Nodes with a part in a store, on loopback.
+//! Test nodes that are voters or clients of a store, on loopback.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -34,7 +34,8 @@ pub(crate) struct Part {
 }
 
 impl Part {
-    /// With the usual times: with shorter ones, a busy machine is taken for a lost majority.
+    /// Starts a node with the default timing. With shorter timeouts, a busy machine would look like
+    /// a lost majority.
     pub(crate) async fn start(name: &str, list: &[&str], dir: &Path, seeds: &[&Part]) -> Self {
         Self::with(Options::default(), name, list, dir, seeds).await
     }
@@ -97,14 +98,14 @@ impl Part {
         .await;
     }
 
-    /// Ends without a goodbye to the voters: the others miss it.
+    /// Stops the node without removing its voter, so the other voters report it as missing.
     pub(crate) async fn stop(self) {
         self.tree.shutdown().await;
         self.node.shutdown().await;
     }
 }
 
-/// Nodes with these names, of which a, b and c vote.
+/// Starts nodes with these names, of which a, b and c are voters.
 pub(crate) async fn start(scratch: &TempDir, names: &[&str]) -> Vec<Part> {
     let mut parts: Vec<Part> = Vec::new();
     for name in names {

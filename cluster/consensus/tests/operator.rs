@@ -1,4 +1,4 @@
-//! What an operator can see and do, through a voter's socket.
+//! The status and the commands that a voter's admin socket offers to operators.
 #![cfg(unix)]
 
 use std::path::Path;
@@ -21,7 +21,7 @@ async fn try_order(dir: &Path, order: Order) -> Result<Result<Report, String>, C
 
 async fn is_well(dir: &Path) -> Report {
     until_some("a healthy store", || async {
-        // A voter does not listen while it opens its files again.
+        // A voter does not listen while it reopens its files.
         let report = try_order(dir, Order::Status).await.ok()?.ok()?;
         report.is_healthy().then_some(report)
     })
@@ -29,7 +29,7 @@ async fn is_well(dir: &Path) -> Report {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something_else() {
+async fn status_reports_leader_missing_voters_and_config_mismatches() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     let report = is_well(&scratch.path().join("a")).await;
@@ -60,7 +60,7 @@ async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something
         &[&parts[0]],
     )
     .await;
-    // The order doesn't matter once there is a store.
+    // The order of the voter list does not matter once a store exists.
     is_well(&scratch.path().join("a")).await;
 }
 
@@ -82,8 +82,8 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
     })
     .await;
     assert!(missing.contains("treewarden voters replace c"), "{missing}");
-    // The orders go to a, which has to reach the new c. And b need not have been part of any
-    // majority so far.
+    // The commands go to a, which must be able to reach the new c. Also, b may not have been part
+    // of any majority yet.
     until_some("the other voters", || async {
         let report = order(&scratch.path().join("a"), Order::Status).await.ok()?;
         let is_settled = report.voters.iter().all(|voter| match &voter.state {
@@ -107,13 +107,13 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
         .unwrap();
     let report = is_well(&scratch.path().join("a")).await;
     assert_eq!(report.voters.len(), 3);
-    // It counts again: the store bears the loss of another one.
+    // The new voter counts, so the store tolerates the loss of another one.
     parts.remove(1).stop().await;
     until_some("a write", || async { c.consensus.put("k", "w").await.ok() }).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
+async fn voter_moves_to_another_node_and_stale_config_is_reported() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     soon(parts[0].consensus.put("k", "v")).await.unwrap();
@@ -146,7 +146,7 @@ async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
         problems.contains("settings of a name the voters a, b, c"),
         "{problems}"
     );
-    // Who only knows the old list finds the new voter all the same.
+    // A node with the old voter list still finds the new voter.
     parts.remove(1).stop().await;
     until_some("a write", || async {
         parts[0].consensus.put("k", "w").await.ok()
@@ -156,7 +156,7 @@ async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
+async fn voter_recovers_from_a_disk_failure_without_a_restart() {
     let find = |dir: &Path, start: &str| {
         let mut files = std::fs::read_dir(dir).unwrap().flatten();
         let found = files.find(|file| file.file_name().to_string_lossy().starts_with(start));
@@ -168,15 +168,15 @@ async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
         let leader = is_well(&scratch.path().join("a")).await.leader.unwrap();
         let failing = ABC.iter().position(|name| (*name == leader) == leads);
         let failing = failing.unwrap();
-        // Somebody else has taken the files over, as far as its disk says.
+        // Removing the epoch file makes it look as if another process had taken over the files.
         let log = find(&scratch.path().join(ABC[failing]), "log-").unwrap();
         std::fs::remove_file(find(&log, "EPOCH.").unwrap()).unwrap();
-        // A leader that fails while it writes cannot say whether the others have it.
+        // A leader that fails during a write cannot know whether the other voters have it.
         if let Err(error) = soon(parts[(failing + 1) % 3].consensus.put("k", "v")).await {
             let is_in_doubt = matches!(error, ConsensusError::Unknown { .. });
             assert!(is_in_doubt, "{error}");
         }
-        // It opens them again.
+        // The voter reopens its files.
         until_some("the reopened log", || async { find(&log, "EPOCH.") }).await;
         until_some("a write", || async {
             parts[failing].consensus.put("k", "w").await.ok()
@@ -192,7 +192,7 @@ async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
 }
 
 #[test]
-fn a_folder_without_a_voter_is_named() {
+fn directory_without_a_voter_is_named_in_the_error() {
     let scratch = temp_dir();
     let error = control::order(&scratch.path().join("nobody"), &Order::Status).unwrap_err();
     assert!(matches!(error, ControlError::NoVoter { .. }));

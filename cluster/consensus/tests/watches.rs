@@ -1,4 +1,4 @@
-//! Watches miss nothing.
+//! A watch never misses a change.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use treewarden_test_support::{soon, temp_dir, until_some};
 
 use crate::lab::start;
 
-/// Applies what a watch tells until the copy is as expected.
+/// Applies the events of a watch to `copy` until it equals `expected`.
 async fn follow(
     watch: &mut Watch,
     copy: &mut BTreeMap<String, Vec<u8>>,
@@ -35,7 +35,7 @@ async fn follow(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watch_tells_what_there_is_and_what_changes_also_when_the_leader_does() {
+async fn watch_yields_entries_and_changes_across_a_leader_change() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
@@ -58,7 +58,7 @@ async fn a_watch_tells_what_there_is_and_what_changes_also_when_the_leader_does(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watch_says_that_it_is_cut_off_and_tells_the_rest_afterwards() {
+async fn watch_reports_a_cut_off_and_catches_up_afterwards() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
@@ -71,7 +71,7 @@ async fn a_watch_says_that_it_is_cut_off_and_tells_the_rest_afterwards() {
     }
     let cut = soon(watch.next()).await;
     assert!(matches!(cut, Change::CutOff { .. }), "{cut:?}");
-    // It waits, and does not say it again.
+    // The watch waits without reporting the disconnection again.
     let more = tokio::time::timeout(Duration::from_millis(700), watch.next()).await;
     assert!(more.is_err(), "{more:?}");
     let d = parts.pop().unwrap();

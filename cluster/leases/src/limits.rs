@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_out_of_bounds_is_refused_with_the_bound() {
+    fn value_over_a_limit_is_rejected_with_the_limit() {
         let second = Duration::from_secs(1);
         let long = "x".repeat(NAME_MAX + 1);
         for (name, owner, ttl, hint) in [

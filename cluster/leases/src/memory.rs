@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn leases_that_ended_take_no_room() {
+    async fn expired_leases_are_removed_from_memory() {
         let leases = Memory::new();
         for name in 0..10 * CLEAN_MIN {
             let (name, second) = (name.to_string(), Duration::from_secs(1));

@@ -20,7 +20,7 @@ async fn take(server: &Arc<Server>, owner: &str) -> Held {
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_is_held_for_as_long_as_it_is_renewed_and_nobody_else_gets_it() {
+async fn lease_stays_exclusive_while_it_is_renewed() {
     let server = Server::new();
     let held = take(&server, "a").await;
     for _ in 0..100 {
@@ -32,7 +32,7 @@ async fn it_is_held_for_as_long_as_it_is_renewed_and_nobody_else_gets_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_next_one_begins_with_a_higher_token_as_soon_as_it_is_released() {
+async fn next_owner_gets_a_higher_token_right_after_a_release() {
     let server = Server::new();
     let held = take(&server, "a").await;
     let next = tokio::spawn({
@@ -49,7 +49,7 @@ async fn the_next_one_begins_with_a_higher_token_as_soon_as_it_is_released() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_holder_is_told_to_stop_before_the_lease_can_be_somebody_elses() {
+async fn holder_is_stopped_before_another_owner_can_acquire() {
     for fault in [Fault::Unavailable, Fault::Hangs, Fault::LosesAnswers] {
         let server = Server::new();
         let held = take(&server, "a").await;
@@ -62,7 +62,7 @@ async fn the_holder_is_told_to_stop_before_the_lease_can_be_somebody_elses() {
         assert!(time_left > S(2), "{fault:?}: {time_left:?} to stop");
         held.lapsed().await;
         assert_eq!(stops_at.elapsed().as_millis(), time_left.as_millis());
-        // Until then nobody else had it, and soon afterwards somebody has.
+        // The lease is still unavailable to others at this point, and becomes free soon afterwards.
         server.set(None);
         assert_eq!(
             server.acquire("work", "b", TTL).await,
@@ -88,7 +88,7 @@ async fn an_outage_of_a_quarter_of_the_ttl_is_not_noticed_by_the_work() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_finds_another_token_in_a_renewal_has_lost_it_and_gives_the_new_one_back() {
+async fn renewal_with_a_new_token_ends_the_lease_and_releases_it() {
     let server = Server::new();
     let held = take(&server, "a").await;
     server.forget();
@@ -100,12 +100,12 @@ async fn who_finds_another_token_in_a_renewal_has_lost_it_and_gives_the_new_one_
 }
 
 #[tokio::test(start_paused = true)]
-async fn after_a_suspension_the_first_look_says_that_it_is_over() {
+async fn first_check_after_a_suspension_reports_the_end() {
     let server = Server::new();
     let held = take(&server, "a").await;
     sleep(S(1)).await;
     assert!(held.is_held());
-    // Timers stood still meanwhile.
+    // Timers do not advance while the machine is suspended.
     skew::SUSPENDED.set(S(3600));
     assert!(!held.is_held());
     assert_eq!(held.time_left(), Duration::ZERO);
@@ -116,7 +116,7 @@ async fn after_a_suspension_the_first_look_says_that_it_is_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_for_the_end_notices_a_suspension_within_a_second() {
+async fn ended_detects_a_suspension_within_a_second() {
     let server = Server::new();
     let held = take(&server, "a").await;
     let told = async {
@@ -134,7 +134,7 @@ async fn who_waits_for_the_end_notices_a_suspension_within_a_second() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_dropped_is_not_released_but_ends_by_itself() {
+async fn dropped_guard_lets_the_lease_expire_without_a_release() {
     let server = Server::new();
     let dropped_at = {
         let _held = take(&server, "a").await;
@@ -149,11 +149,11 @@ async fn what_is_dropped_is_not_released_but_ends_by_itself() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_renewal_under_way_does_not_take_the_lease_again_after_it_was_released() {
+async fn renewal_in_flight_does_not_reacquire_a_released_lease() {
     let server = Server::new();
     let held = take(&server, "a").await;
     server.set(Some(Fault::Slow(S(2))));
-    // In the middle of the first renewal.
+    // Releases in the middle of the first renewal.
     sleep(TTL / 3 + S(1)).await;
     held.release().await.unwrap();
     server.set(None);
@@ -162,7 +162,7 @@ async fn a_renewal_under_way_does_not_take_the_lease_again_after_it_was_released
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_that_is_not_answered_says_so_in_time() {
+async fn unanswered_release_times_out_with_an_error() {
     let server = Server::new();
     let held = take(&server, "a").await;
     server.set(Some(Fault::Hangs));

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minority_knows_since_when_and_whom_it_waits_for() {
+    fn minority_reports_when_and_which_voters_fell_silent() {
         let mut contacts = Contacts::new(Duration::ZERO);
         contacts.heard(2, Duration::from_secs(1));
         contacts.heard(3, Duration::from_secs(2));
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn who_follows_a_leader_needs_to_hear_nobody_else() {
+    fn follower_needs_contact_only_with_its_leader() {
         let mut contacts = Contacts::new(Duration::ZERO);
         contacts.heard(2, Duration::from_secs(9));
         assert_eq!(update(&mut contacts, 10, Some(2)), None);

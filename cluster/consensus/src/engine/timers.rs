@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_lasts_from_its_last_renewal_and_cannot_be_renewed_while_it_ends() {
+    fn lease_lasts_from_its_last_renewal_until_it_starts_expiring() {
         let (state, timing) = (granted("x"), Timing::default());
         let token = state.lease("x").unwrap().token;
         let mut timers = LeaseTimers::default();
@@ -236,7 +236,7 @@ mod tests {
             timers.renew(&state, ("x", owner, ttl), seconds(at), &timing)
         };
         assert_eq!(renew(&mut timers, "a", TTL, 5.0), Renewal::Renewed(token));
-        // An earlier request that took longer.
+        // A request that was received earlier, but is handled later.
         assert_eq!(renew(&mut timers, "a", TTL, 4.0), Renewal::Renewed(token));
         let owner = "a".into();
         assert_eq!(
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn renewals_and_grants_leave_nothing_behind() {
+    fn renewals_and_grants_leave_no_stale_timers() {
         let (state, timing) = (granted("x"), Timing::default());
         let mut timers = LeaseTimers::default();
         timers.begin((1, 1), seconds(0.0), &state, &timing);

@@ -61,16 +61,16 @@ fn change(kept: &DurableState, random: &mut Random) -> Change {
 }
 
 #[test]
-fn what_was_synced_is_there_after_any_power_cut() {
+fn synced_changes_survive_any_power_cut() {
     for seed in 0..150 {
         let disk = SimulatedDisk::seeded(seed).file_length(8 << 10);
         let mut random = Random::new(seed);
-        // What was acknowledged, and the state with what was being written.
+        // The acknowledged state, and that state with the write that was in progress.
         let (mut acked, mut torn) = (DurableState::default(), DurableState::default());
         for _ in 0..4 {
             let mut journal = match open(&disk) {
                 Ok(journal) => journal,
-                // The power was cut while it opened.
+                // The power was cut while the log was being opened.
                 Err(OpenError::Storage(_)) => continue,
                 Err(error) => panic!("seed {seed}: {error}"),
             };
@@ -99,7 +99,7 @@ fn what_was_synced_is_there_after_any_power_cut() {
 }
 
 #[test]
-fn damage_to_what_was_acknowledged_is_never_taken_for_a_torn_write() {
+fn damaged_acknowledged_data_is_never_taken_for_a_torn_write() {
     let mut found = 0;
     for seed in 0..200 {
         let disk = SimulatedDisk::seeded(seed);
@@ -230,7 +230,7 @@ fn a_gap_between_the_snapshot_and_the_log_is_refused() {
 }
 
 #[test]
-fn what_a_killed_process_wrote_but_did_not_sync_is_synced_before_anybody_builds_on_it() {
+fn unsynced_writes_of_a_killed_process_are_synced_on_open() {
     for seed in 0..50 {
         let disk = SimulatedDisk::seeded(seed);
         let mut journal = open(&disk).unwrap();
@@ -246,7 +246,7 @@ fn what_a_killed_process_wrote_but_did_not_sync_is_synced_before_anybody_builds_
 }
 
 #[test]
-fn a_full_disk_takes_the_same_changes_when_there_is_room() {
+fn changes_can_be_retried_after_a_full_disk() {
     let disk = SimulatedDisk::seeded(1);
     let mut journal = open(&disk).unwrap();
     let mut index = 0;
@@ -271,7 +271,7 @@ fn a_full_disk_takes_the_same_changes_when_there_is_room() {
 }
 
 #[test]
-fn files_of_others_and_of_later_versions_are_refused_unchanged() {
+fn foreign_and_newer_files_are_rejected_unchanged() {
     let disk = SimulatedDisk::seeded(1);
     drop(open(&disk).unwrap());
     let before = disk.contents();
@@ -296,7 +296,7 @@ fn files_of_others_and_of_later_versions_are_refused_unchanged() {
 }
 
 #[test]
-fn the_file_does_not_grow_for_ever() {
+fn log_file_size_is_bounded() {
     let disk = SimulatedDisk::seeded(1).file_length(16 << 10);
     let mut journal = open(&disk).unwrap();
     for index in 0..2_000 {

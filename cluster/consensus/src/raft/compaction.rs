@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_is_made_after_so_many_entries_and_asked_for_again_if_none_comes() {
+    fn snapshot_is_requested_periodically_and_retried() {
         let mut compaction = Compaction::default();
         let seconds = Duration::from_secs;
         let poll =
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_log_loses_all_that_a_snapshot_covers_before_the_next_is_made() {
+    fn large_log_is_fully_purged_before_the_next_snapshot() {
         let mut compaction = Compaction::default();
         let mut poll = |log| compaction.poll(Duration::ZERO, log, 100, true);
         assert_eq!(poll(ends(5, 0, 0)), Some(Work::Snapshot));

@@ -413,7 +413,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn voters_stand_for_election_when_the_settings_say_so() {
+    fn election_timeouts_match_the_configured_timing() {
         let millis = Duration::from_millis;
         for (heartbeat, least, most) in [
             (150, 1_000, 1_500),

@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_commit_waits_a_little_for_entries_and_neither_entries_nor_heartbeats_wait() {
+    async fn only_commit_notifications_wait_for_the_next_entries() {
         assert_eq!(sent(&[(0, 1), (1, 0), (2, 3)]).await, [(0, 1), (2, 3)]);
         assert_eq!(sent(&[(1, 0), (50, 3)]).await, [(11, 0), (50, 3)]);
         assert_eq!(sent(&[(0, 0)]).await, [(0, 0)]);

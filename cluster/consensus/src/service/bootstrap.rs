@@ -269,7 +269,7 @@ mod tests {
     const ALL: [(u64, &str); 3] = [(1, "a"), (2, "b"), (3, "c")];
 
     #[test]
-    fn the_first_of_the_list_begins_when_all_are_empty_and_agree_and_nobody_else_does() {
+    fn only_first_voter_bootstraps_when_all_are_empty_and_agree() {
         let said = heard(&[("b", empty(2)), ("c", empty(3))]);
         let all = ALL.map(|(id, name)| (id, name.to_owned())).into();
         assert_eq!(standing("a", &empty(1), &said), Standing::Bootstraps(all));
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_of_empty_voters_begins_nothing() {
+    fn majority_of_empty_voters_does_not_bootstrap() {
         let said = heard(&[("b", empty(2))]);
         let silent = vec!["c".to_owned()];
         assert_eq!(
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn different_lists_begin_nothing() {
+    fn different_voter_lists_prevent_a_bootstrap() {
         let said = heard(&[("b", empty(2)), ("c", with_list(3, &["c", "b", "a"]))]);
         let Standing::Refused(refused) = standing("a", &empty(1), &said) else {
             panic!("it begins");
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_with_another_folder_is_not_the_old_one() {
+    fn voter_with_a_new_directory_is_a_different_voter() {
         let others = heard(&[
             ("b", with_store(2, (0, 1), &ALL)),
             ("c", with_store(3, (0, 1), &ALL)),
@@ -330,7 +330,7 @@ mod tests {
             Standing::Refused(refused)
         );
         assert_eq!(standing("a", &empty(1), &others), Standing::Votes);
-        // One that has the store is enough, also if others have lost their disks as well.
+        // One voter with the store is enough, even if the others have also lost their disks.
         let others = heard(&[("b", empty(8)), ("c", with_store(3, (0, 1), &ALL))]);
         assert!(matches!(
             standing("a", &empty(9), &others),
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn other_names_in_the_files_found_no_second_store() {
+    fn changed_voter_list_does_not_bootstrap_a_second_store() {
         let list = ["d", "e", "f"];
         let mut others = heard(&[("e", with_list(5, &list)), ("f", with_list(6, &list))]);
         let new = with_list(4, &list);

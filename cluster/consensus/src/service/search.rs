@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_shows_the_way_to_the_leader() {
+    fn follower_redirects_the_call_to_the_leader() {
         let mut search = search(None);
         assert_eq!(search.next(), ask("a"));
         search.record("a", follows(Some("c")));
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_is_on_no_list_is_asked_too() {
+    fn unlisted_leader_is_asked_too() {
         let mut search = search(None);
         search.next();
         search.record("a", follows(Some("d")));
@@ -266,7 +266,7 @@ mod tests {
             search.record("c", follows(None));
         }
         assert!((1..2).contains(&pauses.as_secs()), "{pauses:?}");
-        // It may be back, and lead again.
+        // The dead leader may have returned and been elected again.
         assert!(matches!(search.next(), Step::Pause(_)));
         assert_eq!(search.next(), ask("a"));
         search.record("a", lost());
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minority_ends_the_call_at_once() {
+    fn call_fails_immediately_without_a_majority() {
         let mut search = search(Some("a"));
         for voter in ["a", "b", "c"] {
             assert_eq!(search.next(), ask(voter));
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn without_any_voter_the_call_ends_with_what_is_known_of_each() {
+    fn call_without_reachable_voters_reports_each_reason() {
         let mut search = search(None);
         for voter in ["a", "b", "c"] {
             search.next();
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_were_not_met_yet_are_waited_for() {
+    fn call_waits_for_nodes_that_are_not_yet_known() {
         let mut search = search(None);
         for voter in ["a", "b", "c"] {
             search.next();

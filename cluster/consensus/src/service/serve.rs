@@ -147,7 +147,7 @@ fn news(state: &State, prefix: &str, after: u64) -> News {
     let Some(changed) = state.changed_since(after) else {
         return News::Forgotten;
     };
-    // Each key once, with its last change.
+    // Each key is reported once, with its last change.
     let changed: BTreeMap<&str, u64> = changed.filter(|(key, _)| key.starts_with(prefix)).collect();
     if changed.is_empty() {
         return News::Nothing { revision };

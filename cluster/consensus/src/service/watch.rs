@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_watch_begins_with_what_there_is_and_goes_on_with_what_changes() {
+    fn watch_yields_current_entries_and_then_changes() {
         let mut seen = Seen::default();
         assert!(matches!(seen.request(), Call::List { .. }));
         let entries = vec![entry("a", Some("1"), 3), entry("b", Some("2"), 5)];
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_gap_it_tells_exactly_what_is_different() {
+    fn watch_reports_only_the_differences_after_a_gap() {
         let mut seen = Seen::default();
         let entries = vec![entry("a", Some("1"), 3), entry("b", Some("2"), 5)];
         seen.receive(Served::Entries {

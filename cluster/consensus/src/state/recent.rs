@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_known_since_the_start_and_up_to_a_number() {
+    fn recent_changes_are_kept_since_start_up_to_a_limit() {
         let mut recent = Recent::default();
         assert_eq!(
             after(&recent, 0),

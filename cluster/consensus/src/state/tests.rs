@@ -24,7 +24,7 @@ fn put(key: &str, value: &[u8], expected: Expected) -> Command {
 }
 
 #[test]
-fn a_lease_is_not_shortened_while_its_owner_may_count_on_more() {
+fn renewal_never_shortens_the_ttl() {
     let mut state = State::default();
     for (index, ttl, kept) in [(1, TTL, TTL), (2, TTL / 10, TTL), (3, TTL * 2, TTL * 2)] {
         let grant = Command::Grant {
@@ -51,7 +51,7 @@ fn a_lease_has_one_owner_at_a_time_and_each_gets_a_higher_token() {
         token: first,
     };
     assert_eq!(state.apply(4, &grant("job", "b")), held);
-    // The answer was lost.
+    // The owner retries after a lost response.
     assert_eq!(
         state.apply(5, &grant("job", "a")),
         Outcome::Granted { token: first }
@@ -87,7 +87,7 @@ fn an_expiry_that_was_decided_before_a_renewal_changes_nothing() {
 }
 
 #[test]
-fn the_map_changes_only_as_expected() {
+fn map_changes_only_if_the_precondition_holds() {
     let mut state = State::default();
     let outcome = state.apply(1, &put("k", b"1", Expected::Absent));
     assert_eq!(outcome, Outcome::Written { revision: 1 });
@@ -110,13 +110,13 @@ fn the_map_changes_only_as_expected() {
     );
     state.apply(6, &delete(Expected::Revision(4)));
     assert_eq!((state.get("k"), state.revision()), (None, 6));
-    // Nothing was there, so nothing has changed.
+    // Deleting a missing key does not change the revision.
     state.apply(7, &delete(Expected::Any));
     assert_eq!(state.revision(), 6);
 }
 
 #[test]
-fn what_does_not_fit_is_refused_and_changes_nothing() {
+fn command_over_a_limit_is_rejected_and_changes_nothing() {
     let mut state = State::default();
     let value = vec![0; VALUE_MAX];
     let mut index = 0;
@@ -143,7 +143,7 @@ fn keys_are_listed_by_prefix() {
 }
 
 #[test]
-fn every_invariant_holds_in_random_histories_and_copies_stay_equal() {
+fn invariants_hold_and_replicas_agree_in_random_histories() {
     for seed in 0..50 {
         let mut random = Random::new(seed);
         let (mut state, mut copy) = (State::default(), State::default());

@@ -1,4 +1,4 @@
-//! Leases that run out.
+//! Cases for the expiry of leases.
 
 use super::subject::{Bench, TooSlow};
 use super::{Case, cases};
@@ -18,7 +18,7 @@ async fn run_out(bench: &Bench<'_>) -> Result<(), TooSlow> {
     bench.run_out().await;
     let second = bench.take(&b, &name).await;
     assert!(second.token > first.token);
-    // The one before is told, and may not spoil it.
+    // The previous owner is refused, and its release does not affect the new owner.
     bench.is_refused(&a, &name, second).await?;
     bench.release(&a, &name, first.token).await;
     bench.is_refused(&a, &name, second).await

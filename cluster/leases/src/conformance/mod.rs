@@ -47,12 +47,12 @@ use subject::{Bench, TooSlow};
 /// The maximum number of runs of one case.
 const TRIES: u32 = 6;
 
-/// What a case comes to.
+/// The future of a running case.
 type Outcome<'b> = Pin<Box<dyn Future<Output = Result<(), TooSlow>> + Send + 'b>>;
 /// A case, and its name.
 type Case = (&'static str, for<'b> fn(&'b Bench<'b>) -> Outcome<'b>);
 
-/// Names a case after its function.
+/// Builds a list of cases from their names and functions.
 macro_rules! cases {
     ($($name:literal => $case:path,)*) => {
         &[$(($name, |bench| Box::pin($case(bench)))),*]

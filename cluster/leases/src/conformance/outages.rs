@@ -1,4 +1,4 @@
-//! A server that is away, restarts, or forgets.
+//! Cases for a server that is down, restarts or loses a lease.
 
 use treewarden_base::lease::LeaseError;
 
@@ -36,7 +36,7 @@ async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
 async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let (a, b) = (bench.asker("a"), bench.asker("b"));
     let name = bench.name("away");
-    // Long enough for a server to start.
+    // The TTL must outlast a restart of the server.
     let ttl = bench.long_ttl();
     let first = bench.ask(&a, &name, ttl).await.expect("a free lease");
     let released = bench.name("released before");

@@ -1,4 +1,4 @@
-//! Random requests, answered as [`Memory`] answers them.
+//! Random requests, whose results must match those of [`Memory`].
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,12 +17,12 @@ pub(super) const CASES: &[Case] = cases![
 
 const SEEDS: u64 = 2;
 const STEPS: usize = 30;
-/// Each takes a ttl, which is real time where the server is.
+/// The maximum number of expiries per script. Each takes a TTL, in real time with a real server.
 const ENDS_MAX: usize = 2;
 const OWNERS: [&str; 3] = ["a", "b", "c"];
 const LEASES: [&str; 2] = ["x", "y"];
 
-/// What came of a request, without the numbers that differ.
+/// The outcome of a request, without the token, which differs between providers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answer {
     Taken,
@@ -34,7 +34,7 @@ enum Answer {
 struct Side<'b> {
     bench: &'b Bench<'b>,
     askers: Vec<Asker>,
-    /// Of each lease.
+    /// The highest token of each lease.
     highest: HashMap<usize, Token>,
     last: HashMap<usize, (usize, Grant)>,
 }

@@ -11,7 +11,7 @@ use treewarden_base::random::fresh_seed;
 
 use crate::limits::TTL_MAX;
 
-/// Something that is still to happen.
+/// A boxed future.
 type Coming<'s, T> = Pin<Box<dyn Future<Output = T> + Send + 's>>;
 
 /// A provider under test.
@@ -65,14 +65,14 @@ pub trait Subject: Sync {
 #[derive(Debug)]
 pub(super) struct TooSlow;
 
-/// One case on its bench.
+/// The context of one run of a case.
 pub(super) struct Bench<'s> {
     pub(super) subject: &'s dyn Subject,
     pub(super) ttl: Duration,
     id: u64,
 }
 
-/// A process that wants leases: a client, and the name it goes by.
+/// A process that requests leases: a client and its owner name.
 pub(super) struct Asker {
     pub(super) client: Arc<dyn Lease>,
     pub(super) owner: String,
@@ -82,7 +82,7 @@ pub(super) struct Asker {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Grant {
     pub(super) token: Token,
-    /// When it was asked for.
+    /// When the request was sent.
     pub(super) since: Instant,
 }
 
@@ -102,7 +102,7 @@ impl<'s> Bench<'s> {
         (60 * self.ttl).min(self.subject.ttl_max())
     }
 
-    /// The name of a lease that only this case has.
+    /// Returns a lease name that is unique to this case.
     pub(super) fn name(&self, name: &str) -> String {
         format!("conformance/{:x}/{name}", self.id)
     }
@@ -158,7 +158,7 @@ impl<'s> Bench<'s> {
         Ok(())
     }
 
-    /// Whether the lease certainly didn't run out until now.
+    /// Fails with `TooSlow` if the lease may have expired by now.
     pub(super) fn is_in_time(&self, grant: Grant) -> Result<(), TooSlow> {
         match grant.since.elapsed() < self.ttl {
             true => Ok(()),
@@ -166,7 +166,7 @@ impl<'s> Bench<'s> {
         }
     }
 
-    /// Gives a lease back, and asks again until the server has heard it.
+    /// Releases a lease, and retries until the server confirms the release.
     pub(super) async fn release(&self, asker: &Asker, name: &str, token: Token) {
         for _ in 0..RETRIES_MAX {
             let released = asker.client.release(name, &asker.owner, token).await;
@@ -178,7 +178,7 @@ impl<'s> Bench<'s> {
         panic!("{} failed to release {name:?}", asker.owner);
     }
 
-    /// Lets a lease run out.
+    /// Waits until a lease has expired.
     pub(super) async fn run_out(&self) {
         let end = self.ttl + self.subject.slack();
         self.subject.pass(end).await;

@@ -1,4 +1,4 @@
-//! Who gets a lease, keeps it, and gives it back.
+//! Cases for acquiring, renewing and releasing leases.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ async fn kept(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let taken = bench.take(&a, &name).await;
     bench.is_refused(&b, &name, taken).await?;
     let kept = bench.take(&a, &name).await;
-    // Another process that goes by the same name is the same owner.
+    // Another process with the same owner name counts as the same owner.
     let again = bench.take(&bench.asker("a"), &name).await;
     bench.is_in_time(taken)?;
     assert_eq!((kept.token, again.token), (taken.token, taken.token));
@@ -60,7 +60,7 @@ async fn released_late(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let kept = bench.take(&b, &name).await;
     bench.is_in_time(second)?;
     assert_eq!(kept.token, second.token);
-    // One that never was.
+    // Releasing a lease that never existed also succeeds.
     let unknown = bench.name("unknown");
     bench.release(&a, &unknown, Token(1)).await;
     Ok(())
@@ -75,7 +75,7 @@ async fn raced(bench: &Bench<'_>) -> Result<(), TooSlow> {
             .iter()
             .map(|asker| bench.ask(asker, &name, bench.ttl));
         let granted = join_all(asked).await;
-        // Whoever was answered late may have got it after another one's ran out.
+        // A late request may have been granted after the first winner's lease expired.
         for grant in granted.iter().flatten() {
             bench.is_in_time(*grant)?;
         }
@@ -96,7 +96,7 @@ async fn dropped(bench: &Bench<'_>) -> Result<(), TooSlow> {
     for wait_ms in [0, 1, 2, 4, 8] {
         let name = bench.name(&format!("dropped after {wait_ms}"));
         let asked = a.client.acquire(&name, &a.owner, bench.ttl);
-        // Whether it was answered makes no difference.
+        // It does not matter whether the request completes before it is cancelled.
         let _ = tokio::time::timeout(Duration::from_millis(wait_ms), asked).await;
         let first = bench.take(&a, &name).await;
         let second = bench.take(&a, &name).await;
@@ -152,7 +152,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     };
     let askers: Vec<Asker> = (0..names.len()).map(|at| bench.asker(&owner(at))).collect();
     let leases: Vec<String> = names.iter().map(|name| bench.name(name)).collect();
-    // For long: there are many, and all have to be held at the end.
+    // The TTL is long, because there are many leases and all must still be held at the end.
     let (ttl, start) = (bench.long_ttl(), Instant::now());
     let is_in_time = || match start.elapsed() < ttl {
         true => Ok(()),

@@ -8,7 +8,7 @@ use crate::http::Reply;
 use crate::provider::Failure;
 use crate::session::{Answer, Entry, shorter_than};
 
-/// A transaction that was carried out (200), or wasn't (409).
+/// The response to a transaction that was committed (200) or rolled back (409).
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Transaction {
@@ -69,12 +69,12 @@ pub(super) fn opened(reply: &Reply) -> Result<Answer<String>, Failure> {
 pub(super) fn created(reply: &Reply) -> Result<Answer<String>, Failure> {
     match transaction(reply)? {
         Some(key) => Ok(Answer::Created(key.modify_index)),
-        // Locked, or locked until now, or the session has ended.
+        // The key is locked or in its lock delay, or the session has expired.
         None => Ok(Answer::Taken),
     }
 }
 
-/// `seconds` are what was asked for.
+/// Interprets the response to a renewal. `seconds` is the requested TTL.
 pub(super) fn renewed(reply: &Reply, seconds: u64) -> Result<Answer<String>, Failure> {
     if reply.status == 404 {
         return Ok(Answer::Lost);
@@ -91,7 +91,7 @@ pub(super) fn renewed(reply: &Reply, seconds: u64) -> Result<Answer<String>, Fai
     }
 }
 
-/// The key was deleted, or is another one by now.
+/// Succeeds if the key was deleted, or has been replaced in the meantime.
 pub(super) fn removed(reply: &Reply) -> Result<(), Failure> {
     transaction(reply).map(drop)
 }
@@ -100,7 +100,7 @@ pub(super) fn closed(reply: &Reply) -> Result<Answer<String>, Failure> {
     check(reply).map(|()| Answer::Removed)
 }
 
-/// The key that a transaction is about; `None` if it wasn't carried out, or the key is gone.
+/// Returns the transaction's key, or `None` if it was rolled back or the key does not exist.
 fn transaction(reply: &Reply) -> Result<Option<Key>, Failure> {
     if reply.status != 409 {
         check(reply)?;
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_without_a_session_is_nobodys() {
+    fn key_without_a_session_is_not_held() {
         let locked = reply(
             200,
             r#"{"Results":[{"KV":{"LockIndex":1,"Key":"a","Flags":0,"Value":"bWU=","Session":"adf4238a","CreateIndex":5,"ModifyIndex":7}}],"Errors":null}"#,
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_that_was_not_carried_out_says_why() {
+    fn rolled_back_transaction_reports_the_reason() {
         let missing =
             r#"{"Results":null,"Errors":[{"OpIndex":0,"What":"key \"a\" doesn't exist"}]}"#;
         assert_eq!(entry(&reply(409, missing)), Ok(Answer::Entry(None)));
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_that_has_ended_is_lost_and_a_shorter_one_is_not_enough() {
+    fn expired_session_is_lost_and_a_shorter_ttl_is_rejected() {
         let gone = reply(404, "Session id 'adf4238a' not found");
         assert_eq!(renewed(&gone, 10), Ok(Answer::Lost));
         let there = reply(200, r#"[{"ID":"adf4238a","TTL":"10s","NodeChecks":null}]"#);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_without_a_leader_may_have_one_soon() {
+    fn missing_leader_is_a_transient_failure() {
         let failure = entry(&reply(500, "No cluster leader"));
         assert_eq!(failure, Err(Failure::passing("No cluster leader (500)")));
     }

@@ -43,7 +43,7 @@ impl fmt::Display for End {
     }
 }
 
-/// What to do next.
+/// The next command for the driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Next {
     /// Request the lease with this timeout.
@@ -54,14 +54,14 @@ pub(super) enum Next {
     Done,
 }
 
-/// What an answer has changed.
+/// The effect of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     /// Nothing.
     None,
     /// The lease is held from now on.
     Began(Token),
-    /// It is held no longer.
+    /// The lease is no longer held.
     Ended(End),
 }
 
@@ -72,22 +72,22 @@ enum Phase {
     Ended(End),
 }
 
-/// One lease of one holder.
+/// The state of one lease for one holder.
 #[derive(Debug)]
 pub(super) struct Machine {
     ttl: Duration,
     phase: Phase,
-    /// When the last request was sent, and the last one that succeeded.
+    /// When the last request was sent. `kept_since` is the same for the last successful request.
     asked_at: Duration,
     kept_since: Duration,
     ask_again_at: Duration,
-    /// The latest token that was granted, also if it came too late to be of use.
+    /// The latest granted token, even if the grant arrived too late to be used.
     latest: Option<Token>,
     is_closed: bool,
 }
 
 impl Machine {
-    /// Waits for the lease.
+    /// Creates a machine that is waiting for the lease.
     pub(super) fn new(ttl: Duration) -> Self {
         Self {
             ttl: ttl.max(TTL_LEAST),
@@ -100,7 +100,7 @@ impl Machine {
         }
     }
 
-    /// What is to be done now.
+    /// Returns the next command.
     pub(super) fn next(&mut self, now: Duration) -> Next {
         let request_max = match self.phase {
             _ if self.is_done() => return Next::Done,
@@ -113,11 +113,11 @@ impl Machine {
         Next::Ask(request_max)
     }
 
-    /// The request that was sent last has this outcome.
+    /// Handles the outcome of the last request.
     pub(super) fn answered(&mut self, now: Duration, answer: Result<Token, &LeaseError>) -> Change {
         self.latest = answer.ok().or(self.latest);
         if let Some(end) = self.look(now) {
-            // Whatever was answered, it came too late.
+            // The lease has already ended, so the response is irrelevant.
             return Change::Ended(end);
         }
         match (self.phase, answer) {
@@ -155,7 +155,7 @@ impl Machine {
         })
     }
 
-    /// Whether nothing is to be done any more.
+    /// Returns whether the machine sends no more requests.
     pub(super) fn is_done(&self) -> bool {
         self.is_closed || self.ended().is_some()
     }
@@ -165,7 +165,7 @@ impl Machine {
         self.is_closed = true;
     }
 
-    /// Why the lease has ended, if that was noticed.
+    /// Returns why the lease has ended, if its end has been detected.
     pub(super) fn ended(&self) -> Option<End> {
         match self.phase {
             Phase::Ended(end) => Some(end),
@@ -173,7 +173,7 @@ impl Machine {
         }
     }
 
-    /// When the holder has to begin to stop, unless the lease is renewed before.
+    /// Returns when the holder must start to stop its work, unless the lease is renewed first.
     pub(super) fn ends_at(&self) -> Duration {
         self.kept_since + self.usable()
     }
@@ -186,7 +186,7 @@ impl Machine {
         }
     }
 
-    /// The token to give back.
+    /// Returns the token to release.
     pub(super) fn latest(&self) -> Option<Token> {
         self.latest
     }

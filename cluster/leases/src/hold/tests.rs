@@ -1,4 +1,5 @@
-//! The decisions, as tables: what is answered when, and what that makes of a lease of 12 s, renewed from 4 s on, over after 9 s.
+//! Tests of the state machine with a TTL of 12 seconds. Renewal starts after 4 seconds, and the
+//! lease ends after 9 seconds without one.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ fn unknown() -> LeaseError {
     }
 }
 
-/// Holds the lease since a request that was sent at 0.
+/// Returns a machine that holds the lease from a request that was sent at time 0.
 fn holder() -> Machine {
     let mut machine = Machine::new(TTL);
     assert_eq!(machine.next(S(0)), Next::Ask(S(6)));
@@ -48,7 +49,7 @@ fn all_times_count_from_when_the_request_was_sent() {
 }
 
 #[test]
-fn what_a_renewal_is_answered_decides_whether_the_lease_goes_on() {
+fn renewal_response_decides_whether_the_lease_continues() {
     let lost = Change::Ended(End::Lost);
     let table = [
         (Ok(Token(7)), Change::None, "the same token"),
@@ -70,12 +71,12 @@ fn what_a_renewal_is_answered_decides_whether_the_lease_goes_on() {
 }
 
 #[test]
-fn renewals_that_fail_are_repeated_until_the_holders_own_clock_ends_the_lease() {
+fn failed_renewals_are_retried_until_the_lease_ends_locally() {
     let mut machine = holder();
     let (mut now, mut asked) = (S(4), 0);
     let end = loop {
         match machine.next(now) {
-            // Each hangs for as long as it may.
+            // Each request hangs until its timeout.
             Next::Ask(limit) => {
                 asked += 1;
                 now += limit;
@@ -105,7 +106,7 @@ fn an_answer_that_comes_after_the_end_changes_nothing() {
 }
 
 #[test]
-fn whoever_looks_first_after_a_pause_notices_the_end_once() {
+fn first_check_after_a_pause_reports_the_end_once() {
     let mut machine = holder();
     assert_eq!(machine.look(S(3600)), Some(End::NotRenewed));
     assert_eq!(machine.look(S(3601)), None);
@@ -114,7 +115,7 @@ fn whoever_looks_first_after_a_pause_notices_the_end_once() {
 }
 
 #[test]
-fn who_waits_asks_again_whatever_the_answer_and_takes_no_lease_that_is_nearly_over() {
+fn waiter_always_retries_and_ignores_a_nearly_expired_grant() {
     let mut machine = Machine::new(TTL);
     for (at, error) in [
         (S(0), LeaseError::Held),
@@ -126,7 +127,7 @@ fn who_waits_asks_again_whatever_the_answer_and_takes_no_lease_that_is_nearly_ov
         assert_eq!(machine.next(at), Next::Sleep(MS(750)), "{error}");
     }
     assert_eq!(machine.next(S(3)), Next::Ask(S(6)));
-    // The process stood still for longer than the limit.
+    // The process was paused for longer than the request's timeout.
     assert_eq!(machine.answered(S(12), Ok(Token(7))), Change::None);
     assert_eq!(machine.next(S(12)), Next::Ask(S(6)), "at once");
     assert_eq!(
@@ -137,7 +138,7 @@ fn who_waits_asks_again_whatever_the_answer_and_takes_no_lease_that_is_nearly_ov
 }
 
 #[test]
-fn what_is_given_back_is_the_latest_token_also_if_it_came_too_late() {
+fn release_uses_the_latest_token_even_if_it_came_too_late() {
     let mut machine = holder();
     assert_eq!(machine.latest(), Some(Token(7)));
     machine.next(S(4));

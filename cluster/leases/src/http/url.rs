@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_read_as_people_write_them() {
+    fn common_address_forms_are_parsed() {
         let endpoints = Endpoint::parse_all("https://a , http://[::1]:2379/,http://c/proxy/etcd/");
         let endpoints = endpoints.expect("good addresses");
         let found = endpoints.iter().map(|endpoint| {

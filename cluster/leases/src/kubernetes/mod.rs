@@ -232,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pod_knows_its_cluster_its_account_and_its_namespace() {
+    fn cluster_account_and_namespace_are_read_from_the_pod() {
         let directory = treewarden_test_support::temp_dir();
         let account = directory.path();
         std::fs::write(account.join("namespace"), "shop\n").expect("a file");

@@ -1,14 +1,15 @@
-//! What the object of a lease is called.
+//! Maps the name of a lease to the name of its Kubernetes object.
 //!
-//! Letters a to z, digits, and dots and hyphens between them stay as they are. All else becomes `-x` and the byte in hexadecimal. So every name has an object of
-//! its own: a hyphen in front of an `x` is escaped too. A name that would be too long, or begin with
-//! a hyphen, ends with its hash: only there is a `-xh`.
+//! The letters `a` to `z`, digits, and dots and hyphens between them are kept. Every other byte
+//! becomes `-x` followed by its hexadecimal value. A hyphen before an `x` is escaped too, so that
+//! different names map to different objects. A name that would be too long or start with a hyphen
+//! is shortened and ends with its hash. The marker `-xh` occurs only before such a hash.
 
 use std::fmt::Write;
 
 use ring::digest::{SHA256, digest};
 
-/// The longest name of an object.
+/// The maximum length of an object's name.
 const LENGTH_MAX: usize = 253;
 const PREFIX_MAX: usize = 100;
 
@@ -20,7 +21,7 @@ fn is_inner(byte: u8) -> bool {
     is_plain(byte) || byte == b'-'
 }
 
-/// Whether a namespace can be called so.
+/// Returns whether `name` is a valid namespace name.
 pub(super) fn is_label(name: &str) -> bool {
     (1..=63).contains(&name.len())
         && name.bytes().all(is_inner)
@@ -28,12 +29,12 @@ pub(super) fn is_label(name: &str) -> bool {
         && !name.ends_with('-')
 }
 
-/// Whether an object's name can begin so.
+/// Returns whether an object's name can start with `prefix`.
 pub(super) fn is_prefix(prefix: &str) -> bool {
     prefix.len() <= PREFIX_MAX && prefix.bytes().all(is_inner) && !prefix.starts_with('-')
 }
 
-/// The object of a lease.
+/// Returns the name of the object for a lease.
 pub(super) fn object(prefix: &str, name: &str) -> String {
     let bytes = name.as_bytes();
     let mut object = prefix.to_owned();
@@ -51,7 +52,7 @@ pub(super) fn object(prefix: &str, name: &str) -> String {
             false => write!(object, "-x{byte:02x}").expect("a string has room"),
         }
     }
-    // Without a prefix, it could begin with a hyphen.
+    // With an empty prefix, the name could start with a hyphen.
     if object.len() <= LENGTH_MAX && !object.starts_with('-') {
         return object;
     }
@@ -96,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn every_name_has_an_object_of_its_own() {
+    fn different_names_map_to_different_objects() {
         let mut random = Random::new(7);
         let (mut names, mut objects) = (HashSet::new(), HashSet::new());
         for round in 0..20_000 {

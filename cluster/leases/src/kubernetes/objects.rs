@@ -16,7 +16,7 @@ const NAME: &str = "treewarden/lease";
 /// The TTL of a lease without `leaseDurationSeconds`.
 const TTL_UNSAID: Duration = Duration::from_secs(15);
 
-/// An object as the server has it. What others have written into it is kept.
+/// An object as it is stored on the server. Fields that other programs have written are preserved.
 #[derive(Clone, Debug)]
 pub(super) struct Object {
     version: String,
@@ -29,7 +29,7 @@ impl PartialEq for Object {
     }
 }
 
-/// An error of the server.
+/// The body of an error response.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Status {
@@ -47,7 +47,7 @@ struct Details {
 pub(super) fn read(reply: &Reply) -> Result<Answer<Object>, Failure> {
     match reply.status {
         404 => {
-            // Any path that isn't served is answered so as well, but says nothing of leases.
+            // An unknown path also returns 404, but its details do not name `leases`.
             match status(reply).details.kind.as_str() {
                 "leases" => Ok(Answer::Stored(None)),
                 _ => Err(refused(reply)),
@@ -60,7 +60,7 @@ pub(super) fn read(reply: &Reply) -> Result<Answer<Object>, Failure> {
 
 pub(super) fn created(reply: &Reply) -> Result<Answer<Object>, Failure> {
     match reply.status {
-        // There is one by now.
+        // The object exists now, whichever client has created it.
         200 | 201 | 409 => Ok(Answer::Created),
         _ => Err(refused(reply)),
     }
@@ -88,7 +88,7 @@ impl Object {
     fn of(reply: &Reply) -> Result<Self, Failure> {
         let mut value: Value = reply.json()?;
         if let Some(metadata) = value["metadata"].as_object_mut() {
-            // Long, and kept by the server when it is left out.
+            // This field is long, and the server keeps it if an update omits it.
             metadata.remove("managedFields");
         }
         let version = value["metadata"]["resourceVersion"].as_str();
@@ -126,7 +126,7 @@ impl Object {
         })
     }
 
-    /// The same object with this record in it.
+    /// Returns a copy of the object that contains `record`.
     pub(super) fn with(&self, record: &Record, name: &str, now: SystemTime) -> Value {
         let mut value = Value::clone(&self.value);
         let annotations = &mut value["metadata"]["annotations"];
@@ -174,7 +174,7 @@ fn refused(reply: &Reply) -> Failure {
     }
 }
 
-/// A time as these objects have it: in UTC, with microseconds.
+/// Formats a time for a `Lease` object: in UTC, with microseconds.
 fn timestamp(time: SystemTime) -> String {
     let since = time.duration_since(UNIX_EPOCH).unwrap_or_default();
     let (days, second) = (since.as_secs() / 86_400, since.as_secs() % 86_400);
@@ -184,7 +184,7 @@ fn timestamp(time: SystemTime) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{micros:06}Z")
 }
 
-/// The date of a day, counted from 1970.
+/// Converts days since 1970 to a year, a month and a day.
 fn date(mut days: u64) -> (u64, usize, u64) {
     let is_leap = |year: u64| {
         year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400))
@@ -221,7 +221,7 @@ mod tests {
         "spec":{"holderIdentity":"pod-1","leaseDurationSeconds":30,"leaseTransitions":3}}"#;
 
     #[test]
-    fn the_lease_of_another_program_is_read_and_what_it_wrote_is_kept() {
+    fn foreign_lease_is_read_and_its_fields_are_preserved() {
         let Ok(Answer::Stored(Some(stored))) = read(&reply(200, FOREIGN)) else {
             panic!("it is there");
         };
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_server_is_left_alone_for_as_long_as_it_wants() {
+    fn retry_delay_of_a_busy_server_is_honored() {
         let busy = r#"{"kind":"Status","message":"too many requests","details":{"retryAfterSeconds":3},"code":429}"#;
         let Err(Failure::Passing { after, .. }) = written(&reply(429, busy)) else {
             panic!("it may not pass");
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_those_of_the_calendar() {
+    fn dates_match_the_calendar() {
         for (days, expected) in [
             (0, (1970, 1, 1)),
             (59, (1970, 3, 1)),

@@ -167,6 +167,6 @@ impl Server for Rows {
 
 /// Converts a TTL to microseconds, rounding up.
 fn micros(ttl: Duration) -> i64 {
-    // No ttl is longer than a day.
+    // A TTL is at most a day, so this cannot overflow.
     i64::try_from(ttl.as_nanos().div_ceil(1000)).unwrap_or(i64::MAX)
 }

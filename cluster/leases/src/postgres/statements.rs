@@ -19,16 +19,16 @@ const DURABLY: &str = "set_config('synchronous_commit', \
 
 const WALL_CLOCK_MS: &str = "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 
-/// The name of a schema, as it is written in a statement.
+/// A schema name, quoted for use in a statement.
 #[derive(Clone, Debug)]
 pub(super) struct Schema(String);
 
 impl Schema {
-    /// PostgreSQL cuts off what is longer.
+    /// PostgreSQL truncates longer identifiers.
     const LENGTH_MAX: usize = 63;
 
     pub(super) fn new(name: &str) -> Result<Self, String> {
-        // The body of a function ends at $$.
+        // `$$` would end the body of the function.
         let is_good = (1..=Self::LENGTH_MAX).contains(&name.len())
             && !name.contains('\0')
             && !name.contains("$$");
@@ -161,7 +161,7 @@ $$;
         owner: &str,
         token: Token,
     ) -> Result<(), Error> {
-        // No higher one was ever given.
+        // The database never grants a token above `i64::MAX`.
         let token = i64::try_from(token.0).unwrap_or(i64::MAX);
         let parameters = [
             (&name as _, Type::TEXT),
@@ -174,7 +174,7 @@ $$;
 }
 
 fn token(number: i64) -> Result<Token, Error> {
-    // None was ever negative.
+    // Stored tokens are never negative.
     Ok(Token(number.unsigned_abs()))
 }
 

@@ -14,7 +14,7 @@ pub(crate) struct Ask<'a> {
     pub(crate) name: &'a str,
     pub(crate) owner: &'a str,
     pub(crate) ttl: Duration,
-    /// The highest token that this process had for the lease. A new one has to be higher.
+    /// The highest token that this process has had for the lease. A new token must be higher.
     pub(crate) highest: Token,
     is_uncertain: AtomicBool,
 }

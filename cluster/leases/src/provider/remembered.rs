@@ -11,7 +11,7 @@ const LEASES_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Remembered {
-    /// The highest token that this process had, by lease.
+    /// The highest token that this process has had, by lease.
     highest: HashMap<String, Token>,
     /// Releases whose outcome isn't known, by lease and owner.
     unfinished: HashMap<(String, String), Token>,
@@ -33,7 +33,7 @@ impl Remembered {
         self.highest.insert(name.to_owned(), token);
     }
 
-    /// A release is about to be sent.
+    /// Records a release that is about to be sent.
     pub(super) fn begin(&mut self, name: &str, owner: &str, token: Token) {
         if self.unfinished.len() >= LEASES_MAX {
             self.unfinished.clear();
@@ -42,7 +42,7 @@ impl Remembered {
         self.unfinished.insert(key, token);
     }
 
-    /// The server has answered it.
+    /// Forgets a release that the server has confirmed.
     pub(super) fn finish(&mut self, name: &str, owner: &str) {
         self.unfinished.remove(&(name.to_owned(), owner.to_owned()));
     }

@@ -1,4 +1,4 @@
-//! The rules of a provider, with a server that does as it is told.
+//! Tests of the provider's rules against a scripted server.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -12,10 +12,10 @@ use super::{Ask, Failure, Provider, Server};
 
 const TTL: Duration = Duration::from_secs(15);
 
-/// What the server does next.
+/// The server's behavior for the next request.
 enum Act {
     Answer(Result<Token, Failure>),
-    /// It may have granted the lease.
+    /// Fails in a way that leaves open whether the lease was granted.
     Lose(Failure),
     Hang,
 }
@@ -97,7 +97,7 @@ async fn a_request_ends_within_a_third_of_the_ttl() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn passing_troubles_are_tried_again_and_others_are_told_at_once() {
+async fn only_transient_failures_are_retried() {
     let provider = provider([
         Act::Answer(Err(busy())),
         Act::Answer(Err(busy())),
@@ -111,7 +111,7 @@ async fn passing_troubles_are_tried_again_and_others_are_told_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_that_wants_to_be_left_alone_for_too_long_is_not_waited_for() {
+async fn retry_delay_beyond_the_deadline_fails_immediately() {
     let failure = Failure::Passing {
         why: "busy".into(),
         after: TTL,
@@ -126,7 +126,7 @@ async fn a_server_that_wants_to_be_left_alone_for_too_long_is_not_waited_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_may_have_been_granted_is_unknown() {
+async fn possible_grant_is_reported_as_unknown() {
     let lasting = Failure::Lasting("cut off".into());
     for acts in [vec![Act::Lose(lasting)], vec![Act::Lose(busy()), Act::Hang]] {
         let asked = provider(acts).acquire("a", "me", TTL).await;
@@ -138,7 +138,7 @@ async fn what_may_have_been_granted_is_unknown() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_whose_outcome_is_unknown_is_made_again_before_the_lease_is_taken_anew() {
+async fn unconfirmed_release_is_repeated_before_the_next_acquire() {
     let provider = provider([
         Act::Answer(Ok(Token(7))),
         Act::Hang,
@@ -160,7 +160,7 @@ async fn a_release_whose_outcome_is_unknown_is_made_again_before_the_lease_is_ta
 }
 
 #[tokio::test]
-async fn nobody_is_told_that_he_has_a_lease_whose_token_fell() {
+async fn grant_with_a_lower_token_is_never_reported() {
     let provider = provider([Act::Answer(Ok(Token(7))), Act::Answer(Ok(Token(6)))]);
     provider.acquire("a", "me", TTL).await.expect("a lease");
     let fallen = provider.acquire("a", "me", TTL).await;

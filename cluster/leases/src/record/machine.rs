@@ -9,22 +9,22 @@ use crate::provider::Failure;
 /// After this many conflicts, the lease counts as held by another owner.
 const ROUNDS: u32 = 5;
 
-/// What is written of a lease.
+/// The stored state of a lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
     /// `None` if the lease is free.
     pub(crate) owner: Option<String>,
-    /// The last one that was given; 0 if there was none.
+    /// The last token that was granted, or 0 if there was none.
     pub(crate) token: Token,
     pub(crate) ttl: Duration,
 }
 
-/// A record as the server has it.
+/// A record with its version on the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stored<V> {
     pub(crate) record: Record,
     pub(crate) version: V,
-    /// Rises with each write, whatever is written.
+    /// A number that increases with each write to the server.
     pub(crate) revision: u64,
 }
 
@@ -33,7 +33,7 @@ pub(crate) enum Request<V> {
     Read,
     /// Creates a free record unless one exists.
     Create,
-    /// Writes it if it still has this version.
+    /// Writes the record if it still has this version.
     Write {
         record: Record,
         version: V,
@@ -43,9 +43,9 @@ pub(crate) enum Request<V> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Answer<V> {
     Stored(Option<Stored<V>>),
-    /// There is a record now.
+    /// The record exists now.
     Created,
-    /// With the version that it has now.
+    /// The write succeeded, and the record has this version now.
     Written(V),
     /// Another client wrote or deleted the record first.
     Changed,
@@ -57,14 +57,14 @@ pub(crate) enum Next<V> {
     Done(Result<Token, Failure>),
 }
 
-/// Takes or keeps a lease.
+/// The state machine that acquires or renews a lease.
 #[derive(Debug)]
 pub(crate) struct Acquire {
     owner: String,
     ttl: Duration,
     highest: Token,
     tokens_from: u64,
-    /// What the record will say once it is written.
+    /// The token in the record that is being written.
     token: Token,
     rounds: u32,
 }
@@ -85,7 +85,8 @@ impl Acquire {
         Next::Request(Request::Read)
     }
 
-    /// `unchanged_for` tells how long a record has had its version, and remembers those that are new.
+    /// Handles a response. `unchanged_for` returns how long the record has had a version, and
+    /// remembers new versions.
     pub(crate) fn answered<V>(
         &mut self,
         answer: Answer<V>,
@@ -152,7 +153,7 @@ impl Acquire {
     }
 }
 
-/// Gives a lease back. It begins with reading the record.
+/// The state machine that releases a lease. Its first request reads the record.
 #[derive(Debug)]
 pub(crate) struct Release {
     owner: String,
@@ -164,7 +165,7 @@ impl Release {
         Self { owner, token }
     }
 
-    /// What to ask next; `None`: the lease is not this owner's any more.
+    /// Returns the next request, or `None` once this owner no longer holds the lease.
     pub(crate) fn answered<V>(&self, answer: Answer<V>) -> Option<Request<V>> {
         match answer {
             Answer::Stored(Some(stored))

@@ -33,7 +33,7 @@ use treewarden_base::sync::MutexExt;
 
 use crate::provider::{Ask, Exchange, Failure, give_back};
 
-/// Takes or keeps a lease. `tokens_from` is added to the revisions of the server.
+/// Acquires or renews a lease. `tokens_from` is added to the server's revisions.
 pub(crate) async fn acquire<V, E>(
     server: &E,
     sightings: &Mutex<Sightings<V>>,
@@ -66,7 +66,7 @@ where
     }
 }
 
-/// Gives a lease back.
+/// Releases a lease.
 pub(crate) async fn release<V, E>(
     server: &E,
     name: &str,

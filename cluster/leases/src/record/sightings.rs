@@ -1,4 +1,4 @@
-//! How long records have stayed the same, as seen by this process.
+//! Tracks how long this process has seen each record unchanged.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::limits::TTL_MAX;
 /// Records that are no longer polled are removed once there are this many.
 const CLEAN_MIN: usize = 1024;
 
-/// When this process first saw each record as it is.
+/// When this process first saw the current version of each record.
 #[derive(Debug)]
 pub(crate) struct Sightings<V> {
     seen: HashMap<String, Sighting<V>>,

@@ -1,4 +1,5 @@
-//! Many owners whose requests meet in any order, against a server that keeps records, loses answers, and forgets a record now and then.
+//! A simulation of several owners whose requests interleave randomly. The server loses responses,
+//! and occasionally loses the record.
 
 use std::time::Duration;
 
@@ -60,14 +61,14 @@ enum Doing {
 }
 
 #[test]
-fn in_any_order_of_requests_there_is_one_owner_and_tokens_rise() {
+fn one_owner_and_increasing_tokens_in_any_interleaving() {
     let (mut granted, mut taken_over) = (0, 0);
     for seed in 0..2000 {
         let (some, others) = simulate(seed);
         granted += some;
         taken_over += others;
     }
-    // It isn't that nothing ever happened.
+    // The checks would be vacuous without grants and takeovers.
     assert!(granted > 10_000, "{granted}");
     assert!(taken_over > 1000, "{taken_over}");
 }
@@ -87,11 +88,12 @@ fn simulate(seed: u64) -> (u32, u32) {
         if random.next_u64().is_multiple_of(8) {
             now += Duration::from_millis(random.next_u64() % 8000);
         }
-        // An operator deletes it: only when nobody has it, or two would.
+        // An operator deletes the record, but only while the lease is free. Otherwise there could
+        // be two holders.
         let is_free = held.iter().flatten().all(|(_, until)| *until <= now);
         if is_free && random.next_u64().is_multiple_of(64) {
             server.stored = None;
-            // What was on its way may still be granted, so it is over for this test.
+            // A request in flight could still be granted, so the test abandons all of them.
             doing = (0..OWNERS).map(|_| Doing::Nothing).collect();
         }
         let is_lost = random.next_u64().is_multiple_of(16);
@@ -138,7 +140,8 @@ fn simulate(seed: u64) -> (u32, u32) {
                 Doing::Nothing
             }
             Doing::Releasing(machine, request) => {
-                // A provider makes a release again until it was answered.
+                // Responses to a release are not dropped, because a provider retries until it gets
+                // one.
                 match machine.answered(server.answer(request)) {
                     Some(next) => Doing::Releasing(machine, next),
                     None => Doing::Nothing,
@@ -150,7 +153,7 @@ fn simulate(seed: u64) -> (u32, u32) {
 }
 
 #[test]
-fn a_record_of_somebody_who_writes_no_tokens_is_respected_until_it_runs_out() {
+fn foreign_record_without_a_token_is_respected_until_it_expires() {
     let foreign = Stored {
         record: Record {
             owner: Some("another program".into()),

@@ -7,20 +7,20 @@ use crate::provider::Failure;
 /// After this many conflicts, the lease counts as held by another owner.
 const ROUNDS: u32 = 3;
 
-/// An entry of the server.
+/// An entry on the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry<S> {
     pub(crate) owner: String,
     /// `None` if the entry is not locked.
     pub(crate) session: Option<S>,
-    /// Rises with each entry that is made, whatever its name.
+    /// A number that increases with each created entry, across all names.
     pub(crate) revision: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Request<S> {
     Read,
-    /// Opens a session that ends after this time, or later.
+    /// Opens a session with at least this TTL.
     Open(Duration),
     /// Creates the entry unless it is locked.
     Create {
@@ -32,7 +32,7 @@ pub(crate) enum Request<S> {
         session: S,
         ttl: Duration,
     },
-    /// Ends a session that has nothing.
+    /// Closes a session that holds no entry.
     Close(S),
     /// Removes the entry if it still has this revision, and ends its session.
     Remove {
@@ -45,7 +45,7 @@ pub(crate) enum Request<S> {
 pub(crate) enum Answer<S> {
     Entry(Option<Entry<S>>),
     Opened(S),
-    /// At this revision.
+    /// The entry was created at this revision.
     Created(u64),
     /// The entry is locked, or is in its lock delay.
     Taken,
@@ -59,16 +59,16 @@ pub(crate) enum Answer<S> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Next<S> {
     Request(Request<S>),
-    /// With the revision of the lease.
+    /// The final result, which is the revision of the lease's entry on success.
     Done(Result<u64, Failure>),
 }
 
-/// Takes or keeps a lease.
+/// The state machine that acquires or renews a lease.
 #[derive(Debug)]
 pub(crate) struct Acquire<S> {
     owner: String,
     ttl: Duration,
-    /// The session that the next answer is about.
+    /// The session that the pending request refers to.
     session: Option<S>,
     /// The entry whose session was renewed.
     renewed: Option<Entry<S>>,
@@ -108,7 +108,7 @@ impl<S: Clone + PartialEq> Acquire<S> {
                     None => self.look_again(),
                 }
             }
-            // The entry is read once more.
+            // Reads the entry again, to confirm the renewal.
             Answer::Renewed => Next::Request(Request::Read),
             Answer::Lost => {
                 self.renewed = None;
@@ -148,7 +148,7 @@ impl<S: Clone + PartialEq> Acquire<S> {
     }
 }
 
-/// Gives a lease back. It begins with reading the entry.
+/// The state machine that releases a lease. Its first request reads the entry.
 #[derive(Debug)]
 pub(crate) struct Release {
     owner: String,
@@ -160,7 +160,7 @@ impl Release {
         Self { owner, revision }
     }
 
-    /// What to ask next; `None`: the lease is not this owner's any more.
+    /// Returns the next request, or `None` once this owner no longer holds the lease.
     pub(crate) fn answered<S>(&self, answer: Answer<S>) -> Option<Request<S>> {
         let revision = self.revision;
         match answer {

@@ -28,12 +28,12 @@ use treewarden_base::lease::Token;
 
 use crate::provider::{Ask, Exchange, Failure, Server, TOKENS_FROM, give_back};
 
-/// Leases as entries whose names begin with a prefix. `server` makes the requests.
+/// Stores leases as entries whose names start with `prefix`. `server` sends the requests.
 #[derive(Debug)]
 pub(crate) struct Entries<E> {
     pub(crate) server: E,
     pub(crate) prefix: String,
-    /// Is added to the revisions of the server.
+    /// The offset that is added to the server's revisions to form tokens.
     pub(crate) tokens_from: u64,
 }
 
@@ -80,7 +80,7 @@ pub(crate) fn shorter_than(granted: u64, requested: u64) -> Failure {
     ))
 }
 
-/// Takes or keeps a lease, and returns the revision of its entry.
+/// Acquires or renews a lease, and returns the revision of its entry.
 async fn acquire<S, E>(server: &E, key: &str, ask: &Ask<'_>) -> Result<u64, Failure>
 where
     S: Clone + PartialEq + Send + Sync,
@@ -101,7 +101,7 @@ where
             }
             Request::Close(_) => {
                 let closed = server.request(key, request, ask.time_each()).await;
-                // A session that is left behind ends by itself.
+                // A session that fails to close expires eventually.
                 closed.unwrap_or(Answer::Closed)
             }
             _ => server.request(key, request, ask.time_each()).await?,
@@ -110,7 +110,8 @@ where
     }
 }
 
-/// The settings of a provider whose server is [`Entries`]. `$revisions` is what the server calls its revisions.
+/// Implements the setters of a provider whose server is [`Entries`]. `$revisions` is the server's
+/// term for its revisions.
 macro_rules! impl_entries {
     ($name:ty, $revisions:literal) => {
         impl $name {

@@ -1,4 +1,5 @@
-//! Many owners whose requests meet in any order, against a server that answers as it must, loses answers and restarts sessions.
+//! A simulation of several owners whose requests interleave randomly. The server follows its
+//! specification, but loses responses and restarts sessions.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use crate::provider::Failure;
 const TTL: u64 = 10;
 const OWNERS: usize = 3;
 
-/// A server with one entry. Time is a number.
+/// A server with one entry, and an integer clock.
 #[derive(Debug, Default)]
 struct Server {
     revision: u64,
@@ -80,7 +81,7 @@ impl Server {
     }
 }
 
-/// What one owner does at the moment.
+/// The current operation of one owner.
 enum Doing {
     Nothing,
     Acquiring(Acquire<u64>, Next<u64>, u64),
@@ -94,12 +95,12 @@ struct Held {
 }
 
 #[test]
-fn in_any_order_of_requests_there_is_one_owner_and_tokens_rise() {
+fn one_owner_and_increasing_tokens_in_any_interleaving() {
     let mut granted = 0;
     for seed in 0..2000 {
         granted += simulate(seed);
     }
-    // It isn't that nothing ever happened.
+    // The checks would be vacuous without grants.
     assert!(granted > 10_000, "{granted}");
 }
 
@@ -160,7 +161,8 @@ fn simulate(seed: u64) -> u32 {
                 Doing::Nothing
             }
             Doing::Releasing(machine, request) => {
-                // A provider makes a release again until it was answered.
+                // Responses to a release are not dropped, because a provider retries until it gets
+                // one.
                 match machine.answered(server.answer(request)) {
                     Some(next) => Doing::Releasing(machine, next),
                     None => Doing::Nothing,
@@ -172,7 +174,7 @@ fn simulate(seed: u64) -> u32 {
 }
 
 #[test]
-fn an_answer_that_was_lost_is_found_again_with_the_same_token() {
+fn retry_after_a_lost_response_returns_the_same_token() {
     let mut server = Server::default();
     let mut ask = || {
         let mut machine = Acquire::new("me".into(), Duration::from_secs(TTL));

@@ -148,7 +148,7 @@ impl Connection {
     }
 }
 
-/// Carries requests and answers until one side ends the connection.
+/// Sends requests and delivers responses until either side closes the connection.
 async fn serve<S>(stream: S, mut requests: mpsc::Receiver<Sent>, idle: Duration)
 where
     S: AsyncRead + AsyncWrite,
@@ -252,7 +252,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_a_host_and_perhaps_a_port() {
+    fn address_is_a_host_with_an_optional_port() {
         assert_eq!(member("a"), Ok(("a".into(), 2181)));
         assert_eq!(member("a:1"), Ok(("a".into(), 1)));
         assert_eq!(member("[::1]:1"), Ok(("::1".into(), 1)));

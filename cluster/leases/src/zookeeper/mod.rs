@@ -270,7 +270,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_has_to_be_the_path_of_a_node() {
+    fn parent_must_be_a_valid_node_path() {
         let leases = || ZooKeeper::new(Access::at("a:1")).expect("a good address");
         for path in ["", "/", "a", "/a/", "/a//b", "/a/../b", "/a\n"] {
             leases().folder(path).expect_err(path);

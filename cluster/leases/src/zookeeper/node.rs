@@ -44,7 +44,7 @@ impl PartialEq for Version {
     }
 }
 
-/// The node of a lease.
+/// Returns the name of the node for a lease.
 pub(super) fn name(lease: &str) -> String {
     utf8_percent_encode(lease, PLAIN).to_string()
 }
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lease_is_read_as_it_was_written() {
+    fn record_round_trips_through_a_node() {
         for owner in [None, Some("me"), Some(""), Some("two\nlines\n"), Some("ü")] {
             let record = Record {
                 owner: owner.map(Into::into),
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_lease_is_left_alone() {
+    fn node_with_other_contents_is_not_a_lease() {
         for data in [
             "",
             "lease 2\ntoken 1\nttl_ms 1",
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn any_name_is_one_node() {
+    fn any_lease_name_maps_to_a_single_node() {
         assert_eq!(name("../a b/ü"), "%2E%2E%2Fa%20b%2F%C3%BC");
     }
 }

@@ -7,7 +7,7 @@ use bytes::{Buf, BufMut, Bytes};
 
 use crate::provider::Failure;
 
-/// No frame is longer: a server refuses data above 1 MiB.
+/// The maximum size of a frame. A server rejects node data above 1 MiB.
 pub(super) const FRAME_MAX: usize = 2 << 20;
 
 const ALL_RIGHTS: i32 = 31;
@@ -23,7 +23,7 @@ pub(super) enum Operation<'o> {
     Create {
         path: &'o str,
         data: &'o [u8],
-        /// Only the user of this connection may use it.
+        /// Whether only the authenticated user of this connection may access the node.
         is_owned: bool,
     },
     Write {
@@ -38,24 +38,24 @@ pub(super) enum Operation<'o> {
     },
 }
 
-/// What a server has refused, as its code.
+/// An error code from the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Refusal(i32);
 
-/// The answer to one request, behind its header.
+/// The body of a response, after its header.
 #[derive(Debug)]
 pub(super) struct Reply(pub(super) Bytes);
 
-/// What the server knows of a node.
+/// The metadata of a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stat {
-    /// The transaction that wrote it last.
+    /// The ID of the transaction that last modified the node.
     pub(super) modified: i64,
     pub(super) version: i32,
 }
 
 impl Operation<'_> {
-    /// The request as a frame.
+    /// Encodes the request as a frame.
     pub(super) fn encode(&self, number: i32) -> Vec<u8> {
         let mut frame = Vec::new();
         let (number, kind) = match self {
@@ -109,11 +109,11 @@ impl Operation<'_> {
     }
 }
 
-/// The numbers of requests that aren't counted.
+/// The reserved request numbers for pings and logins.
 pub(super) const PING: i32 = -2;
 pub(super) const LOGIN: i32 = -4;
 
-/// Asks for a new session.
+/// Encodes the request that opens a session.
 pub(super) fn hello(timeout: Duration) -> Vec<u8> {
     let mut frame = Vec::new();
     frame.put_i32(ANY_VERSION_OF_PROTOCOL);
@@ -125,7 +125,7 @@ pub(super) fn hello(timeout: Duration) -> Vec<u8> {
     framed(&frame)
 }
 
-/// How long the session lasts without a request, as the server has decided.
+/// Decodes the session timeout that the server has chosen.
 pub(super) fn welcome(mut frame: Bytes) -> Result<Duration, String> {
     let timeout = (|| {
         frame.try_get_i32().ok()?;
@@ -138,7 +138,7 @@ pub(super) fn welcome(mut frame: Bytes) -> Result<Duration, String> {
     }
 }
 
-/// The number of the request that a frame answers, and the answer.
+/// Decodes a response into the number of its request and its result.
 pub(super) fn reply(mut frame: Bytes) -> Option<(i32, Result<Reply, Refusal>)> {
     let number = frame.try_get_i32().ok()?;
     frame.try_get_i64().ok()?;
@@ -151,7 +151,7 @@ pub(super) fn reply(mut frame: Bytes) -> Option<(i32, Result<Reply, Refusal>)> {
 impl Reply {
     pub(super) fn bytes(&mut self) -> Result<Bytes, Failure> {
         let length = self.0.try_get_i32().map_err(cut)?;
-        // None at all is written as -1.
+        // A null value has the length -1.
         let length = usize::try_from(length).unwrap_or_default();
         match length <= self.0.len() {
             true => Ok(self.0.split_to(length)),
@@ -179,7 +179,7 @@ impl Refusal {
     pub(super) const BAD_VERSION: Self = Self(-103);
     pub(super) const NODE_EXISTS: Self = Self(-110);
 
-    /// What it means for the node at this path.
+    /// Converts the code to a failure for the node at `path`.
     pub(super) fn failure(self, path: &str) -> Failure {
         let why = match self.0 {
             -101 => "its parent node does not exist",
@@ -188,7 +188,7 @@ impl Refusal {
             -114 => "the node's ACL was rejected; check that the digest scheme is enabled",
             -115 => "the server rejected the user or the password",
             -125 => "a quota is exceeded",
-            // The connection, the leader, a lack of time.
+            // Transient errors, such as a lost connection, a missing leader or a timeout.
             code @ (-99..=-1 | -127) => {
                 return Failure::passing(format!("the server failed with code {code}"));
             }
@@ -214,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_what_the_protocol_says() {
+    fn requests_are_encoded_as_the_protocol_specifies() {
         let frame = Operation::Read { path: "/a" }.encode(7);
         assert_eq!(frame, b"\0\0\0\x0f\0\0\0\x07\0\0\0\x04\0\0\0\x02/a\0");
         let frame = Operation::Ping.encode(7);
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_anywhere_is_no_answer_and_no_panic() {
+    fn truncated_response_is_an_error_and_does_not_panic() {
         let mut data = Vec::new();
         put(&mut data, b"abc");
         for number in [1, 2, 3, 4_i64] {

@@ -1,4 +1,4 @@
-//! Consul: a mock that answers as its documentation says.
+//! Leases from a mock of Consul that follows Consul's documentation.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,9 +23,9 @@ struct State {
     index: u64,
     sessions: HashMap<String, Session>,
     keys: HashMap<String, Key>,
-    /// Until when a key may not be locked.
+    /// The end of the lock delay of each key.
     delayed: HashMap<String, Instant>,
-    /// So many requests find no leader.
+    /// The number of upcoming requests that fail because there is no leader.
     leaderless: u32,
 }
 
@@ -85,7 +85,7 @@ impl Answers for State {
     }
 }
 
-/// A duration as Consul reads it, as far as it is asked for here.
+/// Parses a Consul duration. Only whole seconds are supported.
 fn seconds(text: &Value) -> Duration {
     let seconds = text
         .as_str()
@@ -107,14 +107,14 @@ impl State {
         let session = Session {
             ttl,
             lock_delay,
-            // It takes its time.
+            // Consul may double a session's TTL.
             ends: Instant::now() + 2 * ttl,
         };
         self.sessions.insert(id.clone(), session);
         Said::json(200, &json!({ "ID": id }))
     }
 
-    /// Ends a session, with its keys. Those may not be locked for a while.
+    /// Ends a session, deletes its keys, and starts their lock delay.
     fn end(&mut self, id: &str, at: Instant) {
         let Some(session) = self.sessions.remove(id) else {
             return;
@@ -231,7 +231,7 @@ impl Subject for Mock<State> {
     }
 
     fn slack(&self) -> Duration {
-        // Sessions last twice as long, and then there is the lock delay.
+        // A session lasts twice its TTL, and the lock delay follows.
         2 * TTL
     }
 
@@ -251,13 +251,13 @@ async fn consul_conforms() {
 }
 
 #[tokio::test]
-async fn an_answer_of_consul_that_got_lost_is_found_again() {
+async fn retry_recovers_from_a_lost_consul_response() {
     let mock = Mock::start(State::default(), None).await;
     answers_get_lost(mock.port, TTL, |port| Arc::new(leases(port))).await;
 }
 
 #[tokio::test]
-async fn a_lease_is_free_at_once_when_it_is_given_back_and_late_when_its_session_ends() {
+async fn lock_delay_applies_to_an_ended_session_but_not_to_a_release() {
     let mock = Mock::start(State::default(), None).await;
     let leases = leases(mock.port);
     let token = leases.acquire("a", "me", TTL).await.expect("a lease");
@@ -266,7 +266,7 @@ async fn a_lease_is_free_at_once_when_it_is_given_back_and_late_when_its_session
     {
         let mut state = mock.state.lock().expect("no panic");
         assert_eq!(state.sessions.len(), 1, "a session is left behind");
-        // An operator ends the session, or its node leaves: long before the ttl.
+        // The session ends long before its TTL, as when an operator destroys it or its node leaves.
         let sessions: Vec<_> = state.sessions.keys().cloned().collect();
         for session in sessions {
             state.end(&session, Instant::now());
@@ -302,7 +302,7 @@ async fn granted_ttl_is_protected_when_the_session_ends_early() {
 }
 
 #[tokio::test]
-async fn a_cluster_that_elects_a_leader_is_asked_again() {
+async fn request_is_retried_during_a_leader_election() {
     let mock = Mock::start(State::default(), None).await;
     let leases = leases(mock.port);
     mock.state.lock().expect("no panic").leaderless = 3;
@@ -320,7 +320,7 @@ fn a_password_is_refused_and_not_ignored() {
 }
 
 #[tokio::test]
-async fn a_token_without_rights_is_told_so() {
+async fn token_without_permissions_gets_a_clear_error() {
     let mock = Mock::start(State::default(), None).await;
     let access = Access::at(format!("http://127.0.0.1:{}", mock.port)).token("wr0ng");
     let leases = Consul::new(access).expect("a good address");

@@ -208,7 +208,7 @@ async fn etcd_conforms_with_the_user_from_a_client_certificate() {
 }
 
 #[tokio::test]
-async fn an_answer_of_etcd_that_got_lost_is_found_again() {
+async fn retry_recovers_from_a_lost_etcd_response() {
     if let Some(server) = Server::shared() {
         answers_get_lost(server.port, Duration::from_secs(3), |port| {
             Arc::new(leases(access(port)))
@@ -218,7 +218,7 @@ async fn an_answer_of_etcd_that_got_lost_is_found_again() {
 }
 
 #[tokio::test]
-async fn a_member_that_is_away_or_silent_is_left_for_the_next() {
+async fn client_fails_over_from_a_down_or_silent_member() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -271,7 +271,7 @@ async fn client_certificate_works_through_a_proxy_without_grpc() {
 }
 
 #[tokio::test]
-async fn a_user_with_the_right_role_gets_leases_and_others_are_told_why_not() {
+async fn user_needs_the_right_role_and_errors_say_so() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -315,7 +315,7 @@ async fn a_user_with_the_right_role_gets_leases_and_others_are_told_why_not() {
 }
 
 #[tokio::test]
-async fn tokens_that_fell_are_raised_by_a_setting() {
+async fn tokens_from_compensates_for_lowered_revisions() {
     let Some(server) = Server::shared() else {
         return;
     };

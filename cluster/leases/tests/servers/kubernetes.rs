@@ -1,4 +1,4 @@
-//! Kubernetes: a mock that answers as its documentation says.
+//! Leases from a mock of the Kubernetes API server that follows its documentation.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ struct State {
     version: u64,
     objects: HashMap<String, Value>,
     secret: String,
-    /// So many requests are too many.
+    /// The number of upcoming requests that are throttled.
     busy: u32,
 }
 
@@ -139,7 +139,7 @@ async fn kubernetes_conforms() {
 }
 
 #[tokio::test]
-async fn an_answer_of_kubernetes_that_got_lost_is_found_again() {
+async fn retry_recovers_from_a_lost_kubernetes_response() {
     let mock = Mock::start(State::default(), None).await;
     answers_get_lost(mock.port, Duration::from_secs(3), |port| {
         Arc::new(leases(access(port)))
@@ -148,7 +148,7 @@ async fn an_answer_of_kubernetes_that_got_lost_is_found_again() {
 }
 
 #[tokio::test]
-async fn a_server_that_has_too_many_requests_is_asked_again_when_it_wants() {
+async fn throttled_request_is_retried_after_the_requested_delay() {
     let mock = Mock::start(State::default(), None).await;
     mock.state.lock().expect("no panic").busy = 1;
     let start = std::time::Instant::now();
@@ -178,7 +178,7 @@ async fn the_lease_of_another_program_is_respected() {
         leases.acquire("controller", "me", TTL).await,
         Err(LeaseError::Held)
     );
-    // As client-go gives a lease back.
+    // Releases the lease in the way that client-go does.
     let mut free = foreign;
     free["spec"]["holderIdentity"] = "".into();
     store(free);
@@ -193,7 +193,7 @@ async fn the_lease_of_another_program_is_respected() {
 }
 
 #[tokio::test]
-async fn missing_rights_are_told_with_the_role_that_is_needed() {
+async fn permission_error_names_the_required_role() {
     let mock = Mock::start(State::default(), None).await;
     let elsewhere = Kubernetes::new(access(mock.port), "kube-system").expect("a good name");
     let refused = elsewhere.acquire("a", "me", TTL).await;
@@ -204,7 +204,7 @@ async fn missing_rights_are_told_with_the_role_that_is_needed() {
 }
 
 #[tokio::test]
-async fn a_token_that_is_replaced_in_its_file_is_used_from_then_on() {
+async fn rotated_token_file_is_used_for_the_next_request() {
     let mock = Mock::start(State::default(), None).await;
     let directory = treewarden_test_support::temp_dir();
     let file = directory.path().join("token");
@@ -223,7 +223,7 @@ async fn a_token_that_is_replaced_in_its_file_is_used_from_then_on() {
 }
 
 #[tokio::test]
-async fn a_server_and_a_client_show_certificates_of_an_authority_that_both_know() {
+async fn mutual_tls_works_with_a_shared_authority() {
     let authority = Authority::new();
     let mock = Mock::start(State::default(), Some(authority.acceptor())).await;
     let ((certificate, key), trusted) = (authority.issue("client"), authority.file());

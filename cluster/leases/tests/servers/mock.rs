@@ -1,4 +1,4 @@
-//! A server within the test, and its clock.
+//! An in-process mock server, and its clock.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -18,16 +18,16 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-/// A request as a mock sees it.
+/// A request to a mock.
 pub(crate) struct Asked {
     pub(crate) method: String,
-    /// With its query.
+    /// The path, including the query.
     pub(crate) path: String,
     pub(crate) secret: Option<String>,
     pub(crate) body: Value,
 }
 
-/// What a mock answers.
+/// A response of a mock.
 pub(crate) struct Said {
     pub(crate) status: u16,
     pub(crate) retry_after: Option<u64>,
@@ -48,9 +48,9 @@ impl Said {
     }
 }
 
-/// What a mock does.
+/// The behavior of a mock.
 pub(crate) trait Answers: Send + 'static {
-    /// The header with the secret.
+    /// The name of the header that carries the credential.
     const SECRET: &'static str;
 
     fn answer(&mut self, asked: Asked) -> Said;
@@ -86,7 +86,8 @@ impl<A: Answers> Mock<A> {
         mock
     }
 
-    /// Ends all connections, and takes no more; or takes them again. What it knows stays.
+    /// Stops or resumes the mock. Stopping closes all connections and refuses new ones, but keeps
+    /// the state.
     pub(crate) fn set_running(&self, is_running: bool) {
         self.is_running.store(is_running, Ordering::Relaxed);
         if !is_running {

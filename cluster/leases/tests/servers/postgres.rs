@@ -67,7 +67,7 @@ async fn postgresql_conforms() {
 }
 
 #[tokio::test]
-async fn an_answer_of_postgresql_that_got_lost_is_found_again() {
+async fn retry_recovers_from_a_lost_postgresql_response() {
     if let Some(server) = Server::shared() {
         answers_get_lost(server.port, Duration::from_secs(3), |port| {
             Arc::new(Postgres::new(&server.trusted_url_at(port)).expect("a good address"))
@@ -77,13 +77,13 @@ async fn an_answer_of_postgresql_that_got_lost_is_found_again() {
 }
 
 #[tokio::test]
-async fn a_connection_that_takes_longer_than_a_request_may_is_there_for_the_next() {
+async fn slow_connection_outlasts_its_request_and_serves_the_next() {
     let Some(server) = Server::shared() else {
         return;
     };
     let port = slow_to_connect(server.port, Duration::from_secs(1)).await;
     let leases = Postgres::new(&server.trusted_url_at(port)).expect("a good address");
-    // A request may take half a second.
+    // With this TTL, a request times out after half a second.
     let ttl = Duration::from_millis(1500);
     let first = leases.acquire("slow", "me", ttl).await;
     assert!(
@@ -94,7 +94,7 @@ async fn a_connection_that_takes_longer_than_a_request_may_is_there_for_the_next
     until_async("a connection is ready", is_granted).await;
 }
 
-/// A table that only the holder of a lease may write, and the lease.
+/// A table that only the holder of a lease may write, and the provider of that lease.
 struct Resource {
     leases: Postgres,
     client: Client,
@@ -106,7 +106,7 @@ impl Resource {
         let create = format!("CREATE TABLE {table} (text text)");
         client.batch_execute(&create).await.expect("a table");
         let leases = leases(server);
-        // Opens its connection.
+        // The first request opens the provider's connection.
         eventually(&leases, table).await;
         Self { leases, client }
     }
@@ -161,14 +161,14 @@ async fn a_writer_whose_token_is_too_old_writes_nothing() {
         let said = error.as_db_error().expect("the server says it");
         assert_eq!(said.code().code(), "TW001");
         assert!(said.message().contains(&token.to_string()), "{said:?}");
-        // Whoever overlooks the error can't commit.
+        // A writer that ignores the error still cannot commit.
         transaction.commit().await.expect("a rollback");
     }
     assert_eq!(resource.count("invoices").await, 1);
 }
 
 #[tokio::test]
-async fn a_long_transaction_keeps_others_out_and_its_own_lease_alive() {
+async fn long_transaction_blocks_takeovers_but_not_renewals() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -200,7 +200,7 @@ async fn a_long_transaction_keeps_others_out_and_its_own_lease_alive() {
 }
 
 #[tokio::test]
-async fn a_role_without_rights_is_told_what_it_needs_and_one_with_few_takes_leases() {
+async fn missing_privileges_are_named_and_minimal_ones_suffice() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -233,7 +233,7 @@ async fn a_role_without_rights_is_told_what_it_needs_and_one_with_few_takes_leas
 }
 
 #[tokio::test]
-async fn a_wrong_password_is_told_at_once_and_not_repeated() {
+async fn wrong_password_is_reported_at_once_and_not_repeated() {
     let Some(server) = Server::shared() else {
         return;
     };

@@ -11,10 +11,11 @@ use treewarden_test_support::until_some;
 
 use super::eventually;
 
-/// Answers are lost after this many.
+/// The numbers of responses that the proxy forwards before it starts to lose them.
 const LET_THROUGH: std::ops::Range<u32> = 0..12;
 
-/// Lets some answers through, and then ends each connection instead of answering. Requests still arrive.
+/// Starts a proxy that forwards `answers` responses, and then closes each connection instead of
+/// responding. Requests still reach the server.
 async fn proxy(server: u16, answers: u32) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let port = listener.local_addr().expect("an address").port();
@@ -47,7 +48,7 @@ async fn forward(mut client: TcpStream, server: u16, left: Arc<AtomicU32>) -> Op
     }
 }
 
-/// A way on which it takes a while until a connection leads anywhere.
+/// Starts a proxy that waits for `delay` before it connects to the server.
 pub(crate) async fn slow_to_connect(server: u16, delay: Duration) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let port = listener.local_addr().expect("an address").port();

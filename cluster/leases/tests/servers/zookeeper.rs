@@ -18,7 +18,7 @@ const TTL: Duration = Duration::from_secs(60);
 struct Server {
     process: Process,
     port: u16,
-    /// Runs a program of ZooKeeper, when its class is added.
+    /// The Java command line, to which the caller appends a ZooKeeper main class.
     java: String,
 }
 
@@ -30,7 +30,8 @@ impl Server {
             return None;
         };
         let jars = jar.parent().expect("a folder");
-        // Its jar names the others, at the places where they are installed; unpacked ones are beside it.
+        // ZooKeeper's jar refers to the other jars by their installed paths. Unpacked jars are in
+        // its own directory instead, so they are listed explicitly.
         let classes = [
             "zookeeper",
             "zookeeper-jute",
@@ -122,7 +123,7 @@ async fn zookeeper_conforms() {
 }
 
 #[tokio::test]
-async fn an_answer_of_zookeeper_that_got_lost_is_found_again() {
+async fn retry_recovers_from_a_lost_zookeeper_response() {
     if let Some(server) = Server::shared() {
         answers_get_lost(server.port, Duration::from_secs(3), |port| {
             Arc::new(leases(access(port)))
@@ -132,7 +133,7 @@ async fn an_answer_of_zookeeper_that_got_lost_is_found_again() {
 }
 
 #[tokio::test]
-async fn the_leases_of_a_user_are_closed_to_others() {
+async fn other_users_cannot_access_the_leases_of_a_user() {
     let Some(server) = Server::shared() else {
         return;
     };

@@ -18,17 +18,17 @@ use crate::state::{Expected, State};
 const OWNERS: usize = 4;
 const WRITERS: usize = 5;
 const LEASES: [&str; 3] = ["a", "b", "c"];
-/// Each key is used for a while only, so that its history stays short.
+/// The number of seconds for which a key is used, so that its history stays short.
 const KEY_LASTS: u64 = 4;
 
-/// What clients saw.
+/// The operations that the clients have observed.
 #[derive(Debug, Default)]
 pub(super) struct History {
     pub(super) leases: Vec<Holding>,
     pub(super) keys: BTreeMap<String, Vec<Operation>>,
 }
 
-/// Clients that are still at work.
+/// The running clients.
 pub(super) struct Clients {
     history: Arc<Mutex<History>>,
     tasks: Vec<<SimRuntime as AsyncRuntime>::JoinHandle<()>>,
@@ -66,9 +66,9 @@ pub(super) fn start(world: &World) -> Clients {
 struct Client {
     world: World,
     number: usize,
-    /// How fast its clock runs.
+    /// The rate of its clock.
     rate: f64,
-    /// Whom it asks.
+    /// The voter that it sends requests to.
     voter: u64,
 }
 
@@ -115,7 +115,7 @@ impl Client {
         answer
     }
 
-    /// Takes leases, renews them, and gives them back, lets them end, or forgets them in a crash.
+    /// Acquires and renews leases. Each is then released, left to expire, or forgotten in a crash.
     async fn own(mut self, history: Arc<Mutex<History>>) {
         let timing = Timing::default();
         let mut life = 0;
@@ -140,12 +140,12 @@ impl Client {
                 };
                 let answer = self.propose(request).await;
                 if answer.is_ok() && self.world.lock().random.one_in(5) {
-                    // Its process stands still before it reads the answer.
+                    // The client's process pauses before it reads the response.
                     self.pause(ttl).await;
                 }
                 let now = self.world.now();
                 if let Ok(Answer::Granted { token }) = answer {
-                    // On its own clock.
+                    // The client measures the TTL on its own clock.
                     let until = sent + timing.holder_ttl(ttl).div_f64(self.rate);
                     if holding.as_ref().is_some_and(|last| last.token != token) {
                         history.locked().leases.extend(holding.take());
@@ -178,13 +178,13 @@ impl Client {
             if let Some(mut holding) = holding {
                 let token = holding.token;
                 if releases {
-                    // Its work has ended, and then it says so.
+                    // The client stops its work before it releases the lease.
                     holding.until = holding.until.min(self.world.now());
                 }
                 history.locked().leases.push(holding);
                 if releases {
                     let request = Request::Release { name, owner, token };
-                    // If that is lost, the lease ends by itself.
+                    // If the release is lost, the lease expires.
                     let _ = self.propose(request).await;
                     life += 1;
                 }
@@ -225,12 +225,12 @@ impl Client {
                     until: now,
                 });
             }
-            // If that is lost, the lease ends by itself.
+            // If the release is lost, the lease expires.
             let _ = self.propose(Request::Release { name, owner, token }).await;
         }
     }
 
-    /// Writes values that are all different, and reads.
+    /// Writes unique values, and reads keys.
     async fn write(mut self, history: Arc<Mutex<History>>) {
         let mut value = self.number as u64 * 1_000_000;
         let mut last_seen: Option<(String, u64)> = None;

@@ -29,7 +29,7 @@ impl fmt::Display for Holding {
     }
 }
 
-/// In the order of the tokens, each owner begins after the end of the one before.
+/// Checks that, in token order, each holder starts after the previous one has ended.
 pub(super) fn check(leases: &[Holding]) -> Result<(), String> {
     let mut sorted: Vec<&Holding> = leases.iter().collect();
     sorted.sort_by(|a, b| (&a.name, a.token, a.from).cmp(&(&b.name, b.token, b.from)));

@@ -11,7 +11,7 @@ use crate::state::Expected;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
-    /// Values are all different.
+    /// Each put has a unique value.
     Put {
         value: u64,
         expected: Expected,
@@ -24,10 +24,10 @@ pub(super) enum Action {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Seen {
-    /// It may have taken effect, at any later time.
+    /// There was no response. The operation may take effect at any later time.
     Nothing,
     Written(u64),
-    /// It took no effect, because this revision was there.
+    /// The precondition failed, because the key had this revision.
     Changed(Option<u64>),
     /// A value and its revision.
     Value(Option<(u64, u64)>),
@@ -61,9 +61,9 @@ impl fmt::Display for Operation {
 }
 
 struct Search<'o> {
-    /// In the order in which they began.
+    /// The operations, ordered by their invocation time.
     operations: &'o [Operation],
-    /// The revision of each value, as far as a client has seen it.
+    /// The revision of each value, if a client has seen it.
     revisions: BTreeMap<u64, u64>,
     tried: HashSet<(Vec<u64>, Option<u64>)>,
 }
@@ -102,7 +102,8 @@ pub(super) fn check(operations: &[Operation]) -> Result<(), String> {
 }
 
 impl Search<'_> {
-    /// Whether the rest can come after what is done, with this value there.
+    /// Returns whether the remaining operations can be linearized after `done`, starting from
+    /// `value`.
     fn explains(&mut self, done: &mut Vec<u64>, value: Option<u64>) -> bool {
         let is_done = |done: &[u64], place: usize| done[place / 64] >> (place % 64) & 1 == 1;
         let rest = (0..self.operations.len()).filter(|&place| !is_done(done, place));
@@ -114,7 +115,7 @@ impl Search<'_> {
         };
         for place in 0..self.operations.len() {
             let operation = self.operations[place];
-            // What began after the end of another comes after it.
+            // An operation that was invoked after another one returned must come after it.
             if operation.invoked > first_end {
                 break;
             }
@@ -133,7 +134,7 @@ impl Search<'_> {
         false
     }
 
-    /// The value after an operation, if what was seen of it fits.
+    /// Returns the value after an operation, or `None` if its observed result is impossible.
     fn step(&self, operation: Operation, value: Option<u64>) -> Option<Option<u64>> {
         let (expected, next) = match operation.action {
             Action::Read => {
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_read_of_an_old_value_is_found() {
+    fn stale_read_is_detected() {
         let first = operation((0, Some(1)), put(1), Seen::Written(1));
         let second = operation((2, Some(4)), put(2), Seen::Written(2));
         let read = |times, seen| operation(times, Action::Read, Seen::Value(seen));
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn what_had_no_answer_may_come_late_or_never_but_only_once() {
+    fn unanswered_write_takes_effect_at_most_once_at_any_later_time() {
         let lost = operation((0, None), put(1), Seen::Nothing);
         let other = operation((1, Some(2)), put(2), Seen::Written(5));
         let read = |at, seen| operation((at, Some(at + 1)), Action::Read, Seen::Value(seen));
@@ -221,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn two_that_expect_the_same_do_not_both_succeed() {
+    fn two_writes_with_the_same_precondition_cannot_both_succeed() {
         let expected = Expected::Absent;
         let take = |value, revision| {
             operation(

@@ -66,7 +66,7 @@ fn number(name: &str) -> Option<u64> {
 }
 
 #[test]
-fn one_owner_at_a_time_and_one_history_whatever_fails() {
+fn leases_are_exclusive_and_keys_linearizable_under_faults() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
         let history = run(seed, LASTS, true);
         match history {
@@ -90,7 +90,7 @@ fn one_owner_at_a_time_and_one_history_whatever_fails() {
             Err(why) => panic!("seed {seed}: {why}\nTREEWARDEN_SEED={seed} prints what happened"),
         }
     }
-    // Clients that never succeed would show nothing.
+    // The checks would be vacuous if the clients never succeeded.
     assert!(grants > 5 * seeds, "{grants} grants in {seeds} runs");
     assert!(writes > 20 * seeds, "{writes} writes in {seeds} runs");
     assert!(replacements >= seeds / 4, "{replacements} replacements");
@@ -106,7 +106,7 @@ fn the_same_seed_gives_the_same_history() {
 }
 
 #[test]
-fn a_leader_that_dies_is_replaced_within_the_time_of_an_election() {
+fn dead_leader_is_replaced_within_one_election() {
     let mut took = Vec::new();
     for seed in 0..number("TREEWARDEN_SEEDS").map_or(5, |seeds| seeds.min(20)) {
         let mut runtime = SimRuntime::with_seed(seed);

@@ -19,12 +19,12 @@ pub(super) struct Process(Arc<Mutex<Pause>>);
 #[derive(Default)]
 struct Pause {
     is_on: bool,
-    /// Tasks that would have gone on.
+    /// The tasks that were polled during the pause.
     waiting: Vec<Waker>,
 }
 
 thread_local! {
-    /// Whose task is being polled.
+    /// The process whose task is being polled.
     static CURRENT: RefCell<Option<Process>> = const { RefCell::new(None) };
 }
 
@@ -42,7 +42,7 @@ impl Process {
         waiting.into_iter().for_each(Waker::wake);
     }
 
-    /// Has a future run in this process, with all that it spawns.
+    /// Runs a future, and all tasks that it spawns, in this process.
     pub(super) fn run<F: Future>(&self, future: F) -> Within<F> {
         Within {
             process: self.clone(),
@@ -79,7 +79,7 @@ impl<F: Future> Future for Within<F> {
     }
 }
 
-/// The runtime of voters: the simulated one, whose tasks belong to the process that spawned them.
+/// The simulated runtime of the voters. Each task belongs to the process that spawned it.
 #[derive(Debug)]
 pub(super) struct Processes(SimRuntime);
 

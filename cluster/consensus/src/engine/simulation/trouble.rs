@@ -53,7 +53,7 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
             }
             9 => replace(world),
             10 | 11 => {
-                // Longer than any lease, sometimes.
+                // Some pauses are longer than any lease.
                 let time = {
                     let random = &mut world.lock().random;
                     let most = [1, 4, 12][random.below(3)];
@@ -89,7 +89,7 @@ fn pick(world: &World) -> u64 {
     ids[world.lock().random.below(ids.len())]
 }
 
-/// Cuts connections: halves, one way, or one voter with the leader in between.
+/// Partitions the network: completely, in one direction, or with one voter as a bridge.
 fn cut(world: &World) {
     let mut ids = ids(world);
     let mut inner = world.lock();
@@ -99,7 +99,7 @@ fn cut(world: &World) {
     let (some, others) = ids.split_at(size);
     let kind = inner.random.below(3);
     for (&a, &b) in some.iter().flat_map(|a| others.iter().map(move |b| (a, b))) {
-        // With a bridge, one of them reaches everybody.
+        // The bridge voter can still reach all others.
         if kind == 2 && a == some[0] {
             continue;
         }
@@ -141,12 +141,12 @@ async fn restart(world: &World, id: Option<u64>) {
     });
 }
 
-/// Puts a new voter in the place of an old one, which may be lost for good.
+/// Replaces a voter with a new one. The old voter may be lost permanently.
 fn replace(world: &World) {
     let (Some(leader), old) = (world.leader(), pick(world)) else {
         return;
     };
-    // One loss at a time: a majority of disks must stay.
+    // Only one disk is lost at a time, because a majority of them must survive.
     let is_lost = world.lock().random.one_in(2);
     let new = world.add_disk();
     world.print(format_args!("voter {new} is to replace {old}"));

@@ -24,9 +24,9 @@ use crate::log::{self, Journal};
 use crate::raft::{Group, LogBounds, Voted};
 use crate::state::Expected;
 
-/// Clocks run so much fast or slow at most, which is what leases allow for.
+/// The largest clock drift, which is the drift that leases tolerate.
 const DRIFT: f64 = 0.1;
-/// The time of day at which the store is founded.
+/// The wall-clock time at which the store is bootstrapped, in milliseconds.
 const TOKEN_BASE: u64 = 1_800_000_000_000;
 
 /// Clones refer to the same world.
@@ -43,15 +43,15 @@ struct Parts {
 pub(super) struct Inner {
     pub(super) random: Random,
     pub(super) voters: BTreeMap<u64, Voter>,
-    /// From whom to whom nothing gets through.
+    /// The blocked connections, as pairs of sender and receiver.
     pub(super) cuts: BTreeSet<(u64, u64)>,
-    /// One message in so many is lost; 0 for none.
+    /// One in this many messages is lost. With 0, none is.
     pub(super) lost_in: u64,
-    /// The longest time that a message takes.
+    /// The maximum latency of a message.
     pub(super) delay: Duration,
-    /// Whether voters may lose power in the moment after they have voted.
+    /// Whether voters may lose power immediately after they have voted.
     pub(super) hits_votes: bool,
-    /// What a voter has promised, and not kept.
+    /// A description of the first vote that a voter has forgotten.
     pub(super) broken: Option<String>,
     /// Voters whose files were damaged and that have not been replaced yet.
     pub(super) damaged: BTreeSet<u64>,
@@ -63,10 +63,10 @@ pub(super) struct Inner {
 pub(super) struct Voter {
     pub(super) disk: SimulatedDisk,
     clock_rate: f64,
-    /// How long each sync takes at most.
+    /// The maximum duration of a sync.
     pub(super) sync_time: Arc<Mutex<Duration>>,
     running: Option<Running>,
-    /// The last vote that it has given: its term and its candidate.
+    /// The term and the candidate of the last vote that it has granted.
     promised: Option<(u64, u64)>,
     /// Whether its log has been created, which a node records in its identity file.
     has_log: bool,
@@ -80,13 +80,13 @@ struct Running {
     is_alive: Arc<AtomicBool>,
 }
 
-/// Why a client has no answer.
+/// The reason why a client's request has no result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum NoAnswer {
     Refused(Refusal),
-    /// Nothing was sent.
+    /// The voter is not running, so nothing was sent.
     Down,
-    /// The answer was lost, or never came.
+    /// The response was lost or timed out.
     Silence,
 }
 
@@ -134,7 +134,7 @@ impl World {
         }
     }
 
-    /// A clock that runs at its own rate.
+    /// Returns a clock that runs at `rate` times the simulated time.
     pub(super) fn clock(&self, rate: f64) -> crate::engine::applied::Clock {
         let world = self.clone();
         Arc::new(move || world.now().mul_f64(rate))
@@ -144,7 +144,7 @@ impl World {
         1.0 - DRIFT + 2.0 * DRIFT * self.lock().random.unit()
     }
 
-    /// Three voters, or five.
+    /// Bootstraps a store with three or five voters.
     pub(super) async fn bootstrap(&self) {
         let count = if self.lock().random.one_in(3) { 5 } else { 3 };
         let voters: Vec<u64> = (0..count).map(|_| self.add_disk()).collect();
@@ -204,7 +204,8 @@ impl World {
                 ..Timing::default()
             },
             clock: self.clock(rate),
-            // Often enough that voters which are late need snapshots, some of them for their size.
+            // Compaction is frequent, so that lagging voters need snapshots. Some snapshots are
+            // triggered by the size limit.
             bounds: LogBounds {
                 snapshot_every: 40,
                 kept_behind: 10,
@@ -259,7 +260,7 @@ impl World {
         }
     }
 
-    /// An answer has left a voter.
+    /// Inspects a voter's response, and records the vote if it has granted one.
     fn has_answered(&self, id: u64, request: &[u8], answer: &[u8]) {
         let Ok(wire::Reply::Voted(Voted {
             is_granted: true, ..
@@ -285,7 +286,7 @@ impl World {
         }
     }
 
-    /// Ends a voter at once; with `power`, what was not synced is lost as well.
+    /// Kills a voter. With `power`, its unsynced writes are also lost.
     pub(super) fn kill(&self, id: u64, power: bool) {
         let running = {
             let mut inner = self.lock();
@@ -309,7 +310,7 @@ impl World {
         }
     }
 
-    /// Has a voter do nothing for a while. Its clock goes on, and it notices only by that.
+    /// Pauses a voter. Its clock keeps running, which is its only sign of the pause.
     pub(super) fn pause(&self, id: u64, time: Duration) {
         if let Some(running) = self.running(id) {
             self.print(format_args!("voter {id} stands still for {time:?}"));
@@ -321,20 +322,20 @@ impl World {
         }
     }
 
-    /// Takes a disk away for good.
+    /// Kills a voter, and removes its disk permanently.
     pub(super) fn destroy(&self, id: u64) {
         self.kill(id, true);
         self.lock().voters.remove(&id);
     }
 
-    /// Has a disk fail at its next sync.
+    /// Makes the next sync of a voter's disk fail.
     pub(super) fn fail_sync(&self, id: u64) {
         if let Some(voter) = self.lock().voters.get(&id) {
             voter.disk.inject(Operation::Sync, 0, Fault::Fails);
         }
     }
 
-    /// Whether the voter has ended by itself.
+    /// Returns whether the voter has reported a disk problem.
     pub(super) fn has_failed(&self, id: u64) -> bool {
         self.running(id).is_some_and(|running| {
             let status = running.core.status();
@@ -383,7 +384,7 @@ impl World {
         }
     }
 
-    /// Everything works from now on.
+    /// Ends all faults.
     pub(super) async fn heal(&self) {
         self.print("everything is repaired");
         let ids: Vec<u64> = {
@@ -406,7 +407,7 @@ impl World {
         self.restart_failed().await;
     }
 
-    /// Starts a voter, again and again if injected disk faults are still pending.
+    /// Starts a voter, and retries while injected disk faults are still pending.
     async fn start_surely(&self, id: u64) {
         while self.lock().voters.contains_key(&id) && !self.is_running(id) {
             self.start(id).await;
@@ -459,7 +460,7 @@ impl World {
         ))
     }
 
-    /// Asks a voter, over a network that delays and loses like that between voters.
+    /// Sends a request to a voter, with the same delays and losses as between voters.
     pub(super) async fn ask<T, F>(
         &self,
         id: u64,
@@ -499,7 +500,7 @@ impl Inner {
     }
 }
 
-/// What a voter sees of the others.
+/// One voter's connection to the other voters.
 struct Network {
     world: World,
     me: u64,
@@ -507,7 +508,7 @@ struct Network {
 }
 
 impl Network {
-    /// Whether a message gets through, after its time on the way.
+    /// Waits for the network latency, and returns whether the message is delivered.
     async fn carry(&self, from: u64, to: u64) -> bool {
         self.world.travel().await;
         let mut inner = self.world.lock();
@@ -523,7 +524,7 @@ impl Peers for Network {
             me: self.me,
             is_alive: self.is_alive.clone(),
         };
-        // The other side goes on if this one gives up.
+        // The receiver keeps handling the request even if the sender times out.
         SimRuntime::spawn(async move {
             let me = network.me;
             if !network.is_alive.load(Ordering::Relaxed) || !network.carry(me, to.0).await {
