@@ -1,7 +1,8 @@
-//! What people can do to a child while its tree runs: stop it, start it, restart it.
+//! Operator actions on a child of a running tree: stop, start and restart.
 //!
-//! [`offers`] decides from facts alone, and says in words what will happen. The rest carries it out with the same calls that a program has, in a
-//! task of its own: whoever confirms an action and goes away does not leave it half done.
+//! [`offers`] is a pure function that lists the available actions and describes their effects. An
+//! action uses the same calls as a program would. It runs in a dedicated task, so it completes even
+//! if the operator disconnects after confirming it.
 
 use std::sync::Arc;
 
@@ -12,15 +13,15 @@ use crate::error::CallError;
 use crate::machine::{ChildKey, ChildRole, Restart, Status};
 use crate::tree::Tree;
 
-/// What is known of a child.
+/// The properties of a child that determine its available actions.
 #[derive(Clone, Copy, Debug)]
 struct Facts {
     status: Status,
     role: ChildRole,
     restart: Restart,
-    /// Its supervisor is dynamic.
+    /// Whether the child's supervisor is dynamic.
     is_dynamic: bool,
-    /// Messages that wait for it.
+    /// The number of queued messages.
     queued: usize,
 }
 
@@ -41,7 +42,7 @@ impl Verb {
     }
 }
 
-/// What can be done to a child, and what each will do.
+/// Returns the available actions for a child, each with a description of its effect.
 fn offers(facts: Facts) -> Vec<(Verb, String)> {
     let is_kept = !facts.is_dynamic && facts.restart != Restart::Temporary;
     let with_whom = match facts.role {
@@ -74,7 +75,7 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
 }
 
 impl SupervisorCell {
-    /// What can be done to the child at this path, relative to this supervisor.
+    /// Returns the actions for the child at this path, which is relative to this supervisor.
     pub(crate) fn actions_below(self: &Arc<Self>, path_below: &str) -> Vec<Action> {
         let (parent, id) = path_below.rsplit_once('/').unwrap_or(("", path_below));
         let parent = self
@@ -126,7 +127,7 @@ impl Tree {
                 }
             }
         });
-        // It does not panic, and is aborted only with its runtime.
+        // The task does not panic, and is aborted only when its runtime shuts down.
         acting.await.unwrap_or(Err(CallError::ShuttingDown))?;
         Ok(match verb {
             Verb::Start => "was started by hand".into(),
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_kept_can_be_started_again() {
+    fn only_retained_children_can_be_started_again() {
         assert_eq!(verbs(WORKER), ["restart", "stop"]);
         let stopped = Facts {
             status: Status::Stopped,
@@ -175,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn it_says_beforehand_what_is_lost_and_who_else_stops() {
+    fn effect_mentions_queued_messages_and_descendants() {
         let busy = Facts {
             queued: 7,
             role: ChildRole::Supervisor,

@@ -1,4 +1,4 @@
-//! A supervisor as others see it: its place in the tree, what can be sent to it, and what it looks like.
+//! The shared state of a supervisor: its position in the tree, its inbox, and lookups below it.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -29,7 +29,7 @@ use crate::tree_log::TreeLog;
 use crate::tuning::tuned;
 use crate::turns::FairMutex;
 
-/// What becomes of a supervisor.
+/// The lifecycle state of a supervisor.
 #[derive(Clone, Debug)]
 pub(crate) enum State {
     Starting,
@@ -37,33 +37,34 @@ pub(crate) enum State {
     Ended(End),
 }
 
-/// A supervisor.
+/// The state of a supervisor, shared between its task and its handles.
 pub(crate) struct SupervisorCell {
     pub(crate) path: Arc<str>,
     pub(crate) system: System,
     pub(crate) log: TreeLog,
-    /// Of the supervisor's tasks, and of its children unless they say otherwise.
+    /// The runtime of the supervisor's tasks, and the default runtime of its children.
     pub(crate) runtime: Handle,
     pub(crate) core: FairMutex<Core>,
     pub(crate) inbox: Inbox,
-    /// For the reports of its children.
+    /// The reference through which children report to this supervisor.
     pub(crate) myself: Weak<SupervisorCell>,
     strategy: Strategy,
     state: watch::Sender<State>,
-    /// Who supervises this supervisor; nobody, if it is a root.
+    /// The parent's observer, or `None` for a root.
     parent: Option<Arc<dyn Observer>>,
-    /// The same, for children that use others.
+    /// The parent's cell, through which children resolve the actors that they use.
     pub(crate) above: Weak<SupervisorCell>,
-    /// The incarnation as the parent counts.
+    /// The incarnation number that the parent assigned.
     incarnation: AtomicU64,
-    /// For roots, while they run.
+    /// The registration with the system. It is set only while a root is running.
     attachment: Mutex<Option<RootAttachment>>,
-    /// How often handlers of children took too long. Told by the watchdog, which does not wait for the lock of the core.
+    /// The number of handler budget overruns among the children. It is atomic because the watchdog
+    /// increments it without locking the core.
     pub(crate) overruns: AtomicU64,
 }
 
 impl SupervisorCell {
-    /// Makes the supervisor and everything below it, and starts nothing.
+    /// Builds the supervisor and all its descendants without starting them.
     pub(crate) fn build(
         supervisor: &Supervisor,
         path: Arc<str>,
@@ -72,7 +73,7 @@ impl SupervisorCell {
         parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
     ) -> Result<Arc<SupervisorCell>, StartError> {
         let supervisor = tuned(log.tune(), &path, supervisor);
-        // Jitter only has to differ between supervisors, and from process to process.
+        // The jitter seed only has to differ between supervisors and between processes.
         let seed = path.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
         });
@@ -144,7 +145,7 @@ impl SupervisorCell {
         self.state.send_replace(state);
     }
 
-    /// All children have started.
+    /// Reports that all children have started.
     pub(crate) fn announce_start(&self) {
         self.set_state(State::Running);
         if self.is_root() {
@@ -158,7 +159,7 @@ impl SupervisorCell {
         }
     }
 
-    /// No child runs any more.
+    /// Reports that the supervisor has exited. No child is running at this point.
     pub(crate) fn announce_end(&self, end: End) {
         *self.attachment.locked() = None;
         let reason = end.reason.clone();
@@ -191,7 +192,7 @@ impl SupervisorCell {
         self.log.record_with(event, exceeded);
     }
 
-    // What can be sent to it.
+    // Commands and requests.
 
     pub(crate) fn order_shutdown(&self) {
         self.inbox.send(Message::Shutdown);
@@ -201,14 +202,16 @@ impl SupervisorCell {
         self.inbox.send(Message::Kill);
     }
 
-    /// What follows its end, as its supervisor says.
+    /// Sets the restart policy that the parent applies to this supervisor.
     pub(crate) fn set_own_restart(&self, restart: Restart) {
         self.core.locked().set_own_restart(self, restart);
     }
 
-    /// Sends something that nobody waits for. False: the supervisor has ended, and it was dropped.
+    /// Sends a message that has no reply. Drops it and returns `false` if the supervisor has
+    /// exited.
     pub(crate) fn post(&self, message: Message) -> bool {
-        // Under the lock, as for those who wait. What is dropped is dropped without it.
+        // Check and send under the lock, as `ask_for` does. A rejected message is dropped after the
+        // lock is released.
         let core = self.core.locked();
         if core.is_running() {
             self.inbox.send(message);
@@ -237,11 +240,12 @@ impl SupervisorCell {
         let message = message(reply);
         let left = match message {
             Message::StartChild { .. } => crate::shell::try_handle_inline(self, message),
-            // Whoever was just sent something begins with it before an order to end overtakes it, if it can.
+            // Other requests go through the inbox. This gives a child a chance to begin a message
+            // that was just sent to it before a stop command overtakes that message.
             _ => Some(message),
         };
         if let Some(message) = left {
-            // Under the lock, so that no call slips into the inbox of a supervisor that has just ended.
+            // Hold the lock, so that no call enters the inbox of a supervisor that has just exited.
             let core = self.core.locked();
             if !core.is_running() {
                 return Err(AdminError::ShuttingDown);
@@ -271,7 +275,7 @@ impl SupervisorCell {
         }
     }
 
-    /// Starting, running or ended.
+    /// Returns the name of the lifecycle state.
     pub(crate) fn state(&self) -> &'static str {
         match &*self.state.borrow() {
             State::Starting => "starting",
@@ -284,7 +288,8 @@ impl SupervisorCell {
         matches!(&*self.state.borrow(), State::Ended(_))
     }
 
-    /// Resolves with the exit reason when the supervisor has ended (an incarnation of it, if it is no root).
+    /// Waits for the supervisor to exit, and returns the reason. For a supervisor that is not a
+    /// root, this is the exit of one incarnation.
     pub(crate) async fn ended(&self) -> ExitReason {
         let mut states = self.state.subscribe();
         loop {
@@ -310,7 +315,7 @@ impl SupervisorCell {
         self.log.shutdown_report(&self.path, reason)
     }
 
-    // What it looks like.
+    // Lookups and inspection.
 
     pub(crate) fn find_below(self: &Arc<Self>, path_below: &str) -> Option<Found> {
         if path_below.is_empty() {
@@ -323,7 +328,7 @@ impl SupervisorCell {
         self.core.locked().find(id)?.kind.find(rest)
     }
 
-    /// Calls `with` for the child at this path, if its supervisor runs.
+    /// Calls `with` on the child at this path, if that child's supervisor is running.
     fn with_child<T>(
         self: &Arc<Self>,
         path: &str,
@@ -355,7 +360,7 @@ impl SupervisorCell {
             .map(|child| child.handle().path().clone())
     }
 
-    /// Gives an order to all children of a supervisor that does not run.
+    /// Applies `order` to every child of a supervisor that is not running.
     pub(crate) fn for_each_child(&self, order: impl Fn(&mut ChildEntry)) {
         let mut core = self.core.locked();
         let keys: Vec<_> = core
@@ -411,7 +416,7 @@ impl Root for SupervisorCell {
     }
 
     fn kill(self: Arc<Self>, path: &str) -> bool {
-        // As when it ends by itself: its supervisor has ordered nothing, so it counts as a failure.
+        // The supervisor did not request this kill, so the exit counts as a failure.
         self.with_child(path, |entry| entry.kind.kill()).is_some()
     }
 

@@ -1,4 +1,4 @@
-//! Why a tree did not start.
+//! Errors of starting and administering a tree, and of escalation.
 
 use std::error::Error;
 use std::fmt;
@@ -11,23 +11,23 @@ use crate::machine::{AdminError, Limit, SpecError};
 /// Why an administration call failed.
 pub type CallError = AdminError<ExitReason>;
 
-/// Why a supervisor did not start. Nothing of it is left.
+/// The error of a supervisor that did not start. None of its children is left running.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum StartError {
-    /// A specification is refused.
+    /// A child specification is invalid.
     Invalid {
         /// The path of the supervisor.
         path: Arc<str>,
-        /// What is wrong.
+        /// The problem with the specification.
         error: SpecError,
     },
-    /// A child cannot be made as it is specified: for example, its dispatcher does not exist,
-    /// or the tokio runtime has no timers.
+    /// A child cannot be built as specified. For example, its dispatcher does not exist, or the
+    /// tokio runtime has no timers.
     Impossible {
         /// The path of the child.
         path: Arc<str>,
-        /// What is wrong.
+        /// The cause.
         failure: Failure,
     },
     /// A child failed to start.
@@ -37,7 +37,7 @@ pub enum StartError {
         /// The reason.
         reason: ExitReason,
     },
-    /// The supervisor was told to end, or was killed, before all children had started.
+    /// The supervisor was shut down or killed before all children had started.
     Interrupted {
         /// The path of the supervisor.
         path: Arc<str>,
@@ -83,7 +83,7 @@ pub struct GaveUp {
 }
 
 impl GaveUp {
-    /// `limit`: all that is known of it.
+    /// Formats the error with the given description of the exceeded limit.
     pub(crate) fn text(&self, limit: &dyn fmt::Display) -> String {
         let GaveUp { child, reason, .. } = self;
         format!("{limit}; the last to fail was {child} ({reason})")

@@ -1,4 +1,4 @@
-//! The inbox of a supervisor: what waits for its machine, in one order.
+//! The inbox of a supervisor: a single ordered queue of messages for its machine.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -8,15 +8,16 @@ use treewarden_base::sync::MutexExt;
 
 use crate::core::Message;
 
-/// For how many messages an empty inbox keeps room.
+/// The maximum capacity that an empty inbox retains.
 const SPARE: usize = 64;
 
-/// Messages are put in by anybody, and taken out with the [core](crate::core) locked: whoever holds that lock and finds nothing here knows that
-/// all that was sent before has been handled.
+/// Any thread can send a message, but messages are removed only while the [core](crate::core) is
+/// locked. If the holder of that lock finds the inbox empty, all earlier messages have been
+/// handled.
 #[derive(Default)]
 pub(crate) struct Inbox {
     waiting: Mutex<VecDeque<Message>>,
-    /// For the task of the supervisor.
+    /// Wakes the supervisor's task.
     task: Notify,
 }
 
@@ -26,12 +27,12 @@ impl Inbox {
         self.wake();
     }
 
-    /// Has the supervisor's task look at what it waits for.
+    /// Wakes the supervisor's task.
     pub(crate) fn wake(&self) {
         self.task.notify_one();
     }
 
-    /// Resolves when somebody has woken it since the last time.
+    /// Waits for a wake-up. Returns immediately if there was one since the last call.
     pub(crate) async fn woken(&self) {
         self.task.notified().await;
     }
@@ -49,9 +50,9 @@ impl Inbox {
         self.waiting.locked().is_empty()
     }
 
-    /// Drops what waits.
+    /// Drops all queued messages.
     pub(crate) fn clear(&self) {
-        // Outside the lock: it may be the user's.
+        // Drop outside the lock, because a destructor may run user code.
         let dropped = std::mem::take(&mut *self.waiting.locked());
         drop(dropped);
     }

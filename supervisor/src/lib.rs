@@ -2,14 +2,14 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! A [`Supervisor`] starts its [children](Child) in order, restarts those that fail, and stops them in reverse order.
-//! Its strategy decides which siblings are restarted too. If children fail too often, the supervisor gives up and fails
-//! itself, and the supervisor above it decides what happens next.
+//! A [`Supervisor`] starts its [children](Child) in order, restarts those that fail, and stops them
+//! in reverse order. Its strategy decides which siblings are restarted too. If children fail too
+//! often, the supervisor gives up and fails itself, and its parent decides what happens next.
 //!
 //! Children can be actors, tasks, plain futures, blocking functions, other supervisors, and
 //! anything that implements [`ChildKind`]. They can [use each other](Child::using), and
-//! [wait](Child::waits_for) for what they need. In an existing program, [`Tree::spawn`] takes the
-//! place of `tokio::spawn`.
+//! [wait](Child::waits_for) for their dependencies. In an existing program, [`Tree::spawn`]
+//! replaces `tokio::spawn`.
 //!
 //! ```
 //! use std::time::Duration;
@@ -36,7 +36,7 @@
 //!     .child(
 //!         Child::task("ticker", |cx| async move {
 //!             cx.ready(); // later siblings start now
-//!             cx.cancelled().await; // until the supervisor says so
+//!             cx.cancelled().await; // until the supervisor stops this task
 //!             Ok::<(), Failure>(())
 //!         })
 //!         .restart(Restart::Transient),
@@ -44,7 +44,7 @@
 //!     .start(&system)
 //!     .await?;
 //!
-//! // This reference stays good across restarts.
+//! // This reference stays valid across restarts.
 //! let greeter: ActorRef<String> = tree.actor("greeter")?;
 //! greeter.tell("world".into()).await?;
 //!
@@ -56,27 +56,31 @@
 //!
 //! # Guarantees
 //!
-//! | | |
-//! |---|---|
-//! | order | children start one after the other, each once the previous one is up, and stop in reverse |
-//! | restarts | the old incarnation is cleaned up and dropped before the next one starts |
-//! | references | stay valid when the actor or the supervisors above it restart |
-//! | messages | a child that failed keeps its queued messages; siblings restarted with it lose theirs to the dead letters. You can change both |
-//! | limits | never more restarts than the [intensity](Supervisor::intensity) allows |
-//! | shutdown | takes priority over everything, even a start that hangs; [reports](ShutdownReport) the children that did not stop in time |
-//! | handles | dropping a [`Tree`] stops nothing; [`System::shutdown`](treewarden_runtime::System::shutdown) stops its trees |
-//! | runtime | when the tokio runtime is dropped, everything in it is dropped; [`Tree::wait`] then returns `Killed` |
+//! - **Order.** Children start one at a time, each after the previous one has started. They stop in
+//!   reverse order.
+//! - **Restarts.** The old incarnation is cleaned up and dropped before the next one starts.
+//! - **References** stay valid when the actor or the supervisors above it restart.
+//! - **Messages.** A child that failed keeps its queued messages. The queued messages of siblings
+//!   that restart with it become dead letters. You can change both.
+//! - **Limits.** There are never more restarts than the [intensity](Supervisor::intensity) allows.
+//! - **Shutdown** takes priority over everything, even a start that hangs. It
+//!   [reports](ShutdownReport) the children that did not stop in time.
+//! - **Handles.** Dropping a [`Tree`] stops nothing.
+//!   [`System::shutdown`](treewarden_runtime::System::shutdown) stops the system's trees.
+//! - **Runtime.** When the tokio runtime is dropped, everything in it is dropped. [`Tree::wait`]
+//!   then returns `Killed`.
 //!
-//! Rust cannot interrupt code that does not await, so a child that blocks its thread ends only when it returns. You can
-//! have it [reported](Supervisor::report_hung_after) and, at shutdown, [left
-//! behind](Supervisor::abandon_hung_on_shutdown).
+//! Rust cannot interrupt code that does not await, so a child that blocks its thread exits only
+//! when it returns. You can have it [reported](Supervisor::report_hung_after) and, at shutdown,
+//! [abandoned](Supervisor::abandon_hung_on_shutdown).
 //!
 //! # If you know OTP
 //!
-//! Defaults and semantics are OTP's, and tests compare them with OTP's own supervisor. Deliberate differences:
+//! The defaults and semantics are those of OTP, and tests compare them with OTP's own supervisor.
+//! These differences are deliberate:
 //!
-//! - A supervisor that gives up ends with a failure, so its parent restarts it if it is *transient*. For OTP's
-//!   behaviour, set [`Escalation::Shutdown`].
+//! - A supervisor that gives up exits with a failure, so its parent restarts it if it is
+//!   *transient*. For OTP's behavior, set [`Escalation::Shutdown`].
 //! - Mailboxes survive restarts.
 //! - A shutdown interrupts a start in progress.
 //! - `which_children` lists in start order.
@@ -89,15 +93,15 @@
 //!
 //! | feature | adds |
 //! |---|---|
-//! | `signal` | [`run`]: a program that is a tree; [`terminated`]: resolves at `SIGTERM` or Ctrl-C |
-//! | `cancellation` | `CancellationToken` of tokio-util: tasks get one, and one can end a tree |
+//! | `signal` | [`run`] runs a tree as a program; [`terminated`] waits for `SIGTERM` or Ctrl-C |
+//! | `cancellation` | tokio-util's `CancellationToken`, for tasks and to shut down a tree |
 //! | `process` | OS processes as children (Unix) |
 //! | `config` | [settings](crate::config) of a program and its tree, from TOML and the environment |
 //! | `ractor` | actors of the ractor crate as children |
 //! | `unstable-machines` | the sans-I/O state machine as public items, for tests. It may change with any version |
 
 #![forbid(unsafe_code)]
-// A struct with public fields can grow only if nobody can write it as a literal.
+// A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 
 mod action;

@@ -1,4 +1,5 @@
-//! What a child needs to run, besides itself: [`Need`]. While it is not there, a restart waits. The rules are in `machine/needs.rs`.
+//! Dependencies of a child: [`Need`]. A restart waits while one is unavailable. The rules are in
+//! `machine/needs.rs`.
 
 use std::fmt;
 use std::future::Future;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use tokio::time::timeout;
 
-/// How long a probe may take. One that takes longer says no.
+/// The timeout of a probe. A slower probe counts as unavailable.
 const PROBE_TIME_MAX: Duration = Duration::from_secs(10);
 
 type Probe = dyn Fn() -> Pin<Box<dyn Future<Output = bool> + Send>> + Send + Sync;
@@ -18,17 +19,17 @@ type Probe = dyn Fn() -> Pin<Box<dyn Future<Output = bool> + Send>> + Send + Syn
 /// A dependency of a child: a sibling, or a condition that a probe checks. See
 /// [`Child::waits_for`](crate::Child::waits_for).
 ///
-/// For a breaker there is `treewarden::protection::need`.
+/// For a circuit breaker, use `treewarden::protection::need`.
 #[derive(Clone)]
 pub struct Need {
     name: Arc<str>,
-    /// `None`: a sibling.
+    /// `None` for a sibling.
     probe: Option<Arc<Probe>>,
 }
 
 impl Need {
-    /// A sibling that starts before the child. It is available while it runs. A plain ID is
-    /// equivalent: `waits_for("database")`.
+    /// Creates a dependency on a sibling that starts before the child. It is available while the
+    /// sibling runs. A plain ID is equivalent: `waits_for("database")`.
     pub fn child(id: impl Into<Arc<str>>) -> Self {
         Need {
             name: id.into(),
@@ -65,12 +66,12 @@ impl Need {
         self.probe.is_none()
     }
 
-    /// Asks the probe. Siblings are for the machine to know.
+    /// Runs the probe. Returns `true` for a sibling, because the machine checks those.
     pub(crate) async fn is_there(&self) -> bool {
         let Some(probe) = &self.probe else {
             return true;
         };
-        // The function is the user's, and so is the future.
+        // Both the function and its future are user code, and may panic.
         let probing = AssertUnwindSafe(async { probe().await }).catch_unwind();
         match timeout(PROBE_TIME_MAX, probing).await {
             Ok(Ok(is_there)) => is_there,

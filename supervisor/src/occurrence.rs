@@ -1,4 +1,4 @@
-//! The events of trees as the [system](treewarden_runtime::System::emit_event) tells them, beside those of everything else.
+//! Converts the events of trees into [system events](treewarden_runtime::System::emit_event).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use treewarden_runtime::{ExitReason, Severity, SystemEvent};
 use crate::machine::{Exceeded, Report};
 use crate::report::{TreeEvent, escalation};
 
-/// `None`: another event says it.
+/// Converts a tree event. Returns `None` if another event covers it.
 pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<SystemEvent> {
     let (kind, severity, reason, incarnation) = match &event.report {
         Report::Started { generation, .. } => {
@@ -110,7 +110,7 @@ pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> SystemEvent {
         .reason(reason.kind())
 }
 
-/// The error in it is the user's, and may panic when it is shown.
+/// Calls `describe` and catches panics, because it formats a user's error.
 fn in_words(describe: impl FnOnce() -> String) -> String {
     let text = catch_unwind(AssertUnwindSafe(describe));
     text.unwrap_or_else(|_| {

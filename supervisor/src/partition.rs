@@ -1,10 +1,13 @@
-//! One kind of child many times, and the one among them that a key belongs to (Elixir: `PartitionSupervisor`).
+//! Identical children that divide a key space between them (Elixir: `PartitionSupervisor`).
 //!
-//! For work that one actor cannot keep up with and that can be split by a key: the messages of a key always go to the same partition, in their
-//! order. The partition of a key is found by jump consistent hashing (Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm",
-//! 2014), so that a resize from `n` to `n + 1` partitions moves one key in `n + 1`, and no key between two partitions that stay.
+//! Use partitions for work that is too much for one actor and can be split by key. The messages of
+//! a key always go to the same partition, in order. Keys are assigned by jump consistent hashing
+//! (Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014). A resize from
+//! `n` to `n + 1` partitions therefore moves one key in `n + 1`, and never moves a key between two
+//! existing partitions.
 //!
-//! What is not here: moving the state of a key that has moved, and choosing by load; for the latter there are [pools](crate::Pool).
+//! Partitions do not migrate the state of a moved key, and do not balance by load. For load
+//! balancing, use a [pool](crate::Pool).
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -19,8 +22,8 @@ use crate::supervisor::Supervisor;
 use crate::tree::Tree;
 use crate::tuning::Equal;
 
-/// A number of equal children, with each key belonging to one of them. Each is a child with its number, from 0, as its
-/// id.
+/// A supervisor of identical children, where each key belongs to one child. The ID of each child is
+/// its number, counted from 0.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -71,8 +74,8 @@ pub struct PartitionSupervisor {
 }
 
 impl PartitionSupervisor {
-    /// A supervisor of `partitions` children, at least one. `make` builds each from its number; the id it sets is
-    /// ignored.
+    /// Creates a supervisor of `partitions` children, at least one. `make` builds each child from
+    /// its number, and the ID that it sets is ignored.
     pub fn new(
         id: impl Into<Arc<str>>,
         partitions: usize,
@@ -92,7 +95,7 @@ impl PartitionSupervisor {
         self
     }
 
-    /// The supervisor of the partitions. Add it to a tree.
+    /// Returns the supervisor of the partitions, to be added to a tree.
     pub fn child(&self) -> Supervisor {
         self.of_size(self.partitions)
     }
@@ -115,17 +118,18 @@ impl PartitionSupervisor {
         child
     }
 
-    /// The running partitions. `parent` is the supervisor to which you added [`child`](Self::child). To resize, use
-    /// only clones of one handle: each handle knows only its own resizes.
+    /// Returns a handle to the running partitions. `parent` is the supervisor to which you added
+    /// [`child`](Self::child). To resize, use only clones of one handle, because a handle does not
+    /// see resizes made through another.
     ///
     /// # Errors
     ///
-    /// If they are not there, or take messages of another type.
+    /// Fails if the partitions do not exist, or accept another message type.
     pub fn find<M: Send + 'static>(&self, parent: &Tree) -> Result<Partitions<M>, LookupError> {
         self.partitions_of(parent.supervisor(&self.supervisor.id)?)
     }
 
-    /// All that there are: a resize may have changed their number.
+    /// Returns a handle to all current partitions. A resize may have changed their number.
     pub(crate) fn partitions_of<M: Send + 'static>(
         &self,
         tree: Tree,
@@ -151,7 +155,8 @@ impl fmt::Debug for PartitionSupervisor {
     }
 }
 
-/// All children of a supervisor whose ids are the numbers from 0 on; at least one.
+/// Returns all children of a supervisor whose IDs are consecutive numbers from 0. There must be at
+/// least one.
 pub(crate) fn actors_by_number<M: Send + 'static>(
     tree: &Tree,
 ) -> Result<Vec<ActorRef<M>>, LookupError> {
@@ -162,7 +167,7 @@ pub(crate) fn actors_by_number<M: Send + 'static>(
         .collect()
 }
 
-/// A handle to running partitions. Cheap to clone; clones are the same partitions.
+/// A handle to running partitions. Clones are cheap, and refer to the same partitions.
 pub struct Partitions<M> {
     inner: Arc<Inner<M>>,
 }
@@ -171,12 +176,13 @@ struct Inner<M> {
     tree: Tree,
     plan: PartitionSupervisor,
     partitions: RwLock<Vec<ActorRef<M>>>,
-    /// Resizes come one after the other.
+    /// Serializes resizes.
     resizing: tokio::sync::Mutex<()>,
 }
 
 impl<M: Send + 'static> Partitions<M> {
-    /// The partition of this key. The reference survives restarts; after a resize the key may belong to another one.
+    /// Returns the partition of this key. The reference survives restarts, but a resize may move
+    /// the key to another partition.
     #[must_use]
     pub fn of<K: Hash + ?Sized>(&self, key: &K) -> ActorRef<M> {
         let partitions = self.read();
@@ -189,26 +195,28 @@ impl<M: Send + 'static> Partitions<M> {
         self.read().clone()
     }
 
-    /// How many there are.
+    /// Returns the number of partitions.
     #[must_use]
     pub fn count(&self) -> usize {
         self.read().len()
     }
 
-    /// Changes the number of partitions; at least one stays. Keys that move find other state: moving the state is up to
-    /// you.
+    /// Changes the number of partitions, to at least one. The caller must migrate the state of keys
+    /// that move.
     ///
-    /// - **Growing**: new partitions are started, then get their keys.
-    /// - **Shrinking**: keys move to the partitions that stay. Then the last ones are stopped as their specification
-    ///   says: with [`Child::drain`] they handle their queues first, otherwise those become dead letters.
+    /// - **Growing**: the new partitions are started, and then receive their keys.
+    /// - **Shrinking**: keys move to the remaining partitions. The last partitions are then stopped
+    ///   according to their specification. With [`Child::drain`] they handle their queued messages
+    ///   first. Otherwise those become dead letters.
     ///
-    /// A restart of the supervisor itself uses the new number. A resize waits for the previous one. It is not cancel
-    /// safe: if you drop it, keys go where they should, but unused partitions may be left until a resize needs them.
+    /// A restart of the supervisor itself uses the new number. A resize waits for the previous one.
+    /// It is not cancel safe: if you drop the future, keys are still routed correctly, but unused
+    /// partitions may keep running until a later resize needs them.
     ///
     /// # Errors
     ///
-    /// If a new partition cannot be started, or the tree ends. [`count`](Self::count) then returns the current number,
-    /// and keys go to those.
+    /// Fails if a new partition cannot be started, or if the tree exits. [`count`](Self::count)
+    /// then returns the number of partitions to which keys are routed.
     pub async fn resize(&self, partitions: usize) -> Result<(), CallError> {
         let Inner { tree, plan, .. } = &*self.inner;
         let _turn = self.inner.resizing.lock().await;
@@ -219,16 +227,17 @@ impl<M: Send + 'static> Partitions<M> {
                 tree.remove_child(&number.to_string()).await?;
             }
         }
-        // The specification that a restart of the supervisor begins with. New ones have no instance yet.
+        // Update the specification that a restart of the supervisor uses. This adds the new
+        // partitions without starting them.
         tree.change(plan.of_size(after)).await?;
         for number in before..after {
             let id = number.to_string();
             let found = match tree.restart_child(&*id).await {
-                // A resize that was dropped has left it.
+                // A cancelled resize left this partition running.
                 Err(AdminError::Running | AdminError::Restarting) => Ok(tree.actor(&id)),
                 started => started.map(|child| child.actor()),
             };
-            // Just now it was there, and what kind of child it is does not change.
+            // The lookup should succeed: the child existed a moment ago, and its kind is fixed.
             match found.and_then(|found| found.map_err(|_| AdminError::NotFound)) {
                 Ok(partition) => self.write().push(partition),
                 Err(error) => {
@@ -296,7 +305,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_spread_and_a_resize_moves_no_more_than_it_has_to() {
+    fn keys_spread_evenly_and_a_resize_moves_the_minimum() {
         const KEYS: u64 = 10_000;
         for partitions in 1..12 {
             let mut sizes = vec![0; partitions];

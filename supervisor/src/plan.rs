@@ -1,8 +1,10 @@
-//! Shutdown in phases: stop taking work, drain, close resources; each with a deadline, one after the other.
+//! Shutdown in sequential phases, each with a deadline: for example, stop taking work, drain, then
+//! close resources.
 //!
-//! A tree stops in reverse start order, which is enough when everything that has to stop is in it. A service has more: a listener that has to
-//! stop accepting, a load balancer that has to hear of it, a queue that has to run dry, before the tree goes. A plan says what comes before what, and
-//! what is done when something takes too long: it is given up, named in the report, and the next phase begins.
+//! A tree stops in reverse start order, which is enough if it contains everything that must stop. A
+//! service often needs more before its tree stops: a listener must stop accepting, a load balancer
+//! must notice, and a queue must drain. A plan orders these steps. A step that misses its deadline
+//! is abandoned and named in the report, and the next phase begins.
 
 use std::fmt;
 use std::future::Future;
@@ -21,7 +23,7 @@ use crate::tree::Tree;
 
 type Action = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// The order in which a service shuts down, in phases. Everything in one phase happens at the same time.
+/// The order in which a service shuts down, in phases. The steps of one phase run concurrently.
 ///
 /// ```
 /// use std::time::Duration;
@@ -66,12 +68,13 @@ enum Step {
 }
 
 impl ShutdownPlan {
-    /// A plan that only shuts down the tree. That is always the last step.
+    /// Creates a plan that only shuts down the tree. That is always the last step.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Starts the next phase; what you add next belongs to it. Anything unfinished after `deadline` is given up.
+    /// Adds a phase, to which the following steps belong. Steps that are unfinished after
+    /// `deadline` are abandoned.
     pub fn phase(mut self, name: impl Into<Arc<str>>, deadline: Duration) -> Self {
         self.phases.push(Phase {
             name: name.into(),
@@ -136,7 +139,7 @@ impl ShutdownPlan {
 impl Phase {
     async fn run(self, tree: &Tree) -> PhaseReport {
         let began = Instant::now();
-        // As good as never, where a sum would be past the end of time.
+        // Cap the deadline at a year, so that the addition cannot overflow.
         let year = Duration::from_secs(365 * 24 * 3600);
         let deadline = began + self.deadline.min(year);
         let mut unfinished: Vec<_> = self.steps.iter().map(|(name, _)| name.clone()).collect();
@@ -180,12 +183,12 @@ impl Phase {
     }
 }
 
-/// What became of a step.
+/// The outcome of a step.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outcome {
     Done,
     Panicked,
-    /// The tree knows no such child, so that nothing was stopped that the plan wanted to be.
+    /// The tree has no such child, so nothing was stopped.
     NotFound,
 }
 
@@ -199,7 +202,7 @@ async fn stop_child(tree: &Tree, path: &str) -> Outcome {
         Err(_) => Err(CallError::NotFound),
     };
     match stopped {
-        // The supervisor ends, and its children with it.
+        // A supervisor that is shutting down stops its children anyway.
         Ok(()) | Err(CallError::ShuttingDown) => Outcome::Done,
         Err(error) => {
             tracing::warn!(path, %error, "a child that the shutdown plan names was not stopped");
@@ -239,13 +242,13 @@ pub struct PhaseReport {
     pub took: Duration,
     /// The steps that missed the deadline or panicked, in the order of the plan.
     pub unfinished: Vec<Arc<str>>,
-    /// The children that the tree does not know: the plan or the tree has changed, or there is a typo. A temporary child that has ended is
-    /// not known either.
+    /// The children that were not found, because of a typo or because the plan or the tree has
+    /// changed. This includes a temporary child that has already exited.
     pub not_found: Vec<Arc<str>>,
 }
 
 impl PlanReport {
-    /// Whether everything was found, and done in time.
+    /// Returns whether every child was found and every step finished in time.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         let is_clean =

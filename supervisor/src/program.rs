@@ -1,25 +1,26 @@
-//! Whether this program is ending, and its children with it.
+//! Tracks whether the whole program is shutting down.
 //!
-//! A signal that ends a program belongs to the process, not to one tree: several children may wait for it, and a service manager may send it to
-//! all processes of a service. What ends in order from then on does so because of it, and is not restarted.
+//! A termination signal applies to the process, not to one tree. Several children may wait for it,
+//! and a service manager may send it to all processes of a service. After the signal, an orderly
+//! exit is attributed to it, and the child is not restarted.
 //!
-//! Otherwise children would come back in the middle of the drain, exceed the intensity, and end the tree under the requests that it still serves. A
-//! crash has another cause, and is followed by a restart as ever.
+//! Otherwise children would restart during the drain, exceed the intensity, and stop the tree while
+//! it is still serving requests. A crash has another cause, so it still leads to a restart.
 
 use std::sync::OnceLock;
 #[cfg(all(unix, feature = "process"))]
 use std::time::Duration;
 
-/// How often one looks whether the program ends.
+/// The interval at which `ends_within` polls.
 #[cfg(all(unix, feature = "process"))]
 const LOOK: Duration = Duration::from_millis(5);
 
 static ENDS: OnceLock<fn() -> bool> = OnceLock::new();
 
-/// Says how to find out. Before that, the program does not end.
+/// Registers the function that detects the shutdown. Until then, `ends` returns `false`.
 #[cfg(feature = "signal")]
 pub(crate) fn ends_when(ends: fn() -> bool) {
-    // There is one way; whoever comes second says the same.
+    // Every caller passes the same function, so a second call can be ignored.
     let _ = ENDS.set(ends);
 }
 
@@ -27,7 +28,8 @@ pub(crate) fn ends() -> bool {
     ENDS.get().is_some_and(|ends| ends())
 }
 
-/// Whether it ends, or begins to within a moment. Takes no time if nobody could say so.
+/// Returns whether the program is shutting down, or starts to within `moment`. Returns immediately
+/// if no function is registered.
 #[cfg(all(unix, feature = "process"))]
 pub(crate) async fn ends_within(moment: Duration) -> bool {
     let begins = async {

@@ -1,8 +1,8 @@
-//! What a supervisor and its children look like: as a snapshot, and as figures.
+//! Reads snapshots and metrics of a supervisor and its children.
 //!
-//! Both read the children in slices, so that the supervisor is held up for the time of one. A slice is some slots of the table of
-//! children: a child never changes its slot, so whoever goes through all of them meets everybody once. Subtrees are read when the lock
-//! of their parent has been given back.
+//! Both read the children in slices, so the supervisor is blocked for only one slice at a time. A
+//! slice is a range of slots in the table of children. A child never changes its slot, so a pass
+//! over all slices sees each child once. Subtrees are read after their parent's lock is released.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -17,15 +17,16 @@ use crate::cell::SupervisorCell;
 use crate::core::ChildEntry;
 use crate::machine::{Child, ChildKey, ChildRole, Status};
 
-/// How many slots are read with one lock: some tens of microseconds, a tenth of a millisecond for a snapshot.
+/// The number of slots that are read per lock acquisition. A slice takes tens of microseconds, or
+/// about 0.1 ms for a snapshot.
 pub(crate) const SLICE: usize = 256;
 
-/// What those have counted that have left, by the slice in which they were. So each slice has a sum of its own that never falls, though
-/// others are read at other times.
+/// The counters of removed children, grouped by the slice that held them. The sum of each slice
+/// therefore never decreases, even though slices are read at different times.
 #[derive(Default)]
 pub(crate) struct RemovedTotals(Vec<Removed>);
 
-/// What children have counted that have left, and what was below them.
+/// The counters of removed children and of their descendants.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Removed {
     own: Totals,
@@ -51,7 +52,7 @@ impl RemovedTotals {
 }
 
 impl ChildEntry {
-    /// What the child has counted, with all below it.
+    /// Returns the counters of the child and of all its descendants.
     pub(crate) fn totals(&self, restarts: u64, role: ChildRole) -> Removed {
         let mut node = NodeReading::new(self.path().clone(), "", "");
         self.kind.figures(&mut node);
@@ -69,7 +70,7 @@ impl ChildEntry {
 
 type Supervised = Child<ChildEntry, ExitReason>;
 
-/// The supervisor that this child is, if it is one.
+/// Returns the child's cell if the child is a supervisor.
 fn supervisor_of(child: &Supervised) -> Option<Arc<SupervisorCell>> {
     match child.spec().role {
         ChildRole::Supervisor => child.handle().supervisor(),
@@ -92,7 +93,7 @@ fn state_of(child: &Supervised) -> Cow<'static, str> {
     })
 }
 
-/// The child without what is below it, if it is a supervisor.
+/// Returns a snapshot of the child. A supervisor's descendants are not included.
 fn inspect(child: &Supervised, now: Duration) -> TreeSnapshot {
     let entry = child.handle();
     let failures = child.failures();
@@ -118,8 +119,8 @@ fn figures(child: &Supervised) -> NodeReading {
 }
 
 impl SupervisorCell {
-    /// What all have counted that have left, by group: everybody, when this supervisor has ended. Nobody is asked, as a child that did not
-    /// end may never answer.
+    /// Returns the counters of all removed children, by group. After this supervisor has exited,
+    /// that covers all children. It queries no child, because a hung child may never respond.
     pub(crate) fn removed_totals(&self) -> TotalsByGroup {
         let core = self.core.locked();
         let mut groups = TotalsByGroup::default();
@@ -133,12 +134,13 @@ impl SupervisorCell {
         groups
     }
 
-    /// The children and all below them, in start order.
+    /// Returns snapshots of the children and their descendants, in start order.
     fn inspect_children(&self) -> Vec<TreeSnapshot> {
         let mut ranked = Vec::new();
         let mut from = 0;
         loop {
-            // What grows with the number of children is moved about only when the lock has been given back.
+            // Collect into a per-slice buffer, so that `ranked` is reallocated only outside the
+            // lock.
             let mut slice = Vec::with_capacity(SLICE);
             let mut supervisors = Vec::new();
             let is_last = {

@@ -1,10 +1,10 @@
-//! When a child begins anew though nothing is wrong with it: [`Recycle`]. The rules are in `machine/renewal.rs`.
+//! Periodic restarts of healthy children: [`Recycle`]. The rules are in `machine/renewal.rs`.
 
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The shortest age: each renewal costs a start.
+/// The minimum age, because each renewal costs a start.
 const AGE_MIN: Duration = Duration::from_secs(1);
 
 type Measure = dyn Fn() -> u64 + Send + Sync;
@@ -28,10 +28,10 @@ pub struct Recycle {
     pub(crate) memory: Option<(u64, Memory)>,
 }
 
-/// Whose memory it is.
+/// The source of the memory measurement.
 #[derive(Clone)]
 pub(crate) enum Memory {
-    /// The child can say it: it is a process.
+    /// The child is a process, and its kind measures the memory.
     #[cfg_attr(not(all(unix, feature = "process")), allow(dead_code))]
     Own,
     Measured(Arc<Measure>),
@@ -43,7 +43,7 @@ impl Recycle {
         Self::default()
     }
 
-    /// After this time, less a random part of up to a tenth. At least a second.
+    /// Recycles the child after this time, reduced by up to 10% jitter. The minimum is one second.
     pub fn age(mut self, age: Duration) -> Self {
         self.age = Some(age.max(AGE_MIN));
         self
@@ -56,9 +56,9 @@ impl Recycle {
         self
     }
 
-    /// Recycles the child when `measure` returns more than this. The function is called once a
-    /// second. It must not block. Rust does not know how much memory an actor holds, but the actor
-    /// may: let it write the size of its cache into a shared atomic.
+    /// Recycles the child when `measure` returns more than `bytes_max`. The function is called once
+    /// a second, and must not block. Rust cannot measure the memory of an actor, so let the actor
+    /// report it, for example by writing its cache size to a shared atomic.
     pub fn memory(
         mut self,
         bytes_max: u64,
@@ -76,7 +76,7 @@ impl Recycle {
         self
     }
 
-    /// Whether somebody has to look now and then.
+    /// Returns whether the policy needs periodic measurements.
     pub(crate) fn is_measured(&self) -> bool {
         self.messages.is_some() || self.memory.is_some()
     }

@@ -1,4 +1,4 @@
-//! What is heard of a tree: its events, and the report of a shutdown. Who keeps them: [`tree_log`](crate::tree_log).
+//! The events of a tree, and the report of a shutdown. [`tree_log`](crate::tree_log) records them.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ pub struct TreeEvent {
     pub path: Arc<str>,
     /// What happened.
     pub report: Report<ExitReason>,
-    /// What is known of the message that was in the handler, if the child ended in one.
+    /// The message that the child was handling, if it exited inside a handler.
     pub suspect: Option<Suspect>,
 }
 
@@ -80,10 +80,10 @@ impl fmt::Display for TreeEvent {
     }
 }
 
-/// `limit`: what is known of it.
+/// Formats an escalation. `limit` describes the exceeded limit.
 pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> String {
     let hint = match reason.is_orderly() {
-        // The usual mistake.
+        // This is a common mistake, so add a hint.
         true => "; a permanent child is restarted also when it is done, see Restart::Transient",
         false => "",
     };
@@ -96,11 +96,11 @@ pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> Strin
 pub struct Stall {
     /// Its path.
     pub path: Arc<str>,
-    /// How long it was waited for before it was killed.
+    /// How long the supervisor waited before killing the child.
     pub waited: Duration,
-    /// The label of the message in whose handler it was killed, if it was in one.
+    /// The label of the message that the child was handling when it was killed, if any.
     pub handling: Option<&'static str>,
-    /// How it ended when it was killed; `None` if it did not, and was left behind.
+    /// The exit reason after the kill, or `None` if the child did not exit and was abandoned.
     pub reason: Option<ExitReason>,
 }
 
@@ -112,9 +112,9 @@ pub struct ShutdownReport {
     pub reason: ExitReason,
     /// How long the shutdown took.
     pub took: Duration,
-    /// The children that did not stop in time, in the order in which they were given up.
+    /// The children that did not stop in time, in the order in which their deadlines expired.
     pub stalled: Vec<Stall>,
-    /// The children that ended for another reason than having been stopped, with that reason.
+    /// The children that exited with an unexpected reason during the shutdown, with that reason.
     pub ended_badly: Vec<(Arc<str>, ExitReason)>,
     /// The children that made a supervisor give up, each with the exceeded limit. They explain an
     /// exit of the tree that was not requested.
@@ -122,7 +122,7 @@ pub struct ShutdownReport {
 }
 
 impl ShutdownReport {
-    /// Whether all children stopped as they should, in time.
+    /// Returns whether all children stopped in time and with the expected reason.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.stalled.is_empty() && self.ended_badly.is_empty()

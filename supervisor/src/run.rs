@@ -1,6 +1,7 @@
-//! A program that is a tree (feature `signal`): it is started, waited for, and stopped in order.
+//! Runs a tree as the whole program (feature `signal`): starts it, waits for it, and shuts it down
+//! gracefully.
 //!
-//! `until_the_end` waits and stops, `End` says what came of it.
+//! `until_the_end` waits and stops the trees, and `End` describes the outcome.
 
 use std::{
     env, fmt,
@@ -22,17 +23,17 @@ use crate::signal::terminated;
 use crate::tree::Tree;
 
 task_local! {
-    /// The trees that the start of a program has begun to start.
+    /// The trees that the program's `start` future has launched so far.
     static BEGUN: Arc<Mutex<Vec<Tree>>>;
 }
 
-/// Notes a tree that begins to start, if a program is being started.
+/// Records a tree that is being launched, if the caller is the program's `start` future.
 pub(crate) fn begins(tree: &Tree) {
     let _ = BEGUN.try_with(|begun| begun.locked().push(tree.clone()));
 }
 
-/// Runs a supervision tree as the whole program, and returns the exit code. `start` starts the
-/// tree, and whatever belongs to it.
+/// Runs a supervision tree as the whole program, and returns the exit code. `start` starts the tree
+/// and anything else that the program needs.
 ///
 /// ```no_run
 /// use std::process::ExitCode;
@@ -50,12 +51,13 @@ pub(crate) fn begins(tree: &Tree) {
 /// }
 /// ```
 ///
-/// | what happens | what follows | exit code |
-/// |---|---|---|
-/// | `start` fails | what had been started is stopped | 2 if a setting or specification is wrong, or the failure is [permanent](Failure::permanent); else 1, and another start may help |
-/// | `SIGTERM` or Ctrl-C | all trees that `start` has started are stopped, the last one first. A start in progress is cancelled | 0 |
-/// | another signal during the shutdown | everything is killed | 1 |
-/// | the tree ends by itself | | 0 if the exit was orderly, else 1 |
+/// - **If `start` fails**, the trees that it started are stopped. The exit code is 2 if a setting
+///   or specification is invalid, or if the failure is [permanent](Failure::permanent). Otherwise
+///   it is 1, and another start may succeed.
+/// - **On `SIGTERM` or Ctrl-C**, a start in progress is cancelled, and all trees that `start` has
+///   started are stopped in reverse order. The exit code is 0.
+/// - **On another signal during the shutdown**, everything is killed. The exit code is 1.
+/// - **If the tree exits on its own**, the exit code is 0 for an orderly exit and 1 otherwise.
 ///
 /// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
 /// nothing to run: the exit code is 0.
@@ -77,19 +79,19 @@ where
     end.code().into()
 }
 
-/// As it was called, without the folder.
+/// Returns the name with which the program was invoked, without its directory.
 fn program() -> String {
     let called = env::args_os().next().unwrap_or_default();
     let name = Path::new(&called).file_stem().unwrap_or_default();
     name.to_string_lossy().into_owned()
 }
 
-/// How a program has ended. By default, there was nothing to run.
+/// The outcome of a program. The default means that there was nothing to run.
 #[derive(Default)]
 struct End {
-    /// Why it did not start.
+    /// The error of a failed start.
     failure: Option<Failure>,
-    /// How its trees ended.
+    /// The shutdown report of each tree.
     reports: Vec<(Arc<str>, ShutdownReport)>,
     is_killed: bool,
 }
@@ -140,7 +142,7 @@ fn is_for_good(failure: &Failure) -> bool {
     }
 }
 
-/// `signal` resolves when the program is told to end, each time anew.
+/// Runs the program. Each call of `signal` waits for the next termination signal.
 async fn until_the_end<T>(
     start: impl Future<Output = Result<T, Failure>>,
     signal: impl AsyncFn() -> io::Result<()>,
@@ -150,7 +152,7 @@ where
 {
     let begun = Arc::default();
     let mut first = pin!(signal());
-    // Looked at first, so that the signals are awaited before anything runs.
+    // Poll the signal first, so that its handlers are installed before anything runs.
     let started = tokio::select! {
         biased;
         came = &mut first => came.map(|()| None).map_err(Failure::from),
@@ -161,7 +163,7 @@ where
         Ok(Some(Some(tree))) => {
             tokio::select! {
                 _ = tree.wait() => {}
-                // Without signals it would not have started.
+                // An error is impossible here, because it would have failed the start.
                 _ = first => {}
             }
             let is_known = trees
@@ -210,7 +212,7 @@ mod tests {
     use super::*;
     use crate::{Child, Shutdown, Supervisor};
 
-    /// Needs a second to stop.
+    /// Returns a child that takes one second to stop.
     fn slow() -> Child {
         let slow = Child::task("slow", |cx| async move {
             cx.ready();
@@ -221,7 +223,7 @@ mod tests {
         slow.shutdown(Shutdown::Timeout(Duration::from_secs(5)))
     }
 
-    /// Starts a tree with this child, and is told to end at these times.
+    /// Runs a tree with this child, and sends termination signals at these times, in seconds.
     async fn run_with(child: Child, signals: &[u64]) -> (End, Duration) {
         let began = Instant::now();
         let came = Arc::new(Semaphore::new(0));
@@ -252,7 +254,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_signal_stops_the_tree_in_order_and_another_one_kills_it() {
+    async fn first_signal_stops_the_tree_and_second_kills_it() {
         let (end, took) = run_with(forever(), &[10]).await;
         assert_eq!((end.code(), took.as_secs()), (0, 11));
         assert!(end.to_string().starts_with("/app ended (shutdown"), "{end}");
@@ -261,7 +263,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_signal_gives_up_a_start_and_stops_what_has_started() {
+    async fn signal_cancels_the_start_and_stops_started_children() {
         let never = Child::task("never", |cx| async move {
             let _not_ready = cx;
             std::future::pending::<Result<(), Failure>>().await
@@ -272,7 +274,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_program_that_cannot_start_says_whether_another_start_may_help() {
+    async fn exit_code_tells_permanent_from_retryable_start_failures() {
         let (end, took) = run_with(fails(Failure::msg("no database")), &[]).await;
         assert_eq!((end.code(), took.as_secs()), (1, 1), "{end}");
         assert!(end.to_string().contains("no database"), "{end}");

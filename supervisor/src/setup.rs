@@ -1,12 +1,12 @@
-//! How a tree is set up, for those who look for its weak places.
+//! Describes the configuration of a tree for audits.
 //!
-//! Read when somebody asks, in slices, as [figures](crate::reading) are. Children that were started alike are told once: of a dynamic supervisor,
-//! one slice stands for all.
+//! It is read on demand and in slices, like the [metrics](crate::reading). Children with identical
+//! settings are reported once. For a dynamic supervisor, one slice represents all children.
 //!
-//! | part | settings |
-//! |---|---|
-//! | `child` | `what`; `crashes` in a row that end the whole tree, if any do; `capacity` of its mailbox, or `unbounded`; `budget`: its handlers are watched; `start_timeout`; `stop_time`, after which it is killed |
-//! | `supervisor` | `children`; `equal`: they can stand in for each other |
+//! - A `child` has `what` (its kind), `crashes` (the number of consecutive crashes that end the
+//!   whole tree, if any), its mailbox's `capacity` or `unbounded`, `budget` (whether its handlers
+//!   are monitored), `start_timeout`, and `stop_time` (after which it is killed).
+//! - A `supervisor` has `children` and `equal` (whether they are interchangeable).
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -21,18 +21,18 @@ use crate::machine::{
 };
 use crate::reading::SLICE;
 
-/// A supervisor, and what becomes of the tree when it gives up.
+/// A supervisor and its ancestors, which determine what happens when it gives up.
 struct Above<'a> {
     flags: Flags,
-    /// How it is restarted itself; `None` for the root.
+    /// The backoff with which its parent restarts it, or `None` for the root.
     backoff: Option<Arc<Backoff>>,
     above: Option<&'a Above<'a>>,
-    /// Whether the one above hears of it as a failure.
+    /// Whether its parent restarts it after it gives up.
     escalates: bool,
 }
 
 impl Above<'_> {
-    /// How many crashes of a child of this supervisor end the whole tree.
+    /// Returns how many crashes of a child of this supervisor end the whole tree.
     fn endures(&self, spec: &ChildSpec) -> Option<u64> {
         if spec.restart == Restart::Temporary {
             return None;
@@ -52,7 +52,7 @@ impl Above<'_> {
     }
 }
 
-/// What is taken out of the core with its lock.
+/// The data about a child that is copied while the core is locked.
 struct Seen {
     node: NodeReading,
     spec: ChildSpec,
@@ -94,7 +94,7 @@ impl Seen {
 }
 
 impl SupervisorCell {
-    /// The tree of which this is the root.
+    /// Returns the setups of the tree whose root is this supervisor.
     pub(crate) fn setups_of_tree(&self) -> Vec<Setup> {
         let mut found = Found::default();
         found.look(self, None, None);

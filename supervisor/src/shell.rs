@@ -1,20 +1,25 @@
-//! The shell of one supervisor: it tells the machine what happened, and does what the machine says.
+//! The driver of one supervisor. It passes events to the state machine and executes its commands.
 //!
 //! Rules:
 //!
-//! - A running supervisor is one tokio task ([`spawn`]). It begins, it ends, and it waits: for its [inbox](crate::inbox) and for timers.
-//! - Whoever holds the lock of the [core](crate::core) may feed the machine. Beside the task that is an actor's run loop that reports while it
-//!   is at rest ([`handle_inline`]): so a crash needs no switch of tasks until the next incarnation runs. And it is whoever starts a
-//!   child, which spares that the same. They do so only if nobody else is at it and nothing waits in the inbox. So everything that reaches
-//!   the supervisor is handled in one order.
-//! - The inbox has no bound, and needs none: a child has at most two events under way, and a caller one call.
-//! - Orders to children are given with the core locked. They only wake tasks, so nothing comes back while it is locked, but into the inbox.
-//!   Locks are taken from parents to children, never the other way.
-//! - The children of a subtree outlive its incarnations: when a supervisor is restarted, its children are the same
-//!   addresses, so references into the subtree stay good.
+//! - A running supervisor is one tokio task ([`spawn`]). The task starts and ends the incarnation,
+//!   and waits for the [inbox](crate::inbox) and for timers.
+//! - Any holder of the [core](crate::core)'s lock may pass events to the machine. Besides the task,
+//!   two callers do. An actor's run loop reports inline while it is idle ([`handle_inline`]), so a
+//!   crash and the restart need no task switch. A caller that starts a child avoids a task switch
+//!   in the same way. Both do so only if the lock is free and the inbox is empty, so all messages
+//!   are handled in a single order.
+//! - The inbox is unbounded. It needs no bound, because a child has at most two events in flight
+//!   and a caller has one call.
+//! - Commands are sent to children with the core locked. They only wake tasks, so any response goes
+//!   to the inbox and does not re-enter the core. Locks are always taken from parent to child.
+//! - The children of a subtree outlive its incarnations. A restarted supervisor's children keep
+//!   their addresses, so references into the subtree stay valid.
 //!
-//! Woken for a crash, a supervisor's task would have to wake the actor's task again, and on two workers that also calls the other one, which takes
-//! longer than the panic. So an actor of another dispatcher is restarted even while its supervisor's runtime is blocked.
+//! Without inline handling, a crash would wake the supervisor's task, which would then wake the
+//! actor's task again. With two worker threads that also wakes the other thread, which takes longer
+//! than the panic itself. As a side effect of inline handling, an actor on another dispatcher is
+//! restarted even while its supervisor's runtime is blocked.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -26,7 +31,7 @@ use treewarden_runtime::ExitReason;
 use crate::cell::{State, SupervisorCell};
 use crate::core::{End, Message};
 
-/// Starts the next incarnation of a supervisor: one task, until it has ended. Nothing happens if it runs already.
+/// Spawns the task for the next incarnation of a supervisor, unless it is already running.
 pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     if !cell.core.locked().begin(&cell) {
         return;
@@ -40,23 +45,24 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     });
 }
 
-/// Handles a message in the caller's task if the supervisor is free, else in its own.
+/// Handles a message in the caller's task if the supervisor is free, and otherwise queues it.
 pub(crate) fn handle_inline(cell: &SupervisorCell, message: Message) {
     if let Some(message) = try_handle_inline(cell, message) {
         cell.inbox.send(message);
     }
 }
 
-/// The same, but gives the message back if the supervisor is not free.
+/// Like `handle_inline`, but returns the message if the supervisor is not free.
 pub(crate) fn try_handle_inline(cell: &SupervisorCell, message: Message) -> Option<Message> {
     let Some(mut core) = cell.core.try_locked().filter(|core| core.is_free(cell)) else {
         return Some(message);
     };
-    // The caller may be of another runtime, or a thread.
+    // The caller may be on another runtime or on a plain thread.
     let _runtime = cell.runtime.enter();
     let handled = catch_unwind(AssertUnwindSafe(|| core.handle(cell, message)));
     if handled.is_err() {
-        // Somebody else's code, called by an order. Neither the child nor its siblings can rely on this supervisor any more.
+        // A command called user code that panicked. The supervisor's state is no longer reliable,
+        // so kill it.
         cell.inbox.send(Message::Kill);
     } else if core.needs_its_task() {
         cell.inbox.wake();
@@ -64,9 +70,9 @@ pub(crate) fn try_handle_inline(cell: &SupervisorCell, message: Message) -> Opti
     None
 }
 
-/// A running supervisor. When it is dropped before its end, with its runtime, it counts as killed.
+/// A running supervisor. If its runtime drops it before it exits, it counts as killed.
 struct Incarnation {
-    /// Until it has ended.
+    /// `None` after the exit.
     cell: Option<Arc<SupervisorCell>>,
 }
 
@@ -82,7 +88,7 @@ impl Incarnation {
                 () = cell.inbox.woken() => {}
                 () = sleep_until(next_timer) => {}
             }
-            // For those who wake it without end.
+            // Yield to the scheduler eventually, even if the task is woken continuously.
             consume_budget().await;
             let mut core = cell.core.locked();
             core.take_turn(cell);

@@ -1,4 +1,5 @@
-//! The signals with which people and service managers end a program (feature `signal`). Nothing is installed before it is asked for.
+//! Termination signals from terminals and service managers (feature `signal`). No handler is
+//! installed until the program asks for one.
 
 use std::io;
 
@@ -9,7 +10,7 @@ use crate::program;
 pub enum Signal {
     /// Ctrl-C at a terminal (`SIGINT`).
     Interrupt,
-    /// What service managers send (`SIGTERM`; on other systems than Unix it never comes).
+    /// A service manager's request to stop (`SIGTERM`). It occurs only on Unix.
     Terminate,
 }
 
@@ -34,20 +35,19 @@ pub enum Signal {
 /// # }
 /// ```
 ///
-/// A kill takes effect at the next await; code that blocks its thread is waited for even so, unless
-/// the program ends with `std::process::exit`.
+/// A kill takes effect at the next await. Code that blocks its thread is still waited for, unless
+/// the program exits with `std::process::exit`.
 ///
-/// From the first signal on, the children of all trees count as ending with the program: one that
-/// exits normally on its own (an OS process also by `SIGTERM`) is not restarted, even if it is
-/// permanent. So a server among the children may wait for the same signal, and a service manager
-/// may send it to all processes of a service. One that crashes is restarted as usual, because
-/// children that are still draining may need it.
+/// After the first signal, no tree restarts a child that exits normally on its own, even a
+/// permanent one. This includes an OS process that exits from `SIGTERM`. A child such as a server
+/// may therefore wait for the same signal, and a service manager may send it to all processes of a
+/// service. A child that crashes is restarted as usual, because draining children may need it.
 ///
-/// If this process was started with the signals ignored or blocked, that is undone.
+/// This also works if the process was started with these signals ignored or blocked.
 ///
 /// # Errors
 ///
-/// If the operating system does not let the signals be handled.
+/// Fails if the signal handlers cannot be installed.
 ///
 /// # Panics
 ///
@@ -81,7 +81,7 @@ mod heard {
 
     use super::{Signal, io, program};
 
-    /// All signals from now on.
+    /// Receives the termination signals that arrive after its creation.
     pub(super) struct Signals {
         interrupt: unix::Signal,
         terminate: unix::Signal,
@@ -103,8 +103,8 @@ mod heard {
         }
     }
 
-    /// Listens from the first call on. Tokio tells all listeners of a signal before it wakes the first, so whoever asks because somebody has
-    /// reacted to a signal finds it here.
+    /// A listener that exists from the first call on. Tokio notifies all listeners of a signal
+    /// before it wakes any. So if another listener has reacted to a signal, this one has it too.
     static FIRST: OnceLock<Mutex<First>> = OnceLock::new();
 
     enum First {
@@ -113,10 +113,10 @@ mod heard {
     }
 
     pub(super) fn listen() -> io::Result<Signals> {
-        // One thread that does not block them is enough.
+        // It is enough that one thread does not block the signals.
         SigSet::from_iter([os::SIGINT, os::SIGTERM]).thread_unblock()?;
         if FIRST.get().is_none() {
-            // Another caller may be as fast.
+            // A concurrent caller may have set it first.
             let _ = FIRST.set(Mutex::new(First::Awaited(Signals::new()?)));
             program::ends_when(has_come);
         }

@@ -39,10 +39,10 @@ pub struct Supervisor {
     pub(crate) id: Arc<str>,
     pub(crate) flags: Flags,
     pub(crate) children: Vec<Child>,
-    /// How to make more of them, if they are equal.
+    /// The factory for more children, if the children are identical.
     #[cfg_attr(not(feature = "config"), allow(dead_code))]
     pub(crate) equal: Option<Equal>,
-    /// For the root of a tree: settings from outside of the program.
+    /// Overrides from the external configuration. Only a root has them.
     pub(crate) tune: Option<Arc<dyn Tune>>,
 }
 
@@ -57,83 +57,91 @@ impl Supervisor {
         }
     }
 
-    /// Restarts only the child that failed.
+    /// Creates a supervisor that restarts only the child that failed.
     pub fn one_for_one(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::OneForOne)
     }
 
-    /// When a child fails, stops all children in reverse start order, and starts them again in start order.
+    /// Creates a supervisor that restarts all children when one fails. It stops them in reverse
+    /// start order, and starts them in start order.
     pub fn one_for_all(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::OneForAll)
     }
 
-    /// When a child fails, stops it and those after it in reverse start order, and starts them again.
+    /// Creates a supervisor that restarts a failed child and the children after it. It stops them
+    /// in reverse start order, and then starts them again.
     pub fn rest_for_one(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::RestForOne)
     }
 
-    /// Children that come and go, without unique ids or order. Each is restarted alone; at shutdown they are stopped
-    /// together, under the longest of their deadlines (OTP: `simple_one_for_one`; Elixir: `DynamicSupervisor`).
+    /// Creates a supervisor for children that are added and removed at run time, without unique IDs
+    /// or an order (OTP: `simple_one_for_one`; Elixir: `DynamicSupervisor`).
+    ///
+    /// Each child is restarted alone. At shutdown they are stopped concurrently, with the longest
+    /// of their timeouts as the deadline.
     pub fn dynamic(id: impl Into<Arc<str>>) -> Self {
         Self::new(id, Strategy::Dynamic)
     }
 
-    /// Allows this many restarts within `period`, counted over all children. One more, and the supervisor gives up.
-    /// Default, as in OTP: 1 in 5 s. A child whose restarts take longer than `period / restarts` never exceeds the
-    /// limit.
+    /// Allows this many restarts within `period`, counted over all children. The supervisor gives
+    /// up if another is needed. The default is 1 in 5 s, as in OTP. A child whose restarts are more
+    /// than `period / restarts` apart never exceeds the limit.
     pub fn intensity(mut self, restarts: u32, period: Duration) -> Self {
         self.flags.intensity.limit = restarts;
         self.flags.intensity.period = period;
         self
     }
 
-    /// How precisely the intensity measures time. Default: exactly; OTP uses whole seconds.
+    /// Sets how precisely the intensity measures time. The default is exact, whereas OTP uses whole
+    /// seconds.
     pub fn resolution(mut self, resolution: Resolution) -> Self {
         self.flags.intensity.resolution = resolution;
         self
     }
 
-    /// Whether the supervisor ends with its significant children. Default: never.
+    /// Sets whether the supervisor shuts down when its significant children exit. By default, it
+    /// does not.
     pub fn auto_shutdown(mut self, auto_shutdown: AutoShutdown) -> Self {
         self.flags.auto_shutdown = auto_shutdown;
         self
     }
 
-    /// The exit reason of a supervisor that gives up. Default: a failure, so that its parent restarts it if it is
-    /// transient. In OTP it is `Shutdown`.
+    /// Sets the exit reason of a supervisor that gives up. The default is a failure, so that the
+    /// parent restarts a transient supervisor. In OTP it is `Shutdown`.
     pub fn escalation(mut self, escalation: Escalation) -> Self {
         self.flags.escalation = escalation;
         self
     }
 
-    /// The most children that [`Tree::start_child`] accepts. Default: no limit.
+    /// Sets the maximum number of children for [`Tree::start_child`]. By default, there is no
+    /// limit.
     pub fn children_max(mut self, most: usize) -> Self {
         self.flags.children_max = Some(most);
         self
     }
 
-    /// The most children that [`Tree::start_child`] accepts.
+    /// Sets the maximum number of children for [`Tree::start_child`].
     #[deprecated(since = "0.1.0", note = "renamed to `children_max`")]
     pub fn max_children(self, most: usize) -> Self {
         self.children_max(most)
     }
 
-    /// Reports a child as hung if it has not ended this long after it was killed. It blocks its thread, and nothing can
-    /// interrupt it. Default: never.
+    /// Reports a child as hung if it has not exited this long after it was killed. Such a child
+    /// blocks its thread, and cannot be interrupted. By default, nothing is reported.
     pub fn report_hung_after(mut self, after: Duration) -> Self {
         self.flags.hung_after = Some(after);
         self
     }
 
-    /// At shutdown, leaves [hung](Self::report_hung_after) children behind instead of waiting for them. Default: waits.
-    /// A restart always waits, so that two incarnations never run at once.
+    /// Makes a shutdown abandon [hung](Self::report_hung_after) children. By default, it waits for
+    /// them. A restart always waits, so that two incarnations never run at once.
     pub fn abandon_hung_on_shutdown(mut self) -> Self {
         self.flags.abandon_hung = true;
         self
     }
 
-    /// Ends the children together when the supervisor ends, under the longest of their deadlines: they are equal, and do not need
-    /// each other.
+    /// Makes a shutdown stop the children concurrently, with the longest of their timeouts as the
+    /// deadline. It is for identical children that do not depend on each other.
     pub(crate) fn stop_together(mut self) -> Self {
         self.flags.stop_together = true;
         self
@@ -151,19 +159,21 @@ impl Supervisor {
         self
     }
 
-    /// Starts the supervisor as the root of a tree, on the caller's tokio runtime. Resolves when all children have
-    /// started. Its path is `/id`.
+    /// Starts the supervisor as the root of a tree, on the caller's tokio runtime. Resolves when
+    /// all children have started. The tree's path is `/id`.
     ///
-    /// Use a different id for each tree of a system: look-ups by path ([`System::actor`], `Snapshot::find`) search the
-    /// older tree first.
+    /// Use a different ID for each tree of a system, because lookups by path ([`System::actor`],
+    /// `Snapshot::find`) search the older tree first.
     ///
-    /// The tree belongs to the system. Dropping its handle does not stop it; [`System::shutdown`] does. If you drop the
-    /// returned future before it resolves, what has started is stopped again, in order.
+    /// The tree belongs to the system. Dropping its handle does not stop it, but
+    /// [`System::shutdown`] does. If you drop the returned future before it resolves, the children
+    /// that have started are stopped gracefully.
     ///
     /// # Errors
     ///
-    /// If a specification is refused, the tokio runtime has no timers, or a child fails to start. The
-    /// children that had started have been stopped again, in reverse order; nothing is left running.
+    /// Fails if a specification is invalid, the tokio runtime has no timers, or a child fails to
+    /// start. The children that had started have then been stopped in reverse order, and nothing is
+    /// left running.
     ///
     /// # Panics
     ///
@@ -178,7 +188,8 @@ impl Supervisor {
     ///
     /// # Errors
     ///
-    /// If a specification is refused or the tokio runtime has no timers; nothing was started.
+    /// Fails without starting anything if a specification is invalid or the tokio runtime has no
+    /// timers.
     ///
     /// # Panics
     ///

@@ -1,5 +1,5 @@
-//! `CancellationToken` of tokio-util, in both directions (feature `cancellation`): a task hands one on to code that knows nothing of supervisors,
-//! and the token of an application ends a tree.
+//! Integration with tokio-util's `CancellationToken` (feature `cancellation`). A task can pass a
+//! token to code that is unaware of supervisors, and an application's token can shut down a tree.
 
 use tokio_util::sync::CancellationToken;
 
@@ -8,8 +8,10 @@ use crate::report::ShutdownReport;
 use crate::tree::Tree;
 
 impl TaskContext {
-    /// A token that is cancelled when the task is to stop, for code that takes one. The first costs a small task, which ends with the
-    /// incarnation; take as many as you like, one for each connection for example.
+    /// Returns a token that is cancelled when the task should stop.
+    ///
+    /// The first call spawns a small task, which exits with the incarnation. You can create any
+    /// number of tokens, for example one for each connection.
     ///
     /// ```
     /// use treewarden_supervisor::Child;
@@ -19,7 +21,7 @@ impl TaskContext {
     /// ```
     #[must_use]
     pub fn cancellation_token(&self) -> CancellationToken {
-        // Children of one token: who cancels theirs cancels nobody else's.
+        // Return child tokens, so that cancelling one does not affect the others.
         let all = self.token.get_or_init(|| {
             let all = CancellationToken::new();
             let (orders, cancelled) = (self.orders_only(), all.clone());

@@ -39,7 +39,7 @@ pub(crate) fn launch(supervisor: Supervisor, system: &System) -> Result<Tree, St
     Ok(tree)
 }
 
-/// Makes a tree, and starts nothing.
+/// Builds a tree without starting it.
 pub(crate) fn build(
     supervisor: &Supervisor,
     path: Arc<str>,
@@ -64,7 +64,7 @@ pub(crate) async fn start(supervisor: Supervisor, system: &System) -> Result<Tre
     started.map(|()| Tree { cell })
 }
 
-/// A start that nobody waits for any more.
+/// Shuts the tree down if the `start` future is dropped before it resolves.
 struct StopOnDrop(Option<Arc<SupervisorCell>>);
 
 impl Drop for StopOnDrop {
@@ -79,32 +79,33 @@ impl Drop for StopOnDrop {
 ///
 /// Cheap to clone. Dropping it stops nothing, because the tree belongs to its system.
 ///
-/// Calls wait while the supervisor starts or stops a child, as in OTP. They are cancel safe: if you drop one, it is
-/// carried out completely or not at all.
+/// Calls wait while the supervisor starts or stops a child, as in OTP. They are cancel safe: a
+/// dropped call takes effect completely or not at all.
 #[derive(Clone)]
 pub struct Tree {
     pub(crate) cell: Arc<SupervisorCell>,
 }
 
 impl Tree {
-    /// Its path, for example `/app`.
+    /// Returns the supervisor's path, for example `/app`.
     #[must_use]
     pub fn path(&self) -> &Arc<str> {
         &self.cell.path
     }
 
-    /// The system it belongs to.
+    /// Returns the system to which the tree belongs.
     #[must_use]
     pub fn system(&self) -> &System {
         &self.cell.system
     }
 
-    /// Finds an actor in this tree, by the ids that lead to it (`counter`, or `pipeline/parser`), or by its full path
-    /// as shown in logs and snapshots. The reference survives restarts of the actor and of the supervisors above it.
+    /// Finds an actor in this tree by its relative path (`counter`, or `pipeline/parser`), or by
+    /// its full path as shown in logs and snapshots. The reference survives restarts of the actor
+    /// and of the supervisors above it.
     ///
     /// # Errors
     ///
-    /// If there is no such child, or it takes messages of another type.
+    /// Fails if there is no such child, or if it accepts another message type.
     pub fn actor<M: Send + 'static>(&self, path: &str) -> Result<ActorRef<M>, LookupError> {
         let found = self
             .cell
@@ -113,7 +114,7 @@ impl Tree {
         found.into_actor(path)
     }
 
-    /// A whole path without what leads here.
+    /// Converts a full path to one that is relative to this supervisor.
     fn below<'p>(&self, path: &'p str) -> &'p str {
         match path.strip_prefix(&*self.cell.path) {
             Some("") => "",
@@ -122,7 +123,7 @@ impl Tree {
         }
     }
 
-    /// A supervisor below, by the ids that lead to it, or by its whole path.
+    /// Finds a supervisor in this tree by its relative or full path.
     ///
     /// # Errors
     ///
@@ -146,8 +147,8 @@ impl Tree {
     /// - Nothing was added: [`AlreadyStarted`](AdminError::AlreadyStarted),
     ///   [`AlreadyPresent`](AdminError::AlreadyPresent), [`MaxChildren`](AdminError::MaxChildren),
     ///   [`Invalid`](AdminError::Invalid), [`StartFailed`](AdminError::StartFailed).
-    /// - [`Declined`](AdminError::Declined): the child was added without an instance, unless it is temporary or
-    ///   dynamic.
+    /// - [`Declined`](AdminError::Declined): the child was added without an instance, unless it is
+    ///   temporary or dynamic.
     pub async fn start_child(&self, child: impl Into<Child>) -> Result<ChildHandle, CallError> {
         let child = Box::new(child.into());
         let answer = self
@@ -157,12 +158,14 @@ impl Tree {
         self.handle_of(answer)
     }
 
-    /// Stops a child as its specification says. Resolves when it has ended. If it was about to be restarted, it is not;
-    /// if it does not run, that is no error. Its specification stays, unless it is temporary or dynamic.
+    /// Stops a child according to its specification, and resolves when it has exited. A pending
+    /// restart is cancelled. It is not an error if the child is not running. Its specification is
+    /// kept, unless the child is temporary or dynamic.
     ///
     /// # Errors
     ///
-    /// [`NotFound`](AdminError::NotFound); [`Dynamic`](AdminError::Dynamic) if a dynamic child is named by id.
+    /// [`NotFound`](AdminError::NotFound), or [`Dynamic`](AdminError::Dynamic) if a dynamic child
+    /// is named by ID.
     pub async fn terminate_child(&self, child: impl Into<Target>) -> Result<(), CallError> {
         self.cell
             .call(Request::TerminateChild(child.into()))
@@ -174,20 +177,22 @@ impl Tree {
     ///
     /// # Errors
     ///
-    /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting), [`NotFound`](AdminError::NotFound),
-    /// [`Dynamic`](AdminError::Dynamic). [`StartFailed`](AdminError::StartFailed) and
-    /// [`Declined`](AdminError::Declined): it still does not run.
+    /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting),
+    /// [`NotFound`](AdminError::NotFound) or [`Dynamic`](AdminError::Dynamic). After
+    /// [`StartFailed`](AdminError::StartFailed) or [`Declined`](AdminError::Declined), the child
+    /// remains stopped.
     pub async fn restart_child(&self, child: impl Into<Target>) -> Result<ChildHandle, CallError> {
         let answer = self.cell.call(Request::RestartChild(child.into())).await?;
         self.handle_of(answer)
     }
 
-    /// Removes the specification of a child that does not run. Its address is gone.
+    /// Removes the specification of a child that is not running, and permanently closes its
+    /// address.
     ///
     /// # Errors
     ///
-    /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting), [`NotFound`](AdminError::NotFound),
-    /// [`Dynamic`](AdminError::Dynamic).
+    /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting),
+    /// [`NotFound`](AdminError::NotFound) or [`Dynamic`](AdminError::Dynamic).
     pub async fn delete_child(&self, child: impl Into<Target>) -> Result<(), CallError> {
         self.cell
             .call(Request::DeleteChild(child.into()))
@@ -195,7 +200,8 @@ impl Tree {
             .map(drop)
     }
 
-    /// Stops a child if it runs, and deletes it. A temporary one is gone as soon as it has ended.
+    /// Stops a child if it is running, and deletes it. A temporary child is removed by the stop
+    /// itself.
     pub(crate) async fn remove_child(&self, id: &str) -> Result<(), CallError> {
         match self.terminate_child(id).await {
             Ok(()) => {}
@@ -208,24 +214,26 @@ impl Tree {
         }
     }
 
-    /// Replaces the settings of this supervisor, and the specifications of its children by id, without touching what
-    /// runs (OTP: a code change). The new specifications apply from the next end of each child.
+    /// Replaces the settings of this supervisor, and the specifications of its children by ID,
+    /// without disturbing running children (OTP: a code change). A new specification applies from
+    /// the child's next exit.
     ///
-    /// - **Changed**: how a child is supervised, that is restart, shutdown, backoff, significance, deadlines, the fate
-    ///   of its queue, and its place in the order.
-    /// - **Not changed**: its factory and mailbox, because its address stays. (OTP also replaces the start function.)
-    ///   To change them, delete the child and add it again.
-    /// - New children are added without an instance; start them with [`restart_child`](Self::restart_child).
-    /// - Children that `supervisor` does not name stay as they are, behind the others. After a restart of the
-    ///   supervisor itself, only the children of `supervisor` exist.
+    /// - **Changed**: how a child is supervised. This covers its restart type, shutdown, backoff,
+    ///   significance, deadlines, queue policies, and position in the start order.
+    /// - **Not changed**: its factory and mailbox, because it keeps its address. (OTP also replaces
+    ///   the start function.) To change them, delete the child and add it again.
+    /// - New children are added without being started. Start them with
+    ///   [`restart_child`](Self::restart_child).
+    /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
+    ///   restart of the supervisor itself, only the children of `supervisor` exist.
     ///
-    /// The id of `supervisor` does not matter. For a dynamic supervisor only the settings count. Waits while the
-    /// supervisor starts or stops a child.
+    /// The ID of `supervisor` is ignored. For a dynamic supervisor, only the settings apply. The
+    /// call waits while the supervisor starts or stops a child.
     ///
     /// # Errors
     ///
-    /// [`Invalid`](AdminError::Invalid), or [`StartFailed`](AdminError::StartFailed) if a new child cannot be made.
-    /// Nothing was changed.
+    /// [`Invalid`](AdminError::Invalid), or [`StartFailed`](AdminError::StartFailed) if a new child
+    /// cannot be built. Nothing is changed in either case.
     pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
         let supervisor = Box::new(supervisor);
         self.cell
@@ -233,7 +241,7 @@ impl Tree {
             .await
     }
 
-    /// The children in start order. (OTP lists the latest first.)
+    /// Returns the children in start order. (OTP lists the latest first.)
     ///
     /// # Errors
     ///
@@ -260,7 +268,7 @@ impl Tree {
     fn handle_of(&self, answer: Answer) -> Result<ChildHandle, CallError> {
         match answer {
             Answer::Started(key) => {
-                // It may have ended and be gone by now; then its handle finds nothing.
+                // The child may already have been removed. Its handle then finds nothing.
                 let path = self
                     .cell
                     .path_of_child(key)
@@ -275,8 +283,8 @@ impl Tree {
         }
     }
 
-    /// The events of the whole tree from now on. A subscriber more than 1024 events behind misses the oldest, and is
-    /// told how many.
+    /// Subscribes to the future events of the whole tree. A subscriber that lags by more than 1024
+    /// events misses the oldest, and receives the number of missed events.
     #[must_use]
     pub fn events(&self) -> broadcast::Receiver<TreeEvent> {
         self.cell.log.subscribe()
@@ -305,7 +313,7 @@ impl Tree {
     ///     .start(&System::new("demo"))
     ///     .await?;
     ///
-    /// let handled = tree.read().totals().handled; // by those that are there, and those that were
+    /// let handled = tree.read().totals().handled; // includes removed children
     /// let longest_queues = tree.read().top(10, |cell| cell.queued);
     /// for slice in tree.read().depth_max(0) {
     ///     println!("{}: {} of its children", slice.path, slice.nodes.len());
@@ -320,18 +328,18 @@ impl Tree {
         Reader::below(self.cell.clone())
     }
 
-    /// Stops everything in reverse start order, each child with its deadline. Resolves when all has ended. A start in
-    /// progress is interrupted.
+    /// Stops all children in reverse start order, each with its own deadline, and resolves when all
+    /// have exited. A start in progress is interrupted.
     ///
-    /// Below the root, the parent decides whether to restart this supervisor: to the parent, it has ended by itself
-    /// with `Shutdown`.
+    /// If this supervisor is not the root, its parent decides whether to restart it. The parent
+    /// sees an unrequested exit with the reason `Shutdown`.
     ///
     /// Cancel safe: the shutdown continues if you drop the future.
     pub async fn shutdown(&self) -> ShutdownReport {
         self.cell.shut_down().await
     }
 
-    /// Kills all children together, without their cleanup.
+    /// Kills all children together, without running their cleanup.
     pub fn kill(&self) {
         self.cell.order_kill();
     }
@@ -357,23 +365,23 @@ pub struct ChildHandle {
 }
 
 impl ChildHandle {
-    /// Its name for calls: `tree.terminate_child(handle.key())`.
+    /// Returns the key that identifies the child in calls: `tree.terminate_child(handle.key())`.
     #[must_use]
     pub fn key(&self) -> ChildKey {
         self.key
     }
 
-    /// Its path, for example `/app/sessions/session#17`.
+    /// Returns the child's path, for example `/app/sessions/session#17`.
     #[must_use]
     pub fn path(&self) -> &Arc<str> {
         &self.path
     }
 
-    /// Its address, if it is an actor. It outlives restarts.
+    /// Returns a reference to the child, if it is an actor. The reference survives restarts.
     ///
     /// # Errors
     ///
-    /// If it is gone, is not an actor, or takes messages of another type.
+    /// Fails if the child was removed, is not an actor, or accepts another message type.
     pub fn actor<M: Send + 'static>(&self) -> Result<ActorRef<M>, LookupError> {
         let found = self
             .cell

@@ -1,5 +1,6 @@
-//! Where the events of a tree go: to those who subscribe, to the log, to whoever hears of the whole system, and into the reports of
-//! shutdowns. It is what all supervisors of a tree share, so it also has their settings from outside of the program.
+//! Distributes the events of a tree to subscribers, the log, the system's event sink and shutdown
+//! reports. All supervisors of a tree share this state, so it also holds their configuration
+//! overrides.
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -16,7 +17,7 @@ use crate::occurrence;
 use crate::report::{ShutdownReport, Stall, TreeEvent, escalation};
 use crate::tuning::Tune;
 
-/// How many events a subscriber can be behind before it misses some.
+/// The number of events by which a subscriber can lag before it misses some.
 const FEED_CAPACITY: usize = 1024;
 
 /// The events of one tree, shared by all its supervisors.
@@ -25,20 +26,20 @@ pub(crate) struct TreeLog(Arc<Inner>);
 
 struct Inner {
     system: System,
-    /// Settings from outside of the program.
+    /// Overrides from the external configuration.
     tune: Option<Arc<dyn Tune>>,
-    /// Made at the first subscription: without one an event costs a look.
+    /// Created at the first subscription. Until then, an event costs only one check.
     feed: OnceLock<broadcast::Sender<TreeEvent>>,
-    /// The shutdowns that somebody wants a report of, by the path of the supervisor.
+    /// The shutdowns that need a report, by supervisor path.
     shutdowns: Mutex<HashMap<Arc<str>, ShutdownRecord>>,
 }
 
-/// The shutdown of a tree or subtree, as far as it has come.
+/// The record of a running or completed shutdown of a tree or subtree.
 struct ShutdownRecord {
-    /// How many wait for the report.
+    /// The number of callers that wait for the report.
     readers: usize,
     since: Instant,
-    /// How long it took, when it is over.
+    /// The duration, once the shutdown is complete.
     took: Option<Duration>,
     stalled: Vec<Stall>,
     ended_badly: Vec<(Arc<str>, ExitReason)>,
@@ -66,7 +67,8 @@ impl ShutdownRecord {
         }
     }
 
-    /// A child has ended. False if it was not given up as stalled before.
+    /// Records the exit of a stalled child. Returns `false` if the child was not recorded as
+    /// stalled.
     fn end_stall(
         &mut self,
         path: &Arc<str>,
@@ -93,7 +95,7 @@ impl TreeLog {
         }))
     }
 
-    /// What changes the specifications of the tree, if anything does.
+    /// Returns the configuration overrides of the tree, if any.
     pub(crate) fn tune(&self) -> Option<&Arc<dyn Tune>> {
         self.0.tune.as_ref()
     }
@@ -109,9 +111,9 @@ impl TreeLog {
         self.record_with(event, None);
     }
 
-    /// `exceeded`: why a supervisor gives up, for the line that says so.
+    /// Records an event. `exceeded` adds the limit's values to the log line of an escalation.
     pub(crate) fn record_with(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
-        // The error in it is the user's, and the supervisor is not to end with that.
+        // Formatting the user's error may panic, which must not crash the supervisor.
         if catch_unwind(AssertUnwindSafe(|| log(&event, exceeded))).is_err() {
             tracing::error!(path = %event.path, "its failure cannot be shown: the `Display` of the error panicked");
         }
@@ -122,13 +124,13 @@ impl TreeLog {
         }
         self.note_trouble(&event);
         if let Some(feed) = self.0.feed.get() {
-            // Fails only if nobody listens.
+            // This fails only if there are no subscribers.
             let _ = feed.send(event);
         }
     }
 
-    /// The supervisor at this path has been told to end, or ends by itself: what goes wrong below it from now on
-    /// belongs into the report of its shutdown.
+    /// Starts recording the shutdown of the supervisor at this path, whether or not it was
+    /// requested. Later problems in its subtree go into the report.
     pub(crate) fn begin_shutdown(&self, path: &Arc<str>) {
         let mut shutdowns = self.0.shutdowns.locked();
         let is_over = |record: &ShutdownRecord| record.took.is_some();
@@ -145,14 +147,15 @@ impl TreeLog {
         }
     }
 
-    /// The supervisor at this path has ended.
+    /// Records that the supervisor at this path has exited.
     pub(crate) fn end_shutdown(&self, path: &Arc<str>) {
         if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
             record.took.get_or_insert_with(|| record.since.elapsed());
         }
     }
 
-    /// Somebody waits for the report of this shutdown. That of a root is kept as long as its log.
+    /// Registers a caller that waits for this shutdown's report. A root's report lives as long as
+    /// its log.
     pub(crate) fn await_report(&self, path: &Arc<str>, is_root: bool) -> ReportReader {
         if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
             record.readers += 1;
@@ -165,7 +168,7 @@ impl TreeLog {
     }
 
     fn note_trouble(&self, event: &TreeEvent) {
-        // Most events are no trouble, and take no lock.
+        // Most events are irrelevant to a report, and take no lock.
         if let Report::Stalled {
             starting: false, ..
         }
@@ -176,7 +179,7 @@ impl TreeLog {
         }
     }
 
-    /// A child that had been given up as stalled has ended in order all the same: it was about to when its time was over.
+    /// Records that a stalled child stopped gracefully after all, just as its deadline expired.
     pub(crate) fn stopped_late(
         &self,
         path: &Arc<str>,
@@ -188,7 +191,7 @@ impl TreeLog {
         });
     }
 
-    /// The shutdowns under way of all supervisors above this child.
+    /// Applies `change` to the running shutdown of each ancestor of this child.
     fn for_each_shutdown_above(&self, path: &str, mut change: impl FnMut(&mut ShutdownRecord)) {
         let mut shutdowns = self.0.shutdowns.locked();
         for (end, _) in path.match_indices('/') {
@@ -219,7 +222,8 @@ impl TreeLog {
     }
 }
 
-/// Keeps the report of a subtree while somebody waits for it: a service may start and end any number of them.
+/// Keeps the report of a subtree only while a caller waits for it, because a service may start and
+/// stop any number of subtrees.
 pub(crate) struct ReportReader {
     log: TreeLog,
     path: Arc<str>,
@@ -238,11 +242,11 @@ impl Drop for ReportReader {
     }
 }
 
-/// One line for each event, with the path as a field; its level says whether anybody needs to look.
+/// Logs one line for the event, with the path as a field. The level reflects its severity.
 fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
     let path = &*event.path;
     match &event.report {
-        // Whoever has read of a crash at this level reads that it is over as well.
+        // A crash is visible at this level, so the recovery must be too.
         Report::Started { generation, .. } if *generation > 1 => tracing::info!(path, "{event}"),
         Report::Started { .. } | Report::Ignored { .. } | Report::Stopped { .. } => {
             tracing::debug!(path, "{event}")
@@ -261,9 +265,9 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
         Report::StartFailed { .. } | Report::StoppedBadly { .. } | Report::Stalled { .. } => {
             tracing::warn!(path, "{event}")
         }
-        // The watchdog has written it: it does so even if this supervisor is stuck as well.
+        // The watchdog has logged this already, which works even if this supervisor is stuck too.
         Report::Overran { .. } => {}
-        // The line of the escalation says it.
+        // The log line of the escalation includes this.
         Report::LimitExceeded { .. } => {}
         Report::Escalated { limit, reason, .. } => {
             let line = match &exceeded {
@@ -284,7 +288,7 @@ mod tests {
     use crate::{Child, Restart, Supervisor};
 
     #[tokio::test(start_paused = true)]
-    async fn the_report_of_a_subtree_is_not_kept_when_everybody_has_it() {
+    async fn subtree_report_is_dropped_after_its_last_reader() {
         let tree = Supervisor::one_for_one("app").child(Supervisor::dynamic("sessions"));
         let tree = tree.start(&System::new("test")).await.expect("it starts");
         let sessions = tree.supervisor("sessions").expect("it is there");

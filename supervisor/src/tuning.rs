@@ -1,7 +1,9 @@
-//! Where settings from outside of the program reach a tree: whoever implements [`Tune`] sees each specification before it is used.
+//! The hook through which external configuration reaches a tree. A [`Tune`] can modify each
+//! specification before it is used.
 //!
-//! A specification is used when a tree is made, when a child is added, and when either is changed while it runs, as by a pool that is resized. So a
-//! setting holds for as long as its tree, whatever the program says later.
+//! That happens when a tree is built, when a child is added, and when either is changed at run
+//! time, for example by resizing a pool. An override therefore lasts as long as its tree,
+//! regardless of later changes by the program.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
@@ -9,7 +11,7 @@ use treewarden_runtime::Failure;
 
 use crate::{child::Child, supervisor::Supervisor};
 
-/// Makes one of several equal children from its number.
+/// A factory that builds one of several identical children from its number.
 #[derive(Clone)]
 #[cfg_attr(not(feature = "config"), allow(dead_code))]
 pub(crate) struct Equal(pub(crate) Arc<dyn Fn(usize) -> Child + Send + Sync>);
@@ -22,20 +24,22 @@ impl fmt::Debug for Equal {
 
 /// Changes specifications by their paths.
 pub(crate) trait Tune: fmt::Debug + Send + Sync {
-    /// Of a supervisor and its children. `is_new`: it is being made, so that the number of equal children is still open.
+    /// Modifies a supervisor and its children. `is_new` means that the supervisor is being built,
+    /// so its number of identical children can still be set.
     fn supervisor(&self, path: &str, supervisor: &mut Supervisor, is_new: bool);
 
-    /// Of a child that is added to a supervisor that runs.
+    /// Modifies a child that is added to a running supervisor.
     fn child(&self, path: &str, child: &mut Child);
 
-    /// The whole tree has been made, and nothing was started. Says what fits no part of it.
+    /// Called after the whole tree is built and before it starts. Fails if a setting matches
+    /// nothing.
     fn finish(&self) -> Result<(), Failure>;
 
-    /// The same for another tree.
+    /// Returns a new instance with the same settings, for another tree.
     fn again(&self) -> Arc<dyn Tune>;
 }
 
-/// A supervisor as it is to be made.
+/// Returns the supervisor's specification with the overrides applied.
 pub(crate) fn tuned<'s>(
     tune: Option<&Arc<dyn Tune>>,
     path: &str,

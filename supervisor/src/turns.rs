@@ -1,8 +1,9 @@
-//! A lock whose long readers let others have their turn.
+//! A mutex on which a long-running reader yields to waiting threads.
 //!
-//! Whoever gives a lock back and takes it again at once mostly gets it, because those who wait have to be woken first. A long reading in
-//! slices would keep a supervisor waiting all the same. So it [takes the lock for a slice](FairMutex::locked_fairly) only after somebody
-//! who waits has had it.
+//! A thread that releases a lock and immediately locks it again usually wins, because the waiters
+//! must be woken first. A long read in slices would therefore still starve a supervisor. To prevent
+//! that, the reader [locks for each slice](FairMutex::locked_fairly) only after a waiter has had
+//! the lock.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
@@ -10,14 +11,14 @@ use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
 
-/// After so many looks in vain a reader sleeps in between.
+/// The number of checks after which a reader sleeps between checks instead of yielding.
 const LOOKS_MAX: u32 = 64;
 
-/// See the [module](self).
+/// A mutex with an optional fair lock operation. See the [module](self).
 pub(crate) struct FairMutex<T> {
     value: Mutex<T>,
     waiting: AtomicUsize,
-    /// How many have waited and got it.
+    /// The number of waiters that have acquired the lock so far.
     served: AtomicUsize,
 }
 
@@ -41,12 +42,13 @@ impl<T> FairMutex<T> {
         guard
     }
 
-    /// `None`: it is locked, perhaps by this thread.
+    /// Returns `None` if the mutex is locked, possibly by this thread.
     pub(crate) fn try_locked(&self) -> Option<MutexGuard<'_, T>> {
         self.value.try_locked()
     }
 
-    /// For one of several slices: if others wait, one of them goes first.
+    /// Locks the mutex for one of several slices. If other threads are waiting, one of them goes
+    /// first.
     pub(crate) fn locked_fairly(&self) -> MutexGuard<'_, T> {
         let served = self.served.load(Ordering::SeqCst);
         let mut looks = 0;
@@ -68,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_waits_has_a_turn_between_two_slices() {
+    fn waiter_gets_the_lock_between_two_slices() {
         let turns = FairMutex::new(Vec::new());
         std::thread::scope(|scope| {
             let mut slice = turns.locked_fairly();

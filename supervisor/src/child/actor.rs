@@ -1,4 +1,5 @@
-//! Actors as children: orders go to the host of the address, which reports to the supervisor directly.
+//! Actors as children. Commands go to the host task of the actor's address, which reports directly
+//! to the supervisor.
 
 use std::any::type_name;
 use std::borrow::Cow;
@@ -16,7 +17,7 @@ pub(super) struct ActorKind<M> {
     host: HostHandle,
     drain: bool,
     has_started: bool,
-    /// Whether the address has been told that nothing follows, and refuses messages.
+    /// Whether the address is marked as stopped, and therefore rejects messages.
     is_stopped: bool,
     _messages: PhantomData<fn(M)>,
 }
@@ -89,7 +90,7 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
 
     fn retire(&mut self) {
         if self.has_started && !self.is_stopped {
-            // Refuses messages from here on; the address itself goes a little later, in its own task.
+            // Reject messages from now on. The host task removes the address slightly later.
             self.host.mark(AddressState::Stopped);
         }
         self.host.retire();

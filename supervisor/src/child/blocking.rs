@@ -1,10 +1,11 @@
 //! Blocking functions as children: each incarnation is a thread.
 //!
-//! A thread cannot be interrupted, so an order to stop or to kill is something that the function has to look for. A function that does not
-//! is waited for as long as the child's shutdown says; then it is reported as hung, and at a shutdown left behind by choice.
+//! A thread cannot be interrupted, so the function must check for stop and kill commands. If it
+//! does not, the supervisor waits for the child's shutdown timeout and then reports the child as
+//! hung. During a shutdown, the supervisor can be configured to abandon such a child.
 //!
-//! The thread is in the context of the tree's runtime, as those of `tokio::task::spawn_blocking` are: `Handle::current()`, `tokio::spawn` and
-//! whatever calls them work there.
+//! The thread enters the context of the tree's runtime, as the threads of
+//! `tokio::task::spawn_blocking` do. `Handle::current()` and `tokio::spawn` therefore work on it.
 
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -39,8 +40,8 @@ impl BlockingContext {
         self.reporter.locked().started();
     }
 
-    /// Returns whether the function should stop. It then has the time of its
-    /// [`Shutdown`](crate::Shutdown) to return.
+    /// Returns whether the function should stop. It must then return within its
+    /// [`Shutdown`](crate::Shutdown) timeout.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
         self.stop.try_recv() == Err(TryRecvError::Disconnected)
@@ -79,13 +80,13 @@ impl BlockingContext {
         }
     }
 
-    /// Which incarnation this is; the first is 1.
+    /// Returns the incarnation number, starting at 1.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.incarnation
     }
 
-    /// How the incarnation before it ended, or failed to start.
+    /// Returns the reason why the previous incarnation exited or failed to start.
     #[must_use]
     pub fn last_exit(&self) -> Option<&ExitReason> {
         self.last_exit.as_ref()
@@ -117,7 +118,8 @@ impl fmt::Debug for BlockingContext {
 pub(super) struct BlockingKind {
     child: ChildContext,
     function: Arc<Function>,
-    /// Disconnects the incarnation's channel when dropped, also with the whole supervisor.
+    /// Dropping this sender disconnects the incarnation's channel. That also happens when the whole
+    /// supervisor is dropped.
     stop_sender: Option<Sender<Infallible>>,
     killed: Arc<AtomicBool>,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
@@ -170,7 +172,7 @@ impl ChildKind for BlockingKind {
             let reason = run(&*function, &on_thread, &killed);
             *last_exit.locked() = Some(reason.clone());
             let mut reporter = on_thread.reporter.locked();
-            // Who ends without a failure has been up, whether or not it said so.
+            // An orderly exit implies a successful start, even without a call to `ready`.
             if reason.is_orderly() {
                 reporter.started();
             }

@@ -1,4 +1,5 @@
-//! What kinds with a task of their own for each incarnation have in common: saying how it fares, and hearing orders.
+//! Helpers for child kinds that run each incarnation in a dedicated task: reporting lifecycle
+//! events and receiving commands.
 
 use std::sync::Arc;
 
@@ -15,7 +16,8 @@ enum Stage {
     Ended,
 }
 
-/// Reports the beginning and the end of an incarnation, the end also when its runtime is dropped under it.
+/// Reports the start and the exit of an incarnation. The exit is reported even if the runtime is
+/// dropped while the incarnation runs.
 pub(super) struct IncarnationReporter {
     observer: Arc<dyn Observer>,
     incarnation: u64,
@@ -31,7 +33,7 @@ impl IncarnationReporter {
         }
     }
 
-    /// It is up. Only the first call counts.
+    /// Reports that the incarnation has started. Only the first call has an effect.
     pub(super) fn started(&mut self) {
         if self.stage == Stage::Starting {
             self.stage = Stage::Running;
@@ -65,7 +67,8 @@ impl Drop for IncarnationReporter {
     }
 }
 
-/// The next order that is stronger than `last_order`. When nobody is left who could give one, that is an order to stop.
+/// Waits for a command that is stronger than `last_order`. A dropped sender counts as a stop
+/// command.
 pub(super) async fn next_order(orders: &mut watch::Receiver<Order>, last_order: Order) -> Order {
     let given = orders.wait_for(|order| *order > last_order).await;
     match given.map(|order| *order) {

@@ -1,6 +1,7 @@
-//! Tasks that somebody else has spawned, as children: known by their `JoinHandle`.
+//! Externally spawned tasks as children, supervised through their `JoinHandle`.
 //!
-//! An order to stop or to kill aborts the task, which lands at its next await; the end is reported when the handle says that the task has ended.
+//! A stop or kill command aborts the task, which takes effect at its next await. The exit is
+//! reported when the handle resolves.
 
 use std::borrow::Cow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -61,7 +62,7 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
     }
 }
 
-/// Aborts the task when it is dropped with its runtime.
+/// Aborts the task on drop, for example when the runtime shuts down.
 struct Joined<E>(Handle<E>);
 
 impl<E> Drop for Joined<E> {
@@ -106,7 +107,7 @@ fn reason_of<E: Into<Failure>>(
         (Err(error), last_order) => match (error.try_into_panic(), last_order) {
             (Ok(payload), _) => ExitReason::Panicked(Panic::from_payload(payload)),
             (Err(_), Order::Stop) => ExitReason::Shutdown,
-            // Aborted by somebody else, or with its runtime.
+            // The task was killed, aborted by other code, or dropped with its runtime.
             (Err(_), Order::Run | Order::Kill) => ExitReason::Killed,
         },
     }

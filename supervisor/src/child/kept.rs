@@ -6,11 +6,13 @@ use std::sync::Arc;
 
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-/// The state that [`Child::keeping`](super::Child::keeping) gives to each incarnation of an actor. It belongs to the actor alone until that is dropped.
+/// The state that [`Child::keeping`](super::Child::keeping) gives to each incarnation of an actor.
+///
+/// The actor has exclusive access to the state until the actor is dropped.
 pub struct Kept<S>(OwnedMutexGuard<S>);
 
 impl<S> Kept<S> {
-    /// Waits until whoever had it before is gone.
+    /// Waits until the previous owner has released the state, and takes it.
     pub(super) async fn take(state: Arc<Mutex<S>>) -> Self {
         Self(state.lock_owned().await)
     }

@@ -1,7 +1,8 @@
-//! What a supervisor needs of whatever it supervises: the trait behind every kind of child.
+//! The interface between a supervisor and each kind of child.
 //!
-//! A kind obeys orders and reports what became of them; it decides nothing. To supervise something that Treewarden does
-//! not know, implement [`ChildKind`] and hand it to [`Child::custom`](super::Child::custom).
+//! A kind executes the supervisor's commands and reports their outcome. It makes no decisions. To
+//! supervise a new kind of child, implement [`ChildKind`] and pass it to
+//! [`Child::custom`](super::Child::custom).
 
 use std::any::{Any, type_name};
 use std::borrow::Cow;
@@ -32,10 +33,10 @@ pub struct ChildContext {
 #[deprecated(since = "0.1.0", note = "renamed to `ChildContext`")]
 pub type ChildPlace = ChildContext;
 
-/// What only some kinds of children care for.
+/// Options that apply only to some kinds of children.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChildOptions {
-    /// Whether it is of a kind that has a mailbox.
+    /// Whether this kind of child has a mailbox.
     #[cfg_attr(not(feature = "config"), allow(dead_code))]
     pub(crate) has_mailbox: bool,
     pub(crate) mailbox: Mailbox,
@@ -76,10 +77,10 @@ impl fmt::Debug for ChildContext {
 /// A kind of child that a supervisor can run.
 ///
 /// The supervisor calls these methods one at a time from its own task, and none of them may block.
-/// For each [`start`](Self::start) the kind reports to the [observer](ChildContext::observer), with
-/// the same incarnation number: `Started`, `Ignored` or `StartFailed`; and after `Started`, once,
-/// `Exited`. `Exited` and `StartFailed` mean that everything of the incarnation has been cleaned
-/// up: the next one may start at once.
+/// For each [`start`](Self::start), the kind reports `Started`, `Ignored` or `StartFailed` to the
+/// [observer](ChildContext::observer), with the same incarnation number. After `Started`, it
+/// reports `Exited` exactly once. `Exited` and `StartFailed` mean that the incarnation is fully
+/// cleaned up, so the next one may start immediately.
 pub trait ChildKind: Send + 'static {
     /// Returns a human-readable name of the kind: `actor`, `task`, ...
     fn kind(&self) -> Cow<'static, str>;
@@ -92,11 +93,12 @@ pub trait ChildKind: Send + 'static {
         let _ = (restart, shutdown);
     }
 
-    /// Start the next incarnation.
+    /// Starts the next incarnation.
     fn start(&mut self, incarnation: u64);
 
-    /// Ask the incarnation to end with [`ExitReason::Shutdown`](treewarden_runtime::ExitReason::Shutdown), also while
-    /// it starts.
+    /// Asks the incarnation to exit with
+    /// [`ExitReason::Shutdown`](treewarden_runtime::ExitReason::Shutdown). It may be called while
+    /// the incarnation is starting.
     fn stop(&mut self);
 
     /// Asks the incarnation to exit without a deadline, so that the next one can replace it.
@@ -107,28 +109,29 @@ pub trait ChildKind: Send + 'static {
         self.stop();
     }
 
-    /// How many bytes of memory it holds, if that can be known.
+    /// Returns the child's memory usage in bytes, if it is known.
     fn memory(&self) -> Option<u64> {
         None
     }
 
-    /// End the incarnation as soon as that is possible at all, also while it starts or stops.
+    /// Terminates the incarnation as soon as possible, even while it is starting or stopping.
     fn kill(&mut self);
 
-    /// What follows the end of the incarnation: [`AddressState::Restarting`] or [`AddressState::Stopped`]. For kinds
-    /// with an address.
+    /// Sets the state of the address after the incarnation exits: [`AddressState::Restarting`] or
+    /// [`AddressState::Stopped`]. Only kinds with an address need to implement it.
     fn mark(&mut self, state: AddressState) {
         let _ = state;
     }
 
-    /// Make dead letters of the messages that wait. For kinds with a mailbox.
+    /// Turns the queued messages into dead letters. Only kinds with a mailbox need to implement it.
     fn discard_queue(&mut self) {}
 
     /// Reports that the child was removed or its supervisor has exited permanently. No further call
     /// follows. No incarnation is running, unless one was killed and did not exit.
     fn retire(&mut self) {}
 
-    /// Adds what it knows to its node of a snapshot: path, kind, state, restarts and exits are filled in already.
+    /// Adds kind-specific details to the child's node of a snapshot. The path, kind, state,
+    /// restarts and exits are already filled in.
     fn inspect(&self, node: &mut TreeSnapshot) {
         let _ = node;
     }
@@ -188,7 +191,7 @@ impl Found {
         }
     }
 
-    /// What was found, and what it is.
+    /// Returns the found value and a description of its type.
     pub(crate) fn into_parts(self) -> (Box<dyn Any + Send>, &'static str) {
         (self.what, self.message_type)
     }
@@ -201,7 +204,7 @@ impl Found {
             .map_err(|_| message_type)
     }
 
-    /// The address, if it takes messages of this type.
+    /// Returns the actor reference, if the actor accepts messages of this type.
     pub(crate) fn into_actor<M: Send + 'static>(
         self,
         path: &str,

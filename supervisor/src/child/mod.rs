@@ -1,8 +1,8 @@
 //! Children: their specification, and the kinds of children.
 //!
-//! A [`Child`] is a specification plus a blueprint that builds the child. Each kind has its own file and implements
-//! [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`, `join.rs`, `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` is
-//! the state that an actor keeps.
+//! A [`Child`] is a specification plus a blueprint that builds the child. Each kind has its own
+//! file and implements [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`, `join.rs`,
+//! `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives restarts.
 
 mod actor;
 mod blocking;
@@ -48,9 +48,9 @@ type Blueprint =
 
 /// The specification of a child: what to run, and how to supervise it.
 ///
-/// Defaults, as in OTP: always restarted, without delay; five seconds to stop (supervisors: as long as it takes).
-/// Queued messages survive the child's own restart, and become dead letters if it is restarted because a sibling
-/// failed.
+/// The defaults are those of OTP: the child is always restarted, without delay, and has five
+/// seconds to stop (a supervisor has no limit). Queued messages survive the child's own restart,
+/// and become dead letters if it is restarted because a sibling failed.
 ///
 /// ```
 /// use std::time::Duration;
@@ -70,8 +70,8 @@ pub struct Child {
 }
 
 impl Child {
-    /// An actor. `factory` builds the instance for each incarnation, so every restart has fresh
-    /// state. The child has started when [`Actor::started`] has returned.
+    /// Creates an actor child. `factory` builds the instance for each incarnation, so every restart
+    /// has fresh state. The child has started when [`Actor::started`] has returned.
     #[track_caller]
     pub fn actor<A, F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
@@ -85,8 +85,8 @@ impl Child {
         })
     }
 
-    /// An actor whose factory can return `None` to not start (OTP: `ignore`). That is no failure; the child stays in
-    /// the tree without an instance.
+    /// Creates an actor child whose factory can return `None` to skip the start (OTP: `ignore`).
+    /// This is not a failure: the child stays in the tree without an instance.
     #[track_caller]
     pub fn actor_or_ignore<A, F, Fut>(id: impl Into<Arc<str>>, factory: F) -> Self
     where
@@ -94,7 +94,8 @@ impl Child {
         F: FnMut(Init<A::Msg>) -> Fut + Send + 'static,
         Fut: Future<Output = Result<Option<A>, A::Error>> + Send + 'static,
     {
-        // A restarted subtree uses the same address again, but the blueprint may also be used twice: it is shared.
+        // A restarted subtree reuses its address, but a blueprint may also be used twice, so the
+        // factory must be shared.
         let factory = Arc::new(Mutex::new(factory));
         let mut child = Self::custom(id, move |context| {
             let factory = factory.clone();
@@ -120,7 +121,7 @@ impl Child {
     /// struct Counter(Kept<u64>);
     ///
     /// impl Actor for Counter {
-    ///     type Msg = (u64, Reply<u64>); // what to add, and who wants to know the sum
+    ///     type Msg = (u64, Reply<u64>); // the amount to add, and the reply for the sum
     ///     type Error = Failure;
     ///     async fn handle(&mut self, (n, reply): Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
     ///         *self.0 = self.0.checked_add(n).ok_or(Failure::msg("overflow"))?;
@@ -156,7 +157,7 @@ impl Child {
         })
     }
 
-    /// An actor that belongs to one supervisor.
+    /// Builds an actor kind whose factory is not shared with other supervisors.
     pub(crate) fn host_actor<A, F, Fut>(
         context: ChildContext,
         factory: F,
@@ -169,11 +170,13 @@ impl Child {
         actor::ActorKind::host::<A, _, _>(context, factory)
     }
 
-    /// A long-running task that is told when to stop. `factory` makes the future for each incarnation.
+    /// Creates a long-running task that is notified when it should stop. `factory` creates the
+    /// future for each incarnation.
     ///
-    /// Later siblings wait until it has started: when it calls [`TaskContext::ready`], drops its context, or returns
-    /// `Ok`. [`TaskContext::cancelled`] resolves when it should stop. If it then returns `Ok`, its exit reason is
-    /// `Shutdown`; if it returns `Ok` on its own, `Normal`.
+    /// Later siblings wait until the task has started, which is when it calls
+    /// [`TaskContext::ready`], drops its context, or returns `Ok`. [`TaskContext::cancelled`]
+    /// resolves when the task should stop. If the task then returns `Ok`, its exit reason is
+    /// `Shutdown`. If it returns `Ok` before that, the reason is `Normal`.
     pub fn task<F, Fut, E>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         F: FnMut(TaskContext) -> Fut + Send + 'static,
@@ -193,7 +196,7 @@ impl Child {
         })
     }
 
-    /// A task that belongs to one supervisor.
+    /// Builds a task kind whose factory is not shared with other supervisors.
     pub(crate) fn host_task(
         context: ChildContext,
         start: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
@@ -202,8 +205,9 @@ impl Child {
         Box::new(task::TaskKind::new(context, start, task::Style::Task))
     }
 
-    /// A plain future, created for each incarnation. It counts as started at once. To stop it, the
-    /// supervisor drops it at an await; its exit reason is then `Shutdown`.
+    /// Creates a child that runs a new plain future for each incarnation. It counts as started
+    /// immediately. To stop it, the supervisor drops the future at an await, and the exit reason is
+    /// `Shutdown`.
     pub fn future<F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         F: FnMut() -> Fut + Send + 'static,
@@ -225,21 +229,23 @@ impl Child {
         })
     }
 
-    /// A blocking function, on its own thread for each incarnation.
+    /// Creates a child that runs a blocking function, on a new thread for each incarnation.
     ///
-    /// It counts as started when it calls [`ready`](BlockingContext::ready), begins to take work from a channel, or
-    /// returns `Ok`. To await something in it, use `Handle::current().block_on(..)`.
+    /// The child counts as started when the function calls [`ready`](BlockingContext::ready),
+    /// begins to take work from a channel, or returns `Ok`. To await a future in it, use
+    /// `Handle::current().block_on(..)`.
     ///
-    /// Nothing can interrupt it, so it has to check whether it should stop. If it then returns `Ok`, its exit reason is
-    /// `Shutdown`, or `Killed` if its time was over. To feed it, give it the receiving end of a channel, which outlives
-    /// its incarnations:
+    /// A thread cannot be interrupted, so the function must check whether it should stop. If it
+    /// then returns `Ok`, its exit reason is `Shutdown`, or `Killed` if the shutdown timeout has
+    /// expired. To send it work, give it the receiver of a channel. The channel outlives the
+    /// incarnations:
     ///
     /// ```
     /// use crossbeam_channel::bounded;
     /// use treewarden_runtime::Failure;
     /// use treewarden_supervisor::Child;
     ///
-    /// let (jobs, waiting) = bounded::<String>(64); // senders wait, or are refused, beyond
+    /// let (jobs, waiting) = bounded::<String>(64); // when full, senders wait or fail
     /// let child = Child::blocking("digest", move |cx| {
     ///     cx.each(&waiting, |job| {
     ///         println!("{} bytes", job.len());
@@ -264,7 +270,7 @@ impl Child {
         })
     }
 
-    /// A blocking function that belongs to one supervisor.
+    /// Builds a blocking kind whose function is not shared with other supervisors.
     pub(crate) fn host_blocking(
         context: ChildContext,
         function: impl Fn(&BlockingContext) -> Result<(), Failure> + Send + Sync + 'static,
@@ -272,13 +278,15 @@ impl Child {
         Box::new(blocking::BlockingKind::new(context, Arc::new(function)))
     }
 
-    /// An actor of the ractor crate (feature `ractor`). For each incarnation the factory spawns it, linked to the given
-    /// cell, and returns its cell.
+    /// Creates a child that runs an actor of the ractor crate (feature `ractor`). For each
+    /// incarnation, the factory spawns the actor linked to the given cell, and returns the actor's
+    /// cell.
     ///
-    /// It stops as ractor stops actors: after the current message or, with [`drain`](Self::drain), after those in the
-    /// mailbox. A kill takes effect at its next await. An error or panic is a failure with ractor's text. As usual in
-    /// ractor, its mailbox is unbounded and its reference is invalid after a restart: pass new references on from the
-    /// factory.
+    /// The actor stops in ractor's usual way: after the current message or, with
+    /// [`drain`](Self::drain), after the queued messages. A kill takes effect at its next await. An
+    /// error or panic becomes a failure with ractor's message. As usual in ractor, the mailbox is
+    /// unbounded and a restart invalidates the actor's reference, so the factory must distribute
+    /// each new reference.
     ///
     /// ```
     /// # use treewarden_supervisor::Child;
@@ -316,10 +324,12 @@ impl Child {
         })
     }
 
-    /// A task spawned elsewhere, for code that returns a `JoinHandle`. The function spawns it for each incarnation.
+    /// Creates a child from code that spawns a task and returns its `JoinHandle`. `spawn` is called
+    /// for each incarnation.
     ///
-    /// It counts as started at once, and as ended when its handle says so. To stop it, the supervisor aborts it, which
-    /// takes effect at its next await. If anyone else aborts it, its exit reason is `Killed`.
+    /// The child counts as started immediately, and as exited when the handle resolves. To stop it,
+    /// the supervisor aborts the task, which takes effect at its next await. If other code aborts
+    /// the task, the exit reason is `Killed`.
     ///
     /// ```
     /// use treewarden_supervisor::Child;
@@ -337,15 +347,16 @@ impl Child {
         })
     }
 
-    /// An OS process (feature `process`, Unix only).
+    /// Creates a child that runs an OS process (feature `process`, Unix only).
     ///
-    /// Exit code 0 is `Normal`, or `Shutdown` if it was asked to stop; any other code or a signal is a failure with
-    /// [`ProcessFailed`]. It is asked to stop with `SIGTERM` and killed with `SIGKILL`, together with its whole process
-    /// group. No process is left behind when this process ends, however it ends: see [`Process::reaper`].
+    /// Exit code 0 gives the reason `Normal`, or `Shutdown` if the process was asked to stop. Any
+    /// other code or a signal is a failure with [`ProcessFailed`]. The supervisor stops the whole
+    /// process group with `SIGTERM` and kills it with `SIGKILL`. No process is left behind, however
+    /// the current process exits: see [`Process::reaper`].
     ///
-    /// The child has ended when nothing is left of its group. Any process that outlives the group's
-    /// leader has the time of [`shutdown`](Self::shutdown) to stop, also after a crash, and is
-    /// killed then: see [`GroupKilled`].
+    /// The child has exited when its process group is empty. Processes that outlive the group's
+    /// leader, even after a crash, have the [`shutdown`](Self::shutdown) timeout to exit and are
+    /// then killed: see [`GroupKilled`].
     #[cfg(all(unix, feature = "process"))]
     pub fn process(id: impl Into<Arc<str>>, process: Process) -> Self {
         Self::custom(id, move |context| {
@@ -356,8 +367,8 @@ impl Child {
         })
     }
 
-    /// A child of your own kind. The blueprint is called when the child is added to a supervisor, and must not start
-    /// anything. If it fails, the child is refused.
+    /// Creates a child of a custom kind. The blueprint is called when the child is added to a
+    /// supervisor, and must not start anything. If the blueprint fails, the child is rejected.
     #[track_caller]
     pub fn custom<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
     where
@@ -366,7 +377,7 @@ impl Child {
         Self::placed(id, move |context, _| blueprint(context))
     }
 
-    /// The same for a child that has to know who is around it.
+    /// Like `custom`, but the blueprint also receives the child's position among its siblings.
     #[track_caller]
     pub(crate) fn placed<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
     where
@@ -396,19 +407,20 @@ impl Child {
         }
     }
 
-    /// When to restart it. Default: always.
+    /// Sets when the child is restarted. By default, it is always restarted.
     pub fn restart(mut self, restart: Restart) -> Self {
         self.spec.restart = restart;
         self
     }
 
-    /// How to stop it. Default: ask, and kill after five seconds; supervisors get as long as they need.
+    /// Sets how the child is stopped. By default, it is asked to stop and is killed after five
+    /// seconds. A supervisor has no time limit by default.
     pub fn shutdown(mut self, shutdown: Shutdown) -> Self {
         self.spec.shutdown = shutdown;
         self
     }
 
-    /// How long to wait before a restart. Default: not at all.
+    /// Sets the delay before a restart. By default, there is no delay.
     pub fn backoff(mut self, backoff: Backoff) -> Self {
         self.spec.backoff = Some(Arc::new(backoff));
         self
@@ -419,8 +431,8 @@ impl Child {
     /// are none.
     ///
     /// While the child waits, it uses up neither the [intensity](Supervisor::intensity) nor its
-    /// [backoff](Self::backoff). The dependency is checked again within a second. Its messages
-    /// wait, too. Events and snapshots say what it waits for.
+    /// [backoff](Self::backoff), and its messages stay queued. The dependency is checked again
+    /// within a second. Events and snapshots name the missing dependency.
     ///
     /// Only restarts wait: the first start fails if a dependency is missing, and a running child is
     /// not stopped when one becomes unavailable.
@@ -438,54 +450,56 @@ impl Child {
         self
     }
 
-    /// Restarts the child periodically, although it has not failed: after an age, a number of
-    /// messages, or when it holds too much memory. Default: never.
+    /// Restarts a healthy child periodically: at a given age, after a number of messages, or when
+    /// it uses too much memory. By default, a child is never recycled.
     ///
-    /// - **Nothing is lost.** An actor handles its message to the end, waits for its
-    ///   [tasks](treewarden_runtime::Context::pipe), and ends. What is queued or stashed is kept
-    ///   for the next incarnation. A task is [told](TaskContext::cancelled), and takes the time it
-    ///   needs. A plain future is dropped at its next await: do not use it if it must finish
-    ///   something.
-    /// - **Never two at a time** under one supervisor, and ages differ by up to a tenth: a pool keeps all its workers but one.
+    /// - **Nothing is lost.** An actor finishes its current message, waits for its
+    ///   [tasks](treewarden_runtime::Context::pipe), and exits. Queued and stashed messages are
+    ///   kept for the next incarnation. A task is [notified](TaskContext::cancelled) and has no
+    ///   deadline. A plain future is dropped at its next await, so do not recycle one that must
+    ///   finish its work.
+    /// - **A supervisor recycles one child at a time**, and the ages vary by up to 10%. All but one
+    ///   of a pool's workers therefore stay available.
     /// - Recycling does not count as a restart, or toward any limit.
     pub fn recycle(mut self, recycle: Recycle) -> Self {
         self.spec.extras_mut().recycle = Some(recycle);
         self
     }
 
-    /// Whether the end of this child can end the supervisor; see [`AutoShutdown`](crate::AutoShutdown). Default: no.
+    /// Sets whether this child's exit can shut down the supervisor; see
+    /// [`AutoShutdown`](crate::AutoShutdown). The default is `false`.
     pub fn significant(mut self, significant: bool) -> Self {
         self.spec.significant = significant;
         self
     }
 
-    /// How long a start may take. After that, the child is killed and its start has failed. Default: no limit, as in
-    /// OTP.
+    /// Sets how long a start may take. After this timeout the child is killed and its start fails.
+    /// By default there is no limit, as in OTP.
     pub fn start_timeout(mut self, timeout: Duration) -> Self {
         self.spec.start_timeout = Some(timeout);
         self
     }
 
-    /// What happens to queued messages when this child failed. Default: they are kept.
+    /// Sets what happens to queued messages after this child fails. By default, they are kept.
     pub fn queue_on_own_restart(mut self, fate: QueueFate) -> Self {
         self.spec.queue_on_own_restart = fate;
         self
     }
 
-    /// What happens to queued messages when this child is restarted because a sibling failed. Default: they become dead
-    /// letters.
+    /// Sets what happens to queued messages when this child is restarted because a sibling failed.
+    /// By default, they become dead letters.
     pub fn queue_on_group_restart(mut self, fate: QueueFate) -> Self {
         self.spec.queue_on_group_restart = fate;
         self
     }
 
-    /// The mailbox of an actor. Other kinds have none. Default: bounded.
+    /// Sets the mailbox of an actor. Other kinds have no mailbox. The default is bounded.
     pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
         self.options.mailbox = mailbox;
         self
     }
 
-    /// Where an actor or task runs. Default: on the tokio runtime that started the tree.
+    /// Sets where an actor or task runs. The default is the tokio runtime that started the tree.
     pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
         self.options.dispatcher = dispatcher;
         self
@@ -497,15 +511,16 @@ impl Child {
         self.dispatcher(dispatcher)
     }
 
-    /// Whether an actor that is asked to stop handles its queued messages first, and refuses new ones. The deadline of
-    /// [`shutdown`](Self::shutdown) still applies. Default: no.
+    /// Sets whether an actor that is asked to stop first handles its queued messages, while
+    /// rejecting new ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default
+    /// is `false`.
     pub fn drain(mut self, drain: bool) -> Self {
         self.options.drain = drain;
         self
     }
 
-    /// How long a handler of an actor may take, and what to do if it takes longer. Other kinds have no handlers.
-    /// Default: no limit, not watched.
+    /// Sets how long an actor's handler may take, and what happens if it takes longer. Other kinds
+    /// have no handlers. By default there is no limit, and handlers are not monitored.
     ///
     /// ```
     /// # use std::time::Duration;
@@ -527,14 +542,14 @@ impl Child {
         self
     }
 
-    /// Sets everything that the machine knows about it at once, for tests that read it from a script.
+    /// Replaces the whole state machine specification, for tests that read it from a script.
     #[cfg(feature = "unstable-machines")]
     pub fn with_spec(mut self, spec: ChildSpec) -> Self {
         self.spec = spec;
         self
     }
 
-    /// Its id.
+    /// Returns the child's ID.
     #[must_use]
     pub fn id(&self) -> &Arc<str> {
         &self.spec.id
@@ -542,7 +557,7 @@ impl Child {
 }
 
 impl From<Supervisor> for Child {
-    /// A supervisor as a child: permanent, with all the time it needs to stop.
+    /// Converts a supervisor into a permanent child with no shutdown timeout.
     fn from(supervisor: Supervisor) -> Self {
         Child::supervisor(supervisor)
     }

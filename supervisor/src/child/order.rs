@@ -1,8 +1,8 @@
-//! Orders to an incarnation that runs in a task of its own.
+//! Commands for an incarnation that runs in a dedicated task.
 
 use tokio::sync::watch;
 
-/// What an incarnation is to do. A later one overrules an earlier one.
+/// A command for an incarnation. Later variants override earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Order {
     Run,
@@ -10,19 +10,19 @@ pub(super) enum Order {
     Kill,
 }
 
-/// The giving end, for the newest incarnation.
+/// The sender of commands to the newest incarnation.
 #[derive(Default)]
 pub(super) struct Orders(Option<watch::Sender<Order>>);
 
 impl Orders {
-    /// The receiving end for the next incarnation, which is to run.
+    /// Creates the channel for the next incarnation, set to `Run`, and returns its receiver.
     pub(super) fn renew(&mut self) -> watch::Receiver<Order> {
         let (sender, receiver) = watch::channel(Order::Run);
         self.0 = Some(sender);
         receiver
     }
 
-    /// Gives an order, unless the same or a stronger one was given already.
+    /// Sends a command, unless the same or a stronger one was already sent.
     pub(super) fn give(&self, order: Order) {
         if let Some(sender) = &self.0 {
             sender.send_if_modified(|current| {

@@ -1,11 +1,11 @@
 //! Actors of the ractor crate as children (feature `ractor`).
 //!
-//! Each incarnation has a sentinel: a ractor actor that takes no messages of its own. The factory spawns its actor linked
-//! to the sentinel, and ractor tells the sentinel how the actor ended. What the actor spawned and linked below itself
-//! is ractor's business, and ends as ractor ends it.
+//! Each incarnation has a sentinel, which is a ractor actor that receives only supervision events.
+//! The factory spawns its actor linked to the sentinel, so ractor reports the actor's exit to the
+//! sentinel. Ractor itself manages and stops any actors that are linked below that actor.
 //!
-//! What ractor does not do, this cannot add: the actor's mailbox is unbounded, its reference goes stale with its
-//! incarnation, and a panic arrives as an error with the panic's text.
+//! Ractor's limitations apply: the mailbox is unbounded, a reference is valid for one incarnation
+//! only, and a panic is reported as an error with the panic's message.
 
 use std::borrow::Cow;
 use std::future::Future;
@@ -71,21 +71,22 @@ impl ChildKind for RactorKind {
     }
 }
 
-/// Runs one incarnation to its end, whatever that is.
+/// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<RactorFactory>,
     orders: watch::Receiver<Order>,
     drain: bool,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
-    // An actor ends once; the bound is never felt.
+    // An actor exits only once, so a capacity of 1 is enough.
     let (told, ends) = mpsc::channel(1);
     let sentinel = match Actor::spawn(None, Sentinel, told).await {
         Ok((sentinel, _)) => sentinel,
         Err(error) => return ExitReason::Failed(error.into()),
     };
     let reason = supervise(factory, &sentinel, orders, ends, drain, reporter).await;
-    // Ractor ends what is still linked to it: an actor whose start was interrupted.
+    // Ractor also kills any actor still linked to the sentinel, such as one whose start was
+    // interrupted.
     if let Err(error) = sentinel.kill_and_wait(None).await {
         tracing::debug!(%error, "a sentinel had ended before it was asked to");
     }
@@ -132,7 +133,7 @@ async fn supervise(
             }
         }
     };
-    // Ractor tells of an end shortly before the actor has been cleaned up.
+    // Ractor reports the exit shortly before the actor has been cleaned up.
     if actor.wait(None).await.is_err() {
         tracing::debug!("waiting for an end without a limit cannot time out");
     }
@@ -142,11 +143,11 @@ async fn supervise(
     }
 }
 
-/// Hears from ractor how one actor ends.
+/// Receives ractor's supervision event for the exit of one actor.
 struct Sentinel;
 
 impl Actor for Sentinel {
-    /// Nothing is sent. A plain number is a message with and without ractor's feature `cluster`.
+    /// Unused. A plain number is a valid message type with and without ractor's `cluster` feature.
     type Msg = u8;
     type State = mpsc::Sender<ExitReason>;
     type Arguments = mpsc::Sender<ExitReason>;
@@ -173,10 +174,10 @@ impl Actor for Sentinel {
             SupervisionEvent::ActorFailed(_, error) => {
                 ExitReason::Failed(Failure::msg(error.to_string()))
             }
-            // Of starts, groups and, with ractor's feature `cluster`, of more.
+            // Ignore start and group events, and those that ractor's `cluster` feature adds.
             _ => return Ok(()),
         };
-        // Only the first end is of interest: the factory links one actor.
+        // Only the first exit matters, because the factory links one actor.
         let _ = told.try_send(reason);
         Ok(())
     }

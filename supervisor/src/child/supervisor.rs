@@ -49,7 +49,7 @@ impl ChildKind for SupervisorKind {
         self.cell.order_kill();
     }
 
-    /// What follows for the supervisor follows for all addresses below it.
+    /// Applies the state to every address in the subtree.
     fn mark(&mut self, state: AddressState) {
         self.cell.for_each_child(|entry| entry.kind.mark(state));
     }

@@ -1,8 +1,8 @@
 //! Tasks and plain futures as children.
 //!
-//! Each incarnation is a tokio task that polls the future and, before each poll, looks whether it has been killed.
-//! Panics of the future, of its factory and of its drop are caught and become exit reasons. A future that blocks its
-//! thread cannot be killed before it returns to an await point.
+//! Each incarnation is a tokio task that polls the future and checks for a kill command before each
+//! poll. Panics in the future, its factory or its destructor are caught and become exit reasons. A
+//! future that blocks its thread cannot be killed until it reaches an await point.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -25,16 +25,17 @@ type FallibleFuture<T> = Pin<Box<dyn Future<Output = Result<T, Failure>> + Send>
 pub(crate) type TaskFuture = FallibleFuture<()>;
 pub(crate) type TaskFactory = dyn FnMut(TaskContext) -> TaskFuture + Send;
 
-/// How a future takes part.
+/// How a future interacts with its supervisor.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Style {
-    /// It says when it is ready, and is told when to stop.
+    /// The future reports readiness, and is notified when it should stop.
     Task,
-    /// It knows nothing of the supervisor.
+    /// The future is unaware of the supervisor.
     Future,
 }
 
-/// Connects a task to its supervisor: report that it has started, and learn when to stop.
+/// Connects a task to its supervisor. The task uses it to report readiness and to learn when to
+/// stop.
 ///
 /// Clones belong to the same incarnation. When the last one is dropped, the task counts as started.
 #[derive(Clone)]
@@ -43,26 +44,29 @@ pub struct TaskContext {
     readiness: Arc<ContextReadiness>,
     child: ChildContext,
     last_exit: Option<ExitReason>,
-    /// That of which all tokens are children, once there is one.
+    /// The parent of all cancellation tokens of this incarnation, created on first use.
     #[cfg(feature = "cancellation")]
     pub(crate) token: Arc<std::sync::OnceLock<tokio_util::sync::CancellationToken>>,
 }
 
 impl TaskContext {
-    /// Reports that the task has started, so that later siblings can start. Only the first call counts.
+    /// Reports that the task has started, so that later siblings can start. Only the first call
+    /// counts.
     pub fn ready(&self) {
         self.readiness.0.announce();
     }
 
-    /// Resolves when the task should stop. It then has until the deadline of its [`Shutdown`](crate::Shutdown) to
-    /// return. Cancel safe; can be awaited any number of times.
+    /// Resolves when the task should stop. The task must then return within its
+    /// [`Shutdown`](crate::Shutdown) timeout. It is cancel safe, and can be awaited any number of
+    /// times.
     pub async fn cancelled(&self) {
         let mut orders = self.orders.clone();
-        // An error means that nobody can give orders any more, which is an order to stop.
+        // An error means that the sender was dropped, which counts as a stop command.
         let _ = orders.wait_for(|order| *order != Order::Run).await;
     }
 
-    /// What is needed to hear of the order to stop, without a share in the readiness.
+    /// Returns a receiver of the stop command that does not delay readiness, as a context clone
+    /// would.
     #[cfg(feature = "cancellation")]
     pub(crate) fn orders_only(&self) -> TaskOrders {
         TaskOrders(self.orders.clone())
@@ -86,27 +90,27 @@ impl TaskContext {
         &self.child.path
     }
 
-    /// Which incarnation this is; the first is 1.
+    /// Returns the incarnation number, starting at 1.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.readiness.0.incarnation
     }
 
-    /// How the incarnation before this one ended.
+    /// Returns the exit reason of the previous incarnation.
     #[must_use]
     pub fn last_exit(&self) -> Option<&ExitReason> {
         self.last_exit.as_ref()
     }
 }
 
-/// See [`TaskContext::orders_only`].
+/// A receiver of a task's stop command. See [`TaskContext::orders_only`].
 #[cfg(feature = "cancellation")]
 pub(crate) struct TaskOrders(watch::Receiver<Order>);
 
 #[cfg(feature = "cancellation")]
 impl TaskOrders {
     pub(crate) async fn cancelled(mut self) {
-        // An error means that nobody can give orders any more, which is an order to stop.
+        // An error means that the sender was dropped, which counts as a stop command.
         let _ = self.0.wait_for(|order| *order != Order::Run).await;
     }
 }
@@ -122,16 +126,17 @@ impl fmt::Debug for TaskContext {
     }
 }
 
-/// Makes sure that `Started` is reported once, and never after the end.
+/// Ensures that `Started` is reported at most once, and never after the exit.
 struct Readiness {
     observer: Arc<dyn Observer>,
     incarnation: u64,
     is_settled: AtomicBool,
-    /// Notified when no context is left that could announce it.
+    /// Notified when the last `TaskContext` is dropped.
     contexts_gone: Notify,
 }
 
-/// The share of the contexts. It does not announce by itself: a future that fails drops its context as well.
+/// The handle that all contexts share. Dropping it does not report readiness directly, because a
+/// failing future also drops its context.
 struct ContextReadiness(Arc<Readiness>);
 
 impl Drop for ContextReadiness {
@@ -149,7 +154,7 @@ impl Readiness {
         }
     }
 
-    /// True for the first caller.
+    /// Returns `true` to the first caller only.
     fn settle(&self) -> bool {
         !self.is_settled.swap(true, Ordering::AcqRel)
     }
@@ -174,12 +179,12 @@ impl TaskKind {
         }
     }
 
-    /// One that says when it is ready, and is told when to stop.
+    /// Creates a kind whose task reports readiness and is notified when it should stop.
     pub(crate) fn task(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
         Self::new(child, factory, Style::Task)
     }
 
-    /// One that knows nothing of the supervisor.
+    /// Creates a kind whose future is unaware of the supervisor.
     pub(crate) fn future(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
         Self::new(child, factory, Style::Future)
     }
@@ -245,7 +250,7 @@ impl ChildKind for TaskKind {
     }
 }
 
-/// Reports the end of an incarnation, also when its runtime is dropped under it.
+/// Reports the exit of an incarnation, even if the runtime is dropped while it runs.
 struct ExitReporter {
     readiness: Option<Arc<Readiness>>,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
@@ -259,7 +264,7 @@ impl ExitReporter {
         };
         *self.last_exit.locked() = Some(reason.clone());
         let incarnation = readiness.incarnation;
-        // Who ends without a failure has been up, whether or not it said so.
+        // An orderly exit implies a successful start, even without a call to `ready`.
         if self.style == Style::Future || reason.is_orderly() {
             readiness.announce();
         }
@@ -283,7 +288,7 @@ impl Drop for ExitReporter {
     }
 }
 
-/// Runs one incarnation to its end, whatever that is.
+/// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<TaskFactory>,
     context: TaskContext,
@@ -291,7 +296,8 @@ async fn run(
     style: Style,
     readiness: &Readiness,
 ) -> ExitReason {
-    // The lock is released before the future is polled, so incarnations of one blueprint do not wait for each other.
+    // The lock is released before the future is polled, so incarnations of one blueprint do not
+    // wait for each other.
     let made = catch_unwind(AssertUnwindSafe(|| (factory.locked())(context)));
     let mut future = match made {
         Ok(future) => Some(future),
@@ -310,7 +316,8 @@ async fn run(
             biased;
             _ = orders.wait_for(|order| *order >= dropped_at) => break None,
             result = poll_caught(&mut future) => break Some(result),
-            // Only after a poll that did not end the future: one that fails has never been ready.
+            // This branch runs only after a poll that left the future pending, so a future that
+            // drops its context by failing is not reported as ready.
             () = readiness.contexts_gone.notified(), if contexts_live => {
                 contexts_live = false;
                 readiness.announce();

@@ -1,4 +1,5 @@
-//! What can be said of supervisors and children: names, bounds, and where each is in a specification. Pure.
+//! The configurable fields of supervisors and children: names, bounds and accessors. It does no
+//! I/O.
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
@@ -13,12 +14,12 @@ use crate::{
     supervisor::Supervisor,
 };
 
-/// Most of anything that is counted.
+/// The upper bound of a count.
 const MANY: u64 = 1 << 30;
-/// The longest time.
+/// The upper bound of a duration.
 const LONG: Duration = Duration::from_secs(30 * 24 * 3600);
 const MILLISECOND: Duration = Duration::from_millis(1);
-/// How restarts are delayed where only the longest delay was said.
+/// The initial restart delay if only the maximum delay is configured.
 const DELAY: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub(super) enum Setting {
 }
 
 impl Setting {
-    /// Milliseconds, for a time.
+    /// Returns the count, or a duration in milliseconds.
     fn count(self) -> u64 {
         match self {
             Self::Count(count) => count,
@@ -43,7 +44,7 @@ impl Setting {
         }
     }
 
-    /// As it is written in a file.
+    /// Formats the value as TOML.
     pub(super) fn text(self) -> String {
         match self {
             Self::Count(count) => count.to_string(),
@@ -62,15 +63,15 @@ enum Bounds {
 pub(super) struct Field<T: 'static> {
     pub(super) name: &'static str,
     bounds: Bounds,
-    /// What it is if the program says nothing, and no number says it.
+    /// The text to show when the setting has no value, such as "no limit".
     pub(super) none: &'static str,
-    /// Whether this one has it.
+    /// Returns whether the setting applies to this supervisor or child.
     pub(super) is_there: fn(&T) -> bool,
     pub(super) get: fn(&T) -> Option<Setting>,
     pub(super) set: fn(&mut T, Setting),
 }
 
-/// How many equal children there are. Only open while a supervisor is being made.
+/// The number of identical children. It applies only while a supervisor is being built.
 pub(super) const WORKERS: &str = "workers";
 
 pub(super) static OF_SUPERVISOR: [Field<Supervisor>; 4] = [
@@ -175,7 +176,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
     },
 ];
 
-/// All else stays as the program has it.
+/// Sets the first and the maximum restart delay, and keeps the program's other backoff parameters.
 fn delay_restarts(child: &mut Child, first: Duration, cap: Duration) {
     let backoff = match child.spec.backoff.as_deref() {
         Some(was) => Backoff {
@@ -189,7 +190,7 @@ fn delay_restarts(child: &mut Child, first: Duration, cap: Duration) {
     child.spec.backoff = Some(Arc::new(backoff));
 }
 
-/// What a child is called where it lacks a setting.
+/// Describes the kind of child, for errors about a setting that it does not have.
 pub(super) fn kind_of(child: &Child) -> &'static str {
     match child.spec.role {
         ChildRole::Supervisor => "a supervisor",

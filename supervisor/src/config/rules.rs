@@ -1,4 +1,4 @@
-//! Which setting is for which path. Pure.
+//! Matches settings to paths in the tree. It does no I/O.
 
 use treewarden_base::config::{Field, Place, Section, Value};
 
@@ -8,7 +8,7 @@ use super::{
     place::{ConfigError, Origin},
 };
 
-/// One setting for all paths that fit.
+/// One setting for all paths that match a pattern.
 #[derive(Clone, Debug)]
 pub(super) struct Rule {
     pub(super) path: Pattern,
@@ -18,26 +18,27 @@ pub(super) struct Rule {
 }
 
 impl Rule {
-    /// A complaint about it.
+    /// Creates an error that points to this rule.
     pub(super) fn wrong(&self, what: impl Into<String>) -> ConfigError {
         ConfigError::new(self.place.clone(), self.path.section(), what)
     }
 
-    /// The one that counts for a path: with the most names, and of equal ones the last.
+    /// Returns the rule that applies to a path: the one with the most literal names, and the last
+    /// one in a tie.
     pub(super) fn for_path<'r>(rules: &'r [Self], path: &str, field: &str) -> Option<&'r Self> {
         let fitting = rules
             .iter()
             .filter(|rule| rule.field == field && rule.path.fits(path));
-        // Of several greatest ones, this takes the last.
+        // `max_by_key` returns the last of several maximums.
         fitting.max_by_key(|rule| rule.path.names())
     }
 }
 
-/// The names that lead to a child, some of them open.
+/// The path of a child, which may contain wildcards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Pattern {
     parts: Vec<Part>,
-    /// As it was written; `None` in a variable, whose name has it.
+    /// The path as written in the file, or `None` if it is part of a variable's name.
     written: Option<String>,
 }
 
@@ -45,13 +46,13 @@ pub(super) struct Pattern {
 enum Part {
     Any,
     Name(String),
-    /// In capitals, and with `_` for what is no letter or digit.
+    /// A name in upper case, with `_` for each character that is not a letter or digit.
     Variable(String),
 }
 
 impl Part {
     fn fits(&self, name: &str) -> bool {
-        // Dynamic children have a number behind their name.
+        // The name of a dynamic child ends with `#` and a number.
         let without_number = match name.rsplit_once('#') {
             Some((name, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => name,
             _ => name,
@@ -64,7 +65,7 @@ impl Part {
     }
 }
 
-/// A name as it stands in a variable.
+/// Converts a name to its form in an environment variable.
 fn as_variable(name: &str) -> String {
     let letters = name.chars().map(|c| match c.is_alphanumeric() {
         true => c.to_uppercase().to_string(),
@@ -101,7 +102,7 @@ impl Pattern {
         self.names_fit(path, self.parts.len())
     }
 
-    /// Whether a supervisor at this path is above all that fits.
+    /// Returns whether the pattern matches descendants of the supervisor at this path.
     pub(super) fn is_below(&self, path: &str) -> bool {
         let depth = path.matches('/').count();
         depth < self.parts.len() && self.names_fit(path, depth)
@@ -113,13 +114,13 @@ impl Pattern {
         names.len() == depth && parts.iter().zip(&names).all(|(part, name)| part.fits(name))
     }
 
-    /// How many parts are names.
+    /// Returns the number of literal names.
     fn names(&self) -> usize {
         let names = self.parts.iter().filter(|part| **part != Part::Any);
         names.count()
     }
 
-    /// As errors name it.
+    /// Returns the section name for error messages.
     fn section(&self) -> String {
         match &self.written {
             Some(written) => format!("tree.{written:?}"),
@@ -127,7 +128,7 @@ impl Pattern {
         }
     }
 
-    /// For a comparison with paths that there are.
+    /// Returns the pattern as a path, for comparison with existing paths.
     pub(super) fn text(&self) -> String {
         let names = self.parts.iter().map(|part| match part {
             Part::Any => "/*".to_owned(),

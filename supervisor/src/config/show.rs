@@ -1,4 +1,5 @@
-//! All settings as a file: those that were said with their place, defaults commented out. Pure.
+//! Prints all settings as TOML. Overridden values show their origin, and defaults are commented
+//! out. It does no I/O.
 
 use serde::Serialize;
 
@@ -9,10 +10,10 @@ use super::{
     typed,
 };
 
-/// Where the places begin.
+/// The column at which the origin comments start.
 const COLUMN: usize = 40;
 
-/// One field.
+/// Formats one field.
 fn line(field: &str, value: &str, place: Option<&Origin>) -> String {
     match place {
         Some(place) => format!("{:COLUMN$} # {place}\n", format!("{field} = {value}")),
@@ -20,7 +21,7 @@ fn line(field: &str, value: &str, place: Option<&Origin>) -> String {
     }
 }
 
-/// The program's own.
+/// Formats the program's own settings.
 pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
     let (mut text, mut section) = (String::new(), Names::new());
     for (names, value) in typed::fields(own) {
@@ -37,7 +38,7 @@ pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
     text
 }
 
-/// A name as it may stand before `=`.
+/// Formats a name as a TOML key, with quotes if necessary.
 fn key(name: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     match !name.is_empty() && name.chars().all(is_plain) {
@@ -46,7 +47,7 @@ fn key(name: &str) -> String {
     }
 }
 
-/// Those of a tree, each supervisor before its children.
+/// Formats the settings of a tree, each supervisor before its children.
 pub(super) fn tree(nodes: &[Node]) -> String {
     let mut text = String::new();
     if let Some(root) = nodes.first() {
@@ -56,7 +57,7 @@ pub(super) fn tree(nodes: &[Node]) -> String {
 }
 
 fn write(path: &str, nodes: &[Node], text: &mut String) {
-    // A supervisor with a parent is there as a supervisor and as a child.
+    // A nested supervisor has two nodes: one as a supervisor and one as a child.
     let own = nodes.iter().filter(|node| node.path == path);
     let settings: Vec<_> = own.flat_map(|node| node.settings.clone()).collect();
     *text += &section(path, &settings);

@@ -1,4 +1,4 @@
-//! What can be said, and what is answered.
+//! Tests of reading, validating, applying and printing a configuration.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ impl Default for Bank {
     }
 }
 
-/// Handles nothing, until it is killed.
+/// An actor whose handler never returns.
 struct Busy;
 
 impl Actor for Busy {
@@ -92,12 +92,12 @@ async fn start(config: &Config<Shop>) -> Result<Tree, String> {
 }
 
 #[test]
-fn the_environment_counts_before_the_file_and_that_before_the_program() {
+fn environment_overrides_file_and_file_overrides_defaults() {
     let toml = "listen = \"0.0.0.0:80\"\n[bank]\ntimeout = \"5s\"\ntries = 1\n";
     let variables = [
         ("SHOP__BANK__TRIES", "7"),
         ("SHOP__TAGS", "[\"a\", \"b\"]"),
-        // A text that looks like a number.
+        // A string that looks like a number.
         ("SHOP__SECRET", "0815"),
         ("SHOP_HOME", "is of no interest"),
         ("HOME", "neither"),
@@ -116,7 +116,7 @@ fn the_environment_counts_before_the_file_and_that_before_the_program() {
     assert_eq!(*read("", &[]).expect("nothing is right"), Shop::default());
 }
 
-/// Texts that TOML would read as something else.
+/// Strings that TOML would parse as a different value.
 const AMBIGUOUS: [&str; 9] = [
     "'s3cret'",
     "\"a\\tb\"",
@@ -216,7 +216,7 @@ fn the_debug_output_of_sources_has_no_values() {
 }
 
 #[test]
-fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
+fn errors_name_the_location_and_the_expected_value() {
     for (toml, expected) in [
         (
             "\n[bank]\ntimout = \"1s\"",
@@ -298,7 +298,7 @@ fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
 }
 
 #[test]
-fn a_file_that_is_not_there_is_named() {
+fn missing_file_is_named_in_the_error() {
     let read = Sources::new().file("no/such.toml").read::<TreeOnly>();
     let error = read.expect_err("it is not there");
     assert!(
@@ -311,7 +311,7 @@ fn a_file_that_is_not_there_is_named() {
 }
 
 #[test]
-fn a_file_is_the_same_in_every_encoding_and_with_all_line_ends() {
+fn encoding_and_line_endings_do_not_affect_the_result() {
     let toml = "listen = \"Zürich:80\"\n\n[bank]\ntries = 9";
     let marked = format!("\u{feff}{toml}");
     let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -334,7 +334,7 @@ fn a_file_is_the_same_in_every_encoding_and_with_all_line_ends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn settings_of_a_tree_hold_by_path_and_through_changes() {
+async fn tree_settings_apply_by_path_and_survive_a_resize() {
     let toml = r#"
         [tree."/shop/payments"]
         workers = 3
@@ -360,7 +360,7 @@ async fn settings_of_a_tree_hold_by_path_and_through_changes() {
 
     workers.resize(4).await.expect("it grows");
     assert_eq!(room(3), 1, "those that come later are no different");
-    // The resize has not brought back the restarts of the program: the first crash ends them all.
+    // The resize kept the configured `restarts = 0`, so the first crash restarts the whole pool.
     let other = workers.all()[1].clone();
     workers.all()[0].kill();
     let restarted = async {
@@ -374,7 +374,7 @@ async fn settings_of_a_tree_hold_by_path_and_through_changes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn children_that_come_later_have_their_settings_too() {
+async fn settings_apply_to_dynamically_added_children() {
     let toml = "[tree.\"/shop/sessions/*\"]\nmailbox = 1";
     let tree = start(&read(toml, &[]).expect("it is right"))
         .await
@@ -390,7 +390,7 @@ async fn children_that_come_later_have_their_settings_too() {
 }
 
 #[tokio::test]
-async fn a_path_or_field_that_the_tree_does_not_have_keeps_it_from_starting() {
+async fn unknown_path_or_field_fails_the_start() {
     for (toml, expected) in [
         (
             "[tree.\"/shop/paymnts\"]\nworkers = 3",
@@ -419,7 +419,7 @@ async fn a_path_or_field_that_the_tree_does_not_have_keeps_it_from_starting() {
 }
 
 #[tokio::test]
-async fn all_settings_are_shown_as_a_file_that_says_the_same() {
+async fn shown_settings_read_back_as_the_same_configuration() {
     let toml = "listen = \"0.0.0.0:80\"\n[tree.\"/shop/payments\"]\nworkers = 3\n";
     let variables = [
         ("SHOP__BANK__TRIES", "7"),
@@ -473,7 +473,7 @@ mailbox = 5                              # SHOP__TREE__SHOP__PAYMENTS__ANY__MAIL
 # restart_delay_max: the same as restart_delay
 "#;
     assert_eq!(shown, expected);
-    // What is active in it is what was said, and nothing more.
+    // Only the overridden values are uncommented, so the output reads back as the same settings.
     let again = read(&shown, &[]).expect("it can be read");
     assert_eq!((&*again.listen, again.bank.tries), ("0.0.0.0:80", 7));
     let shown_again = again.show(&shop()).expect("the tree fits");

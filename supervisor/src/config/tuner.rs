@@ -1,7 +1,8 @@
-//! Brings settings into a tree while it is made, and notes what the tree has.
+//! Applies settings to a tree while it is built, and records the tree's paths and fields.
 //!
-//! Paths and fields are known only when the tree has been made; then [`Tune::finish`] says which rules fit nothing. Children that come later under a
-//! dynamic supervisor can't be known, so rules below one are accepted; one with a field that such a child does not have is told to the log.
+//! Paths and fields are known only after the tree is built. [`Tune::finish`] then reports a rule
+//! that matched nothing. The future children of a dynamic supervisor are unknown, so rules below
+//! one are accepted. If such a child lacks the rule's field, a warning is logged.
 
 use std::{
     collections::BTreeSet,
@@ -27,9 +28,9 @@ use crate::{
 #[derive(Debug)]
 pub(super) struct Tuner {
     rules: Arc<[Rule]>,
-    /// While the tree is being made.
+    /// Set only while the tree is being built.
     seen: Mutex<Option<Seen>>,
-    /// Rules of which the log has heard that they do not fit a child that came later.
+    /// The indexes of the rules already logged as not applicable to a child that was added later.
     told: Mutex<BTreeSet<usize>>,
     /// The most recent tree that was built from this configuration, for `Config::show`.
     latest: Arc<Mutex<Vec<Node>>>,
@@ -38,19 +39,19 @@ pub(super) struct Tuner {
 #[derive(Debug, Default)]
 struct Seen {
     nodes: Vec<Node>,
-    /// By number.
+    /// The indexes of the rules that matched.
     rules_used: BTreeSet<usize>,
 }
 
-/// A supervisor or child, with its settings. A supervisor with a parent is there twice.
+/// A supervisor or child, with its settings. A nested supervisor has two nodes.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
     pub(super) path: String,
-    /// For people.
+    /// A description for error messages.
     kind: &'static str,
     pub(super) is_supervisor: bool,
     is_dynamic: bool,
-    /// One of several equal children.
+    /// Whether this is one of several identical children.
     pub(super) is_equal: bool,
     pub(super) settings: Vec<Shown>,
 }
@@ -59,9 +60,9 @@ pub(super) struct Node {
 pub(super) struct Shown {
     pub(super) field: &'static str,
     pub(super) setting: Option<Setting>,
-    /// What it means that there is none.
+    /// The text to show if `setting` is `None`.
     pub(super) none: &'static str,
-    /// `None`: it is that of the program.
+    /// The origin of the override, or `None` if the value comes from the code.
     pub(super) place: Option<Origin>,
 }
 
@@ -75,12 +76,13 @@ impl Tuner {
         }
     }
 
-    /// What the last tree consists of.
+    /// Returns the nodes of the most recently built tree.
     pub(super) fn latest(&self) -> Vec<Node> {
         self.latest.locked().clone()
     }
 
-    /// Sets the fields of one specification, and says what they are then.
+    /// Applies the rules to one specification. Returns the resulting settings and the indexes of
+    /// the matching rules.
     fn set<T>(&self, path: &str, target: &mut T, fields: &[Field<T>]) -> (Vec<Shown>, Vec<usize>) {
         let (mut shown, mut used) = (Vec::new(), Vec::new());
         for field in fields {
@@ -91,14 +93,14 @@ impl Tuner {
             if let Some(rule) = rule {
                 (field.set)(target, rule.setting);
             }
-            // Those that give way to a better one are in their place as well.
+            // A rule that a more specific rule overrides also counts as used.
             let fitting = self.rules.iter().enumerate();
             let fitting =
                 fitting.filter(|(_, rule)| rule.field == field.name && rule.path.fits(path));
             used.extend(fitting.map(|(number, _)| number));
             shown.push((field, rule.map(|rule| rule.place.clone())));
         }
-        // Some depend on each other, so they are read when all are set.
+        // Some fields depend on each other, so read them after all are set.
         let shown = shown.into_iter().map(|(field, place)| Shown {
             field: field.name,
             setting: (field.get)(target),
@@ -115,12 +117,12 @@ impl Tuner {
         }
     }
 
-    /// Each rule is told once, however many children come.
+    /// Warns about rules that do not apply to this child. Each rule is logged only once.
     fn tell_misfits(&self, path: &str, child: &Child) {
         for (number, rule) in self.rules.iter().enumerate() {
             let is_of_child =
                 |field: &Field<Child>| field.name == rule.field && (field.is_there)(child);
-            // What is said of a supervisor is checked when that is made.
+            // The settings of a supervisor are checked when it is built.
             let is_in_place =
                 child.spec.role == ChildRole::Supervisor || OF_CHILD.iter().any(is_of_child);
             if rule.path.fits(path) && !is_in_place && self.told.locked().insert(number) {
@@ -148,7 +150,7 @@ impl Tune for Tuner {
     fn supervisor(&self, path: &str, supervisor: &mut Supervisor, is_new: bool) {
         let fields = match is_new {
             true => &OF_SUPERVISOR[..],
-            // How many there are was decided, and may have been changed since.
+            // Skip `workers`: it is only the initial size, which may have changed since.
             false => OF_SUPERVISOR
                 .split_first()
                 .map_or(&[][..], |(_workers, rest)| rest),
@@ -196,7 +198,7 @@ impl Tune for Tuner {
     }
 }
 
-/// What is wrong with a rule that no part of the tree has used.
+/// Returns the error, if any, for a rule that no node of the tree has used.
 fn misfit(rule: &Rule, nodes: &[Node]) -> Option<ConfigError> {
     let fitting: Vec<_> = nodes
         .iter()

@@ -1,4 +1,4 @@
-//! The program's own settings, through serde. Pure.
+//! Reads and lists the program's own settings through serde. It does no I/O.
 
 use serde::{Serialize, de::DeserializeOwned};
 use serde_ignored::Path as IgnoredPath;
@@ -93,7 +93,7 @@ fn unknown<T: DeserializeOwned + Serialize>(
     for name in sections {
         section = section.and_then(|section| section.get(name)?.as_table());
     }
-    // What the tree has is said beside the program's own.
+    // At the top level, `tree` is valid in addition to the program's own fields.
     let tree = sections.is_empty().then_some("tree");
     let known = section.into_iter().flat_map(|section| section.keys());
     // A field that is `None` or secret is not serialized.
@@ -131,7 +131,7 @@ fn names_to(track: Track) -> Names {
 /// The fields of a value that can be written as TOML, with the names that lead to them.
 pub(super) fn fields(own: &impl Serialize) -> Vec<(Names, Value)> {
     fn collect(table: Table, names: &mut Names, fields: &mut Vec<(Names, Value)>) {
-        // A section ends the one around it, so fields come first.
+        // In TOML a section header ends the enclosing section, so plain fields come first.
         let (sections, values): (Vec<_>, Vec<_>) =
             table.into_iter().partition(|(_, value)| value.is_table());
         for (name, value) in values.into_iter().chain(sections) {
@@ -144,7 +144,7 @@ pub(super) fn fields(own: &impl Serialize) -> Vec<(Names, Value)> {
         }
     }
     let mut fields = Vec::new();
-    // A type that is no table has nothing that could be named.
+    // A type that is not a table has no fields.
     let table = Table::try_from(own).unwrap_or_default();
     collect(table, &mut Names::new(), &mut fields);
     fields

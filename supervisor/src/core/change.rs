@@ -1,4 +1,4 @@
-//! Other settings and specifications for a supervisor that runs.
+//! Applies new settings and child specifications to a running supervisor.
 
 use std::collections::HashMap;
 
@@ -12,14 +12,14 @@ use crate::machine::{AdminError, Changed, Strategy};
 use crate::supervisor::Supervisor;
 
 impl Core {
-    /// Makes the changes that wait, if nothing is being started or stopped.
+    /// Applies the pending changes, unless a child is being started or stopped.
     pub(super) fn make_changes(&mut self, cell: &SupervisorCell) {
         while self.machine.is_idle()
             && let Some((supervisor, reply)) = self.changes.pop_front()
         {
             let changed = self.change(cell, *supervisor);
             self.execute_commands(cell);
-            // A caller that has gone away does not undo what it asked for.
+            // The change stands even if the caller has stopped waiting.
             let _ = reply.send(changed);
         }
     }
@@ -36,7 +36,7 @@ impl Core {
             flags, children, ..
         } = supervisor;
         let specs: Vec<_> = children.iter().map(|child| child.spec.clone()).collect();
-        // All that is new is made before anything is changed: it may turn out to be impossible.
+        // Build all new children before changing anything, because building can fail.
         let mut made = HashMap::new();
         if self.machine.flags().strategy != Strategy::Dynamic {
             for child in &children {
@@ -61,7 +61,7 @@ impl Core {
             let key = self.machine.child_by_id(&child.spec.id);
             (child, key)
         };
-        // What a restart of the supervisor itself begins with from now on.
+        // From now on, a restart of the supervisor itself uses these children.
         self.initial = children.into_iter().map(keyed).collect();
         let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
         self.machine.reorder(&order);

@@ -1,4 +1,4 @@
-//! What the shell keeps with each child, and who brings its reports.
+//! The driver's state for each child, and the observer that forwards the child's reports.
 
 use std::num::NonZeroU64;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,24 +18,27 @@ use crate::siblings::{Building, ChildSite};
 use crate::tree::Tree;
 use crate::tree_log::TreeLog;
 
-/// What the shell keeps with each child, of whom there may be a million. Wherever it is dropped, no order follows: the child was removed, or refused.
+/// The driver's state for one child. It is kept small, because there may be a million children.
+///
+/// Dropping it retires the child, which was either removed or rejected.
 pub(crate) struct ChildEntry {
     pub(crate) kind: Box<dyn ChildKind>,
     pub(super) observer: Arc<ChildObserver>,
-    /// At the end of the path of a dynamic child.
+    /// The number at the end of a dynamic child's path.
     number: Option<NonZeroU64>,
-    /// What is known of the message in whose handler the latest incarnation ended, until it is reported.
+    /// The message that the latest incarnation was handling when it exited. Kept until it is
+    /// reported.
     pub(super) suspect: Option<Box<Suspect>>,
     /// Whether the latest incarnation was killed because it had not stopped in time.
     pub(super) is_overdue: bool,
     /// Whether its handlers have a budget.
     pub(crate) is_watched: bool,
-    /// How an overdue incarnation ended, until it is reported.
+    /// The exit reason of an overdue incarnation. Kept until it is reported.
     pub(super) late_exit: Option<Box<ExitReason>>,
 }
 
 impl ChildEntry {
-    /// An incarnation has ended.
+    /// Records the exit of an incarnation.
     pub(super) fn note_exit(&mut self, reason: &ExitReason, suspect: Option<Suspect>) {
         self.suspect = suspect.map(Box::new);
         if self.is_overdue {
@@ -47,7 +50,7 @@ impl ChildEntry {
         &self.observer.path
     }
 
-    /// The supervisor that this child is, if it is one.
+    /// Returns the child's cell if the child is a supervisor.
     pub(crate) fn supervisor(&self) -> Option<Arc<SupervisorCell>> {
         let tree: Tree = self.kind.find("")?.downcast().ok()?;
         Some(tree.cell)
@@ -66,9 +69,10 @@ impl std::fmt::Debug for ChildEntry {
     }
 }
 
-/// Brings the reports of a child to its supervisor.
+/// Forwards the reports of a child to its supervisor.
 pub(super) struct ChildObserver {
-    /// The bits of its key, or [`NO_CHILD`]. Known from the admission of the child on, which is before its first start.
+    /// The bits of the child's key, or [`NO_CHILD`]. It is set when the machine admits the child,
+    /// which is before the first start.
     child: AtomicU64,
     cell: Weak<SupervisorCell>,
     path: Arc<str>,
@@ -86,7 +90,8 @@ impl Observer for ChildObserver {
             if let Some(cell) = &cell {
                 cell.overruns.fetch_add(1, Ordering::Relaxed);
             }
-            // Not through the inbox: this supervisor may be stuck behind the same worker.
+            // Bypass the inbox: the supervisor's task may be stuck on the same blocked worker
+            // thread.
             let id = self.id(cell.as_deref());
             return self.log.record(TreeEvent {
                 path: self.path.clone(),
@@ -111,13 +116,13 @@ impl Observer for ChildObserver {
 }
 
 impl ChildObserver {
-    /// `None`: nobody listens any more.
+    /// Returns `None` if the child has no key yet, or if the supervisor was dropped.
     fn message(&self, life: Life) -> Option<(Arc<SupervisorCell>, Message)> {
         let child = ChildKey::from_bits(self.child.load(Ordering::Acquire))?;
         Some((self.cell.upgrade()?, Message::Life { child, life }))
     }
 
-    /// False: it knew already.
+    /// Sets the child's key. Returns `false` if it was already set.
     fn learn(&self, child: ChildKey) -> bool {
         let bits = child.to_bits();
         self.child
@@ -125,7 +130,7 @@ impl ChildObserver {
             .is_ok()
     }
 
-    /// The id of the child, from its path: it is seldom asked for.
+    /// Derives the child's ID from its path. The ID is rarely needed, so it is not stored.
     fn id(&self, supervisor: Option<&SupervisorCell>) -> Arc<str> {
         let below = |cell: &SupervisorCell| {
             let name = self.path.strip_prefix(&*cell.path)?.strip_prefix('/')?;
@@ -143,7 +148,8 @@ impl ChildObserver {
     }
 }
 
-/// `{supervisor}/{id}#{number}`, made in `path` and copied from there, because children may be started by the million.
+/// Returns `{supervisor}/{id}#{number}`. `path` is a reused buffer, because millions of children
+/// may be started.
 fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -> Arc<str> {
     let mut digits = [0; 20];
     let mut first = digits.len();
@@ -164,7 +170,7 @@ fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -
 }
 
 impl Core {
-    /// Tells a child which one it is, when the machine has taken it in.
+    /// Gives a child's observer its key, after the machine has admitted the child.
     pub(super) fn assign_key(&mut self, child: ChildKey) {
         if let Some(entry) = self.machine.handle_mut(child)
             && entry.observer.learn(child)
@@ -174,7 +180,7 @@ impl Core {
         }
     }
 
-    /// A child has been removed: what it has counted stays.
+    /// Drops the entry of a removed child, and adds its counters to the retained totals.
     pub(super) fn remove_entry(
         &mut self,
         child: ChildKey,
@@ -189,12 +195,12 @@ impl Core {
         self.removed_totals.add(child, totals);
     }
 
-    /// The child with this name, which is the last part of its path.
+    /// Returns the child with this name, which is the last segment of its path.
     pub(crate) fn find(&self, name: &str) -> Option<&ChildEntry> {
         Some(self.machine.child(self.key_of(name)?)?.handle())
     }
 
-    /// The child whose path ends with this name.
+    /// Returns the key of the child whose path ends with this name.
     pub(crate) fn key_of(&self, name: &str) -> Option<ChildKey> {
         if !self.is_dynamic() {
             return self.machine.child_by_id(name);
@@ -208,7 +214,7 @@ impl Core {
         self.machine.flags().strategy == Strategy::Dynamic
     }
 
-    /// Makes what the child is, and starts nothing. `built`: it belongs to a tree that is being built.
+    /// Builds a child without starting it. `built` is set while the whole tree is being built.
     pub(super) fn make(
         &mut self,
         cell: &SupervisorCell,

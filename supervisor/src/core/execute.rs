@@ -1,4 +1,4 @@
-//! How the machine's commands are carried out, and how a supervisor ends.
+//! Executes the machine's commands, and computes how a supervisor ends.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -13,13 +13,13 @@ use crate::recycle::Memory;
 use crate::report::{TreeEvent, state_of};
 
 impl Core {
-    /// Does what the machine says.
+    /// Executes the machine's commands, then applies pending changes.
     pub(super) fn execute(&mut self, cell: &SupervisorCell) {
         self.execute_commands(cell);
         self.make_changes(cell);
     }
 
-    /// The same, and leaves the changes that wait.
+    /// Executes the machine's commands without applying pending changes.
     pub(super) fn execute_commands(&mut self, cell: &SupervisorCell) {
         while let Some(command) = self.machine.poll_command() {
             match command {
@@ -55,7 +55,7 @@ impl Core {
                 Command::Reply { call, result } => {
                     let position = self.calls.iter().position(|(waiting, _)| *waiting == call);
                     if let Some((_, reply)) = position.and_then(|at| self.calls.remove(at)) {
-                        // A caller that has gone away does not undo what it asked for.
+                        // The call takes effect even if the caller has stopped waiting.
                         let _ = reply.send(result);
                     }
                 }
@@ -69,7 +69,7 @@ impl Core {
         }
     }
 
-    /// What follows the end of this supervisor.
+    /// Sets the restart policy that applies when this supervisor exits.
     pub(crate) fn set_own_restart(&mut self, cell: &SupervisorCell, restart: Restart) {
         self.machine.set_own_restart(restart);
         self.execute_commands(cell);
@@ -96,7 +96,8 @@ impl Core {
                 entry.kind.start(generation);
             }));
             let reason = match ordered {
-                // With the runtime of its dispatcher. Should it have said so as well, the first word counts.
+                // The address may have been dropped with its dispatcher's runtime. If the host has
+                // also reported that, the first report counts.
                 Ok(()) => entry.kind.is_gone().then_some(ExitReason::Killed),
                 Err(payload) => Some(ExitReason::Panicked(Panic::from_payload(payload))),
             };
@@ -117,7 +118,7 @@ impl Core {
         let recycle = extras.and_then(|extras| extras.recycle.as_ref());
         let kind = &measured.handle().kind;
         let memory = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
-            // The function is the user's.
+            // This is user code, so it may panic.
             Some((_, Memory::Measured(measure))) => {
                 catch_unwind(AssertUnwindSafe(|| measure())).ok()
             }
@@ -134,7 +135,7 @@ impl Core {
         });
     }
 
-    /// Asks the probes of a child, one after the other, in a task of its own.
+    /// Runs a child's dependency probes sequentially, in a dedicated task.
     fn look(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
         let extras = self.machine.child(child).map(|child| &child.spec().extras);
         let Some(extras) = extras.cloned().flatten() else {
@@ -182,7 +183,8 @@ impl Core {
                 starting: false, ..
             } => entry.is_overdue = true,
             Report::Stopped { .. } if entry.is_overdue => {
-                // It ended in order just when its time was over, or had declined to start.
+                // Without a recorded reason, the child declined to start, which counts as an
+                // orderly exit. It may also have stopped gracefully just at the deadline.
                 let late_exit = entry.late_exit.take();
                 let reason = late_exit.map_or(ExitReason::Shutdown, |reason| *reason);
                 cell.log.stopped_late(&path, &reason, suspect.as_ref());
@@ -205,11 +207,11 @@ impl Core {
         cell.record(event, exceeded);
     }
 
-    /// How the supervisor ends, when the time has come.
+    /// Returns how the supervisor ends, once the machine has commanded its exit.
     pub(crate) fn end(&mut self, cell: &SupervisorCell) -> Option<End> {
         let cause = self.cause.take()?;
         let blamed = self.blamed.take();
-        // Not from the id, which the dynamic children of a supervisor may share.
+        // Prefer the recorded path to the ID, because dynamic children may share an ID.
         let path_of = |id: &str| {
             blamed
                 .as_ref()

@@ -1,11 +1,11 @@
-//! What changes while a supervisor runs: the machine, its children, timers and callers.
+//! The mutable state of a running supervisor: its machine, children, timers and pending calls.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | [`Core`]: what reaches it, its incarnations, its timers |
-//! | `entry` | what is kept with each child, and who brings its reports |
-//! | `execute` | how the machine's commands are carried out |
-//! | `change` | other settings and specifications |
+//! | `mod` | [`Core`]: its messages, incarnations and timers |
+//! | `entry` | the state and the observer of each child |
+//! | `execute` | execution of the machine's commands |
+//! | `change` | changes of settings and specifications |
 //! | `numbers` | finding dynamic children by their path |
 
 mod change;
@@ -51,79 +51,79 @@ impl Reason for ExitReason {
     }
 }
 
-/// How many messages are handled with one lock of the core.
+/// The maximum number of messages that are handled while the core is locked once.
 const BATCH: usize = 64;
 
-/// What reaches a supervisor.
+/// A message in a supervisor's inbox.
 pub(crate) enum Message {
-    /// Its task has been started.
+    /// The supervisor's task has started.
     Begin,
-    /// A child reports.
+    /// A lifecycle event of a child.
     Life { child: ChildKey, life: Life },
-    /// Somebody adds a child.
+    /// A request to add and start a child.
     StartChild { child: Box<Child>, reply: Reply },
-    /// How a child fares that is renewed from time to time.
+    /// The message count and memory usage of a child that is recycled.
     Measured {
         child: ChildKey,
         generation: u64,
         handled: u64,
         memory: Option<u64>,
     },
-    /// Somebody has looked for what a child needs.
+    /// The result of a child's dependency probes.
     Looked {
         child: ChildKey,
         generation: u64,
         missing: Option<Arc<str>>,
     },
-    /// Somebody spawns a child, and waits for nothing.
+    /// A request to spawn a child. It has no reply.
     Spawn(Box<Child>),
-    /// A spawned child is to stop.
+    /// A request to stop a spawned child.
     Abort(Arc<Address>),
-    /// Somebody gives it other settings and specifications.
+    /// A request to apply new settings and child specifications.
     Change {
         supervisor: Box<Supervisor>,
         reply: ChangeReply,
     },
-    /// Somebody asks for something else.
+    /// Any other administration call.
     Call {
         request: Request<ChildEntry>,
         reply: Reply,
     },
-    /// The supervisor is to end in order.
+    /// A command to shut down gracefully.
     Shutdown,
-    /// The supervisor is to end at once.
+    /// A command to kill all children and exit.
     Kill,
 }
 
 pub(crate) type Reply = oneshot::Sender<Result<Answer, CallError>>;
 pub(crate) type ChangeReply = oneshot::Sender<Result<Changed, CallError>>;
 
-/// Everything that changes while a supervisor runs.
+/// The mutable state of a supervisor.
 pub(crate) struct Core {
     pub(crate) machine: Machine<ChildEntry, ExitReason>,
-    /// The children of the specification, in start order, and their keys unless they have been deleted.
+    /// The children of the specification in start order, with their keys unless they were deleted.
     initial: Vec<(Child, Option<ChildKey>)>,
     numbers: Numbers,
-    /// What children have counted that have been removed.
+    /// The counters of removed children.
     pub(crate) removed_totals: RemovedTotals,
-    /// Ends of children, and how often this supervisor gave up.
+    /// Counters of child exits and of this supervisor's escalations.
     pub(crate) outcomes: Totals,
-    /// In the order in which they came, which is mostly that of the answers.
+    /// Pending calls in arrival order, which is usually also the order of their replies.
     calls: VecDeque<(CallId, Reply)>,
     /// Changes that wait until the machine is idle.
     changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
     calls_made: u64,
     dynamic_children_made: u64,
-    /// Where the path of a dynamic child is put together.
+    /// A reused buffer for building the path of a dynamic child.
     last_path: String,
     timers: BTreeMap<(std::time::Duration, u64), Timer>,
     epoch: Instant,
-    /// Until when the supervisor's task sleeps, unless somebody wakes it.
+    /// The time until which the supervisor's task sleeps, unless it is woken.
     sleeps_until: Option<Instant>,
     is_running: bool,
-    /// The path of the child that failed last at a start or beyond a limit, and that limit.
+    /// The path of the last child that failed to start or exceeded a limit, and that limit.
     blamed: Option<(Arc<str>, Option<Exceeded>)>,
-    /// Why it is to end, until its task has heard of it.
+    /// The cause of the exit, kept until the supervisor's task takes it.
     cause: Option<ExitCause<ExitReason>>,
 }
 
@@ -154,9 +154,9 @@ impl Core {
         self.epoch.elapsed()
     }
 
-    /// The incarnation has ended: nobody is answered any more, and nothing is due.
+    /// Cleans up after the incarnation has exited: drops pending calls, changes and timers.
     pub(crate) fn close(&mut self, cell: &SupervisorCell) {
-        // Dropping the other end answers those who still wait. The core is locked, so no call is added.
+        // Dropping a reply sender wakes its caller. The core is locked, so no new call can arrive.
         cell.inbox.clear();
         self.calls.clear();
         self.changes.clear();
@@ -169,7 +169,8 @@ impl Core {
         self.is_running
     }
 
-    /// Whether a message that comes now is the next one. The core is locked, so that it stays so.
+    /// Returns whether a new message would be the next one handled. The caller holds the core's
+    /// lock, so the result stays valid.
     pub(crate) fn is_free(&self, cell: &SupervisorCell) -> bool {
         self.is_running && !self.machine.has_ended() && cell.inbox.is_empty()
     }
@@ -199,7 +200,7 @@ impl Core {
             path: cell.path.clone(),
             error,
         };
-        // Before anything is made that would have to be undone.
+        // Validate first, so that nothing is built that would have to be undone.
         self.machine.check(&child.spec).map_err(refused)?;
         let entry = self
             .make(cell, child, built)
@@ -215,12 +216,12 @@ impl Core {
         Ok(key)
     }
 
-    /// Prepares the next incarnation of the supervisor; false if it runs already.
+    /// Prepares the next incarnation of the supervisor. Returns `false` if it is already running.
     pub(crate) fn begin(&mut self, cell: &SupervisorCell) -> bool {
         if std::mem::replace(&mut self.is_running, true) {
             return false;
         }
-        // What arrived after the end of the incarnation before was not meant for this one.
+        // Messages that arrived after the previous incarnation exited are not meant for this one.
         cell.inbox.clear();
         if self.machine.has_ended() {
             let lost: Vec<_> = self
@@ -232,7 +233,8 @@ impl Core {
             for (index, lost) in lost.into_iter().enumerate() {
                 if lost {
                     let child = self.initial[index].0.clone();
-                    // It could be made and added before; should that fail now, it stays away as if it had been deleted.
+                    // Adding this child succeeded before. If it fails now, treat the child as
+                    // deleted.
                     self.initial[index].1 = self.add(cell, &child, None).ok();
                 }
             }
@@ -245,7 +247,7 @@ impl Core {
         true
     }
 
-    /// Ends all addresses below: no order follows.
+    /// Permanently closes all addresses in the subtree.
     pub(crate) fn retire(&mut self) {
         if !self.machine.has_ended() {
             self.machine.handle(Event::Shutdown, self.epoch.elapsed());
@@ -257,8 +259,8 @@ impl Core {
         self.execute_removals();
     }
 
-    /// The runtime of this supervisor was dropped under it. What runs elsewhere, on other runtimes and threads, is to end as well,
-    /// though nobody waits for it.
+    /// Kills the children after this supervisor's runtime was dropped. This reaches children on
+    /// other runtimes and threads, but does not wait for them.
     fn abandon(&mut self) {
         let children = self.machine.children_in_start_order();
         let children: Vec<_> = children.map(|(key, _)| key).collect();
@@ -270,7 +272,7 @@ impl Core {
         }
     }
 
-    /// Carries out the removals of a machine that does not run.
+    /// Executes only the `Remove` commands of a machine that is not running.
     fn execute_removals(&mut self) {
         while let Some(command) = self.machine.poll_command() {
             if let Command::Remove {
@@ -285,13 +287,13 @@ impl Core {
         }
     }
 
-    /// Works off what waits in the inbox, and what is due.
+    /// Handles one batch of inbox messages, then fires the due timers.
     pub(crate) fn take_turn(&mut self, cell: &SupervisorCell) {
-        // What is left if an order panicked in the task of a child.
+        // Commands are left over if one of them panicked while it ran inline in a child's task.
         self.execute(cell);
         for _ in 0..BATCH {
             if self.machine.has_ended() {
-                return; // what waits is dropped when the task ends
+                return; // queued messages are dropped when the task exits
             }
             let Some(message) = cell.inbox.next() else {
                 break;
@@ -304,7 +306,7 @@ impl Core {
         }
     }
 
-    /// Tells the machine, and does what it says.
+    /// Passes a message to the machine, and executes the resulting commands.
     pub(crate) fn handle(&mut self, cell: &SupervisorCell, message: Message) {
         self.tell_machine(cell, message);
         self.execute(cell);
@@ -375,7 +377,7 @@ impl Core {
         self.machine.handle(event, self.epoch.elapsed());
     }
 
-    /// A child that is added by itself.
+    /// Builds a child that is added at run time, with its configured overrides.
     fn make_tuned(
         &mut self,
         cell: &SupervisorCell,
@@ -398,13 +400,13 @@ impl Core {
         CallId(self.calls_made)
     }
 
-    /// Nobody waits for the answer.
+    /// Creates a call whose reply is discarded.
     fn call_of_nobody(&mut self, request: Request<ChildEntry>) -> Event<ChildEntry, ExitReason> {
         let call = self.next_call();
         Event::Call { call, request }
     }
 
-    /// A child with a free id: several may be spawned under one name.
+    /// Builds a spawned child with a unique ID, because several may be spawned under one name.
     fn make_spawned(
         &mut self,
         cell: &SupervisorCell,
@@ -415,18 +417,18 @@ impl Core {
             self.dynamic_children_made += 1;
             child.spec.id = format!("{name}#{}", self.dynamic_children_made).into();
         }
-        // If it cannot be made, its handle hears of it.
+        // If building fails, the child's handle reports the failure.
         let handle = self.make(cell, &child, None).ok()?;
         let spec = Box::new(child.spec);
         Some(Request::StartChild { spec, handle })
     }
 
-    /// `None`: it has ended.
+    /// Returns the key of a spawned child, or `None` if it has exited.
     fn key_at(&self, address: &Address) -> Option<ChildKey> {
         self.key_of(address.path.get()?.rsplit('/').next()?)
     }
 
-    /// `None`: the machine need not know.
+    /// Converts a lifecycle event. Returns `None` if it is irrelevant to the machine.
     fn event_of_life(
         &mut self,
         child: ChildKey,
@@ -480,19 +482,19 @@ impl Core {
         self.execute(cell);
     }
 
-    /// For how long the supervisor's task is to sleep unless somebody wakes it.
+    /// Records and returns the time until which the supervisor's task sleeps, unless it is woken.
     pub(crate) fn sleep(&mut self) -> Option<Instant> {
         self.sleeps_until = self.next_timer();
         self.sleeps_until
     }
 
-    /// Whether the supervisor's task has something to do that it does not know of.
+    /// Returns whether the supervisor's task must be woken, to exit or for an earlier timer.
     pub(crate) fn needs_its_task(&self) -> bool {
         let is_due_sooner = |timer| self.sleeps_until.is_none_or(|sleeps| timer < sleeps);
         self.cause.is_some() || self.next_timer().is_some_and(is_due_sooner)
     }
 
-    /// `None`: there is none, or it is due past the end of time.
+    /// Returns `None` if there is no timer, or if its deadline overflows `Instant`.
     fn next_timer(&self) -> Option<Instant> {
         let ((at, _), _) = self.timers.first_key_value()?;
         self.epoch.checked_add(*at)

@@ -1,16 +1,18 @@
-//! Finds the children of a dynamic supervisor by the number at the end of their path, at the same cost however many there are.
+//! An index from the number at the end of a dynamic child's path to its key. Lookups stay cheap
+//! with any number of children.
 //!
-//! Numbers are given in order and never again, so they lie in pages, which come and go as a whole: little more than a key for each
-//! child, and no table that is copied as it grows.
+//! Numbers are assigned in order and never reused, so they are stored in pages that are allocated
+//! and freed whole. This costs little more than one key per child, and no table is copied on
+//! growth.
 
 use std::collections::BTreeMap;
 
 use crate::machine::ChildKey;
 
-/// How many numbers a page has.
+/// The number of entries in a page.
 const PAGE: u64 = 64;
 
-/// See the [module](self).
+/// A paged map from child numbers to keys. See the [module](self).
 #[derive(Default)]
 pub(super) struct Numbers {
     pages: BTreeMap<u64, Box<Page>>,
@@ -60,7 +62,7 @@ mod tests {
     use crate::machine::{ChildSpec, Flags, Machine, Strategy};
 
     #[test]
-    fn a_number_finds_its_child_and_leaves_nothing_behind() {
+    fn numbers_map_to_keys_and_empty_pages_are_freed() {
         let mut machine =
             Machine::<(), treewarden_runtime::ExitReason>::new(Flags::new(Strategy::Dynamic), 0);
         let mut numbers = Numbers::default();

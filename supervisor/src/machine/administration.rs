@@ -1,4 +1,4 @@
-//! The calls with which people change and inspect the children at run time, with OTP's errors.
+//! Administration calls that change and inspect the children at run time. The errors match OTP's.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ impl<H, R: Reason> Machine<H, R> {
             },
             Request::TerminateChild(target) => match self.find(&target) {
                 Ok(child) => self.terminate_for_call(call, child, now),
-                // A dynamic child that is gone has been terminated already.
+                // A dynamic child that no longer exists has already been terminated.
                 Err(AdminError::NotFound) if self.is_dynamic() => {
                     self.reply(call, Ok(Answer::Done))
                 }
@@ -37,7 +37,8 @@ impl<H, R: Reason> Machine<H, R> {
                         child,
                         added: false,
                     };
-                    // Who starts it by hand has seen to what made it fail.
+                    // Assume that the caller of a manual restart has fixed the cause of the
+                    // failures.
                     if let Some(child) = self.visit(child) {
                         child.forget_failures();
                     }
@@ -96,7 +97,7 @@ impl<H, R: Reason> Machine<H, R> {
         {
             return Err(AdminError::MaxChildren);
         }
-        // The only other cause to refuse is that a table of u32::MAX children is full.
+        // The only remaining error is a full table, at `u32::MAX` children.
         self.children
             .push(spec, handle)
             .ok_or(AdminError::MaxChildren)
@@ -110,7 +111,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The child to restart or delete: one that does not run and is not about to.
+    /// Finds the child to restart or delete. It must be neither running nor about to restart.
     fn find_without_instance(&mut self, target: &Target) -> Result<ChildKey, AdminError<R>> {
         if self.is_dynamic() {
             return Err(AdminError::Dynamic);

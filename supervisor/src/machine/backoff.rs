@@ -1,11 +1,13 @@
 //! How long to wait before a failing child is started again.
 //!
-//! Delays grow exponentially with the number of failures in a row up to a cap. Jitter only ever shortens a delay, so
-//! the cap is never exceeded. A child that ran healthily for `reset_after` begins again with the first delay. A group
-//! restart waits for the delay of the child that failed. OTP has no backoff; without one a restart is immediate.
+//! Delays grow exponentially with the number of consecutive failures, up to a cap. Jitter only
+//! shortens a delay, so the cap is never exceeded. After a child has run for `reset_after`, its
+//! delay is reset to the first one. A group restart waits for the delay of the child that failed.
+//! Without a backoff a restart is immediate, as in OTP.
 //!
-//! A long backoff makes failures so rare that they never trip the intensity, so that a child could fail for ever
-//! unnoticed: `max_consecutive` gives up after that many failures in a row, however slow, and `give_up_after` after so long a time of them.
+//! A long backoff makes failures too rare to exceed the intensity, so a child could fail forever
+//! unnoticed. Two limits prevent that: `max_consecutive` limits the number of consecutive failures
+//! at any rate, and `give_up_after` limits how long they may continue.
 
 use std::time::Duration;
 
@@ -22,20 +24,22 @@ pub struct Backoff {
     pub cap: Duration,
     /// The factor by which each delay grows. Values below 1 count as 1.
     pub factor: f64,
-    /// The share of each delay that is random, from 0 (none) to 1 (anything from nothing to the full delay).
+    /// The fraction of each delay that is random, from 0 (no jitter) to 1 (anywhere between zero
+    /// and the full delay).
     pub jitter: f64,
-    /// A child that ran for at least this long counts as healthy: its next delay is `first` again.
+    /// A child that ran for at least this long counts as healthy, and its next delay is `first`.
     pub reset_after: Duration,
-    /// The supervisor gives up when a child fails more often than this in a row; `None` leaves that to the intensity.
+    /// The supervisor gives up after more than this many consecutive failures of the child. With
+    /// `None`, only the intensity limits them.
     pub max_consecutive: Option<u32>,
-    /// The supervisor gives up when a child fails and has not been healthy for this long, however often it was restarted.
-    /// `None`: never.
+    /// The supervisor gives up when a child fails and has not been healthy for this long,
+    /// regardless of the number of restarts. `None` disables this limit.
     pub give_up_after: Option<Duration>,
 }
 
 impl Backoff {
-    /// Delays that double from `first` up to `cap`, a fifth of each random. They start again at `first` once the child has
-    /// run for twice the cap.
+    /// Creates delays that double from `first` up to `cap`, with 20% jitter. They are reset to
+    /// `first` once the child has run for twice the cap.
     #[must_use]
     pub fn exponential(first: Duration, cap: Duration) -> Self {
         Backoff {
@@ -49,7 +53,7 @@ impl Backoff {
         }
     }
 
-    /// The same delay each time, without jitter.
+    /// Creates a constant delay without jitter.
     #[must_use]
     pub fn constant(delay: Duration) -> Self {
         Backoff {
@@ -77,7 +81,7 @@ impl Backoff {
         self
     }
 
-    /// How long a child must have run to count as healthy.
+    /// Sets how long a child must run to count as healthy.
     #[must_use]
     pub fn reset_after(mut self, healthy: Duration) -> Self {
         self.reset_after = healthy;
@@ -98,12 +102,13 @@ impl Backoff {
         self
     }
 
-    /// The delay after the `failures`th failure in a row (counted from 1); `random` is uniform over all of `u64`.
+    /// Returns the delay after `failures` consecutive failures, counted from 1. `random` must be
+    /// uniform over all `u64` values.
     #[must_use]
     pub fn delay(&self, failures: u32, random: u64) -> Duration {
         let full = grown(self.first, self.cap, self.factor, failures);
         let random_share = self.jitter.clamp(0.0, 1.0) * share(random);
-        // A jitter that is not a number means the cap.
+        // A NaN jitter results in the cap.
         Duration::try_from_secs_f64(full.as_secs_f64() * (1.0 - random_share))
             .map_or(self.cap, |delay| delay.min(self.cap))
     }

@@ -1,36 +1,38 @@
-//! Other settings and other specifications at run time, without touching what runs (OTP: `supervisor:code_change/3`).
+//! Changes settings and child specifications at run time without disturbing running children (OTP:
+//! `supervisor:code_change/3`).
 //!
-//! A child whose id is in the new list gets the new specification, which counts from its next end on; one that is new is added without an
-//! instance; one that is not in the list stays as it is. The start order is that of the list, with those that are not in it behind, in
-//! their old order. (OTP turns the order of those around; that looks like an oversight, and is not copied.)
+//! A child whose ID is in the new list gets the new specification, which applies from its next
+//! exit. A new child is added but not started. A child that is not in the list is unchanged. The
+//! start order follows the list, and unlisted children come last in their previous order. OTP
+//! reverses the unlisted children, which appears to be an oversight and is not copied.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::{ChildKey, ChildSpec, Flags, Machine, Reason, SpecError, Status, Strategy};
 
-/// What a change found, and what is left to do for it.
+/// The outcome of a change: which children were updated, which are new, and which were kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Changed {
     /// Children that have a new specification now.
     pub changed: Vec<Arc<str>>,
-    /// Ids of the list that no child has yet: to be added, and then put in their place by
+    /// IDs in the list that no child had yet. They must be added, and then ordered with
     /// `Machine::reorder`.
     pub missing: Vec<Arc<str>>,
-    /// Children that are not in the list, and stay as they were.
+    /// Children that are not in the list, and are unchanged.
     pub kept: Vec<Arc<str>>,
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Gives the supervisor other settings, and its children other specifications. To be called while it [is idle](Machine::is_idle): a
-    /// restart that is under way is finished by the rules that it began with.
+    /// Applies new settings and child specifications. Call it only while the machine [is
+    /// idle](Machine::is_idle), so that a restart in progress finishes under the old rules.
     ///
-    /// The log of restarts is kept, and measured by the new limit from the next restart on.
+    /// The restart log is kept, and the new limit applies to it from the next restart.
     ///
     /// # Errors
     ///
-    /// What is wrong with the list; nothing was changed.
+    /// Fails if a specification is invalid. Nothing is changed in that case.
     pub fn change(&mut self, flags: Flags, specs: &[ChildSpec]) -> Result<Changed, SpecError> {
         let is_dynamic = |flags: &Flags| flags.strategy == Strategy::Dynamic;
         if is_dynamic(&flags) != is_dynamic(&self.flags) {
@@ -46,7 +48,7 @@ impl<H, R: Reason> Machine<H, R> {
                 });
             }
         }
-        // Those that stay as they are have to fit the new settings as well.
+        // Unlisted children must also be valid under the new settings.
         let kept: Vec<_> = self
             .children
             .iter_in_start_order()
@@ -97,7 +99,7 @@ impl<H, R: Reason> Machine<H, R> {
         Ok(outcome)
     }
 
-    /// Puts the children in this start order; those that are not named follow in their old order.
+    /// Puts the children in this start order. Unlisted children follow in their previous order.
     pub fn reorder(&mut self, order: &[ChildKey]) {
         self.children.reorder(order);
     }
@@ -121,7 +123,7 @@ mod tests {
 
     type TestMachine = Machine<(), &'static str>;
 
-    /// A supervisor whose children run.
+    /// Returns a machine whose children are all running.
     fn running(ids: &[&str]) -> TestMachine {
         let mut machine = TestMachine::new(Flags::new(Strategy::OneForOne), 0);
         for id in ids {
@@ -143,7 +145,7 @@ mod tests {
             .join(" ")
     }
 
-    /// What the machine wants done when this child ends normally.
+    /// Exits the child normally, and returns whether the machine restarts it.
     fn starts_again(machine: &mut TestMachine, id: &str) -> bool {
         let child = machine.child_by_id(id).unwrap();
         let generation = machine.child(child).unwrap().generation();
@@ -161,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_specification_counts_from_the_next_end_on_and_nothing_that_runs_is_touched() {
+    fn new_spec_applies_from_the_next_exit() {
         let mut machine = running(&["a", "b"]);
         let specs = [ChildSpec {
             restart: Restart::Transient,
@@ -185,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_is_that_of_the_list_with_the_others_behind() {
+    fn unlisted_children_are_ordered_last() {
         let mut machine = running(&["a", "b", "c", "d"]);
         let specs = ["d", "x", "b"].map(ChildSpec::worker);
         let outcome = machine
@@ -204,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_restarts_that_were_count_by_the_new_limit() {
+    fn earlier_restarts_count_against_the_new_limit() {
         let mut machine = running(&["a"]);
         let limit = |limit| Flags {
             intensity: Intensity {
@@ -231,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_changes_nothing() {
+    fn invalid_change_has_no_effect() {
         let one = |spec: ChildSpec| vec![spec];
         let significant = ChildSpec {
             significant: true,
@@ -249,7 +251,7 @@ mod tests {
             assert_eq!(machine.flags().strategy, Strategy::OneForOne);
             assert_eq!(ids(&machine), "a b");
         }
-        // One that stays as it is would not fit any more.
+        // An unlisted child would become invalid under the new settings.
         let mut machine = running(&["a", "b"]);
         let any = Flags {
             auto_shutdown: AutoShutdown::AnySignificant,

@@ -1,8 +1,8 @@
 //! The children of one supervisor: a slab, linked in start order, with an index of ids.
 //!
-//! Everything that happens to one child costs constant time, however many siblings it has. A key carries the serial
-//! number of its child, so that it never means a later child in the same slot. Counts are kept as the status of a
-//! child changes, in [`Children::set_status`], the only place where it does.
+//! Every operation on one child takes constant time, regardless of the number of siblings. A key
+//! includes its child's serial number, so it never refers to a later child in the same slot. The
+//! counters are updated in [`Children::set_status`], the only place where a status changes.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -14,7 +14,7 @@ use super::{ChildCounts, ChildRole, ChildSpec, Restart};
 
 const NONE: u32 = u32::MAX;
 
-/// The name of a child within its supervisor, never used again for another child.
+/// The identifier of a child within its supervisor. It is never reused for another child.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ChildKey {
     index: u32,
@@ -22,18 +22,19 @@ pub struct ChildKey {
 }
 
 impl ChildKey {
-    /// The slot of the child in the table; taken over by another child when this one is gone.
+    /// Returns the child's slot in the table. Another child can reuse the slot after this one is
+    /// removed.
     #[must_use]
     pub fn index(self) -> usize {
         self.index as usize
     }
 
-    /// As one number, which is never that of [`NO_CHILD`].
+    /// Encodes the key as one number, which is never [`NO_CHILD`].
     pub(crate) fn to_bits(self) -> u64 {
         u64::from(self.serial) << 32 | u64::from(self.index)
     }
 
-    /// `None`: it is [`NO_CHILD`].
+    /// Decodes a key. Returns `None` for [`NO_CHILD`].
     pub(crate) fn from_bits(bits: u64) -> Option<Self> {
         let key = ChildKey {
             index: bits as u32,
@@ -43,19 +44,20 @@ impl ChildKey {
     }
 }
 
-/// Where the bits of a [`ChildKey`] are expected.
+/// The encoding of an absent [`ChildKey`].
 pub(crate) const NO_CHILD: u64 = u64::MAX;
 
 /// The current state of a child.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Status {
-    /// No incarnation runs and none is due (OTP: `undefined`).
+    /// No incarnation is running or scheduled (OTP: `undefined`).
     Stopped,
-    /// No incarnation runs; one is due when the restart of a failed sibling gets to it (OTP: `undefined`).
+    /// No incarnation is running. One starts when the group restart reaches this child (OTP:
+    /// `undefined`).
     AwaitingGroup,
-    /// An incarnation starts.
+    /// An incarnation is starting.
     Starting,
-    /// An incarnation runs.
+    /// An incarnation is running.
     Running,
     /// An incarnation was told to stop.
     Stopping,
@@ -72,44 +74,47 @@ impl Status {
         matches!(self, Status::Starting | Status::Running | Status::Stopping)
     }
 
-    /// What OTP calls `undefined`.
+    /// Returns whether OTP would report this status as `undefined`.
     #[must_use]
     pub fn is_without_instance(self) -> bool {
         matches!(self, Status::Stopped | Status::AwaitingGroup)
     }
 }
 
-/// A child, as the machine knows it.
+/// The machine's state for one child.
 #[derive(Debug)]
 pub struct Child<H, R> {
-    /// Shared by the dynamic children that were specified alike, one after the other.
+    /// Consecutive dynamic children with equal specifications share one allocation.
     pub(crate) spec: Arc<ChildSpec>,
     pub(crate) handle: H,
     pub(crate) generation: u64,
     status: Status,
-    /// Of one that has failed.
+    /// The failure history, allocated at the first failure.
     record: Option<Box<Record<R>>>,
     pub(crate) restarts: u64,
     pub(crate) started_at: Duration,
-    /// What follows its end, as a restart type, as far as it was told: see [`Command::SetOwnRestart`](super::Command::SetOwnRestart).
+    /// The restart type that was last sent to the child. See
+    /// [`Command::SetOwnRestart`](super::Command::SetOwnRestart).
     pub(crate) told_restart: Restart,
-    /// Whether it belongs to the specification of the supervisor, whose next incarnation starts it again.
+    /// Whether the child is part of the supervisor's specification, so that the supervisor's next
+    /// incarnation starts it again.
     pub(crate) is_specified: bool,
-    /// Whether this incarnation did not start in time: whatever it says now, it will be dead.
+    /// Whether this incarnation exceeded its start timeout. It is being killed, so a late `Started`
+    /// is ignored.
     pub(crate) is_start_overdue: bool,
     /// Why the incarnation ended, while the status is `Ended`.
     pub(crate) ended_with: Option<R>,
-    /// Why it is not started yet, while the status is `Restarting`.
+    /// Why the restart is delayed, while the status is `Restarting`.
     pub(crate) pause: Option<Box<Pause>>,
 }
 
-/// How often a child has failed.
+/// The failure history of a child.
 #[derive(Debug)]
 struct Record<R> {
     /// The latest failures, oldest first; at most [`Child::FAILURES_KEPT`].
     failures: Vec<Failed<R>>,
     in_a_row: u32,
-    /// When the first of these was.
+    /// The time of the first of the consecutive failures.
     failing_since: Option<Duration>,
 }
 
@@ -122,7 +127,7 @@ struct Record<R> {
 pub struct Failed<R> {
     /// The incarnation that failed.
     pub generation: u64,
-    /// When, on the clock of `now`.
+    /// The time of the failure, on the clock of `now`.
     pub at: Duration,
     /// The reason.
     pub reason: R,
@@ -138,37 +143,37 @@ impl<H, R> Child<H, R> {
         &self.spec
     }
 
-    /// What the shell gave with the specification.
+    /// Returns the handle that the driver supplied with the specification.
     #[must_use]
     pub fn handle(&self) -> &H {
         &self.handle
     }
 
-    /// The present or latest incarnation, counted from 1; 0 before the first start.
+    /// Returns the current or latest incarnation, counted from 1, or 0 before the first start.
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// What the child does just now.
+    /// Returns the current status.
     #[must_use]
     pub fn status(&self) -> Status {
         self.status
     }
 
-    /// How often it was started again because it or a sibling failed.
+    /// Returns how often the child was restarted because it or a sibling failed.
     #[must_use]
     pub fn restarts(&self) -> u64 {
         self.restarts
     }
 
-    /// The latest ends that led to a restart or were failures, oldest first.
+    /// Returns the latest exits that were failures or caused a restart, oldest first.
     #[must_use]
     pub fn failures(&self) -> &[Failed<R>] {
         self.record.as_ref().map_or(&[], |record| &record.failures)
     }
 
-    /// What has to be there before it is started again.
+    /// Returns the unavailable dependency that delays the child's restart.
     #[must_use]
     pub fn waits_for(&self) -> Option<&Arc<str>> {
         self.pause.as_ref()?.waits_for.as_ref()
@@ -178,7 +183,7 @@ impl<H, R> Child<H, R> {
         self.record.as_ref().map_or(0, |record| record.in_a_row)
     }
 
-    /// When the first of these was.
+    /// Returns the time of the first of the consecutive failures.
     pub(crate) fn failing_since(&self) -> Option<Duration> {
         self.record.as_ref()?.failing_since
     }
@@ -193,14 +198,14 @@ impl<H, R> Child<H, R> {
         })
     }
 
-    /// One more in a row.
+    /// Counts one more consecutive failure.
     pub(crate) fn count_failure(&mut self, at: Duration) {
         let record = self.record();
         record.failing_since.get_or_insert(at);
         record.in_a_row = record.in_a_row.saturating_add(1);
     }
 
-    /// The next failure is the first in a row.
+    /// Resets the count of consecutive failures.
     pub(crate) fn forget_failures(&mut self) {
         if let Some(record) = &mut self.record {
             record.in_a_row = 0;
@@ -226,9 +231,9 @@ impl<H, R> Child<H, R> {
 struct LinkedChild<H, R> {
     serial: u32,
     earlier: u32,
-    /// The next child in start order; in a free slot, the next free one.
+    /// The next child in start order or, in a free slot, the next free slot.
     later: u32,
-    /// Rises in start order.
+    /// Increases in start order.
     rank: u32,
     child: Option<Child<H, R>>,
 }
@@ -247,7 +252,8 @@ pub(crate) struct Children<H, R> {
     supervisors: usize,
     active: usize,
     significant_present: usize,
-    /// Who may have changed since the [invariants](super::invariants) were checked, and who is to be checked again when nothing is under way.
+    /// The children that may have changed since the [invariants](super::invariants) were last
+    /// checked. `changed_since_idle` holds those to check again when the supervisor is idle.
     #[cfg(debug_assertions)]
     changed: Vec<ChildKey>,
     #[cfg(debug_assertions)]
@@ -279,12 +285,12 @@ impl<H, R> Children<H, R> {
         self.len
     }
 
-    /// Whether each has an instance that runs.
+    /// Returns whether every child is running.
     pub(crate) fn all_run(&self) -> bool {
         self.active == self.len
     }
 
-    /// Significant children that run or are about to run again.
+    /// Returns the number of significant children that are running or about to restart.
     pub(crate) fn significant_present(&self) -> usize {
         self.significant_present
     }
@@ -364,7 +370,8 @@ impl<H, R> Children<H, R> {
         Some(self.key(index))
     }
 
-    /// That of the last child, if it says the same: there may be a million that were specified by the same lines.
+    /// Reuses the last child's specification if it is equal, because the same code may specify a
+    /// million dynamic children.
     fn shared(&self, spec: ChildSpec) -> Arc<ChildSpec> {
         let last = match self.ids_are_unique {
             true => None,
@@ -402,7 +409,7 @@ impl<H, R> Children<H, R> {
         Some(child)
     }
 
-    /// The only place where a status changes. A key that is out of date changes nothing.
+    /// Sets a child's status. This is the only place where it changes. A stale key has no effect.
     pub(crate) fn set_status(&mut self, key: ChildKey, status: Status) {
         let Some(child) = self.get_mut(key) else {
             return;
@@ -429,14 +436,14 @@ impl<H, R> Children<H, R> {
         }
     }
 
-    /// Whether the next incarnation of the supervisor starts this child. A key that is out of date changes nothing.
+    /// Sets whether the supervisor's next incarnation starts this child. A stale key has no effect.
     pub(crate) fn set_specified(&mut self, key: ChildKey, is_specified: bool) {
         if let Some(child) = self.get_mut(key) {
             child.is_specified = is_specified;
         }
     }
 
-    /// Gives a child another specification with the same id. A key that is out of date changes nothing.
+    /// Replaces a child's specification with one that has the same ID. A stale key has no effect.
     pub(crate) fn set_spec(&mut self, key: ChildKey, spec: ChildSpec) {
         let Some(child) = self.get_mut(key) else {
             return;
@@ -475,7 +482,7 @@ impl<H, R> Children<H, R> {
             .filter_map(|key| self.get(key).map(|child| (key, child)))
     }
 
-    /// The children in some slots of the table, each with its rank: the order of ranks is the start order.
+    /// Returns the children in a range of slots, each with its rank. Ranks increase in start order.
     pub(crate) fn in_slots(
         &self,
         range: Range<usize>,
@@ -492,7 +499,7 @@ impl<H, R> Children<H, R> {
         self.slots.len()
     }
 
-    /// Links the children in another order; those that `order` does not name follow in their old order.
+    /// Relinks the children in a new order. Unlisted children follow in their previous order.
     pub(crate) fn reorder(&mut self, order: &[ChildKey]) {
         let mut linked = vec![false; self.slots.len()];
         let mut in_order = Vec::with_capacity(self.len);
@@ -524,7 +531,7 @@ impl<H, R> Children<H, R> {
         self.last = index;
     }
 
-    /// Once in four billion starts.
+    /// Reassigns the ranks when the counter is exhausted, which is once in four billion additions.
     #[cold]
     fn renumber_ranks(&mut self) {
         self.ranks_given = 0;
@@ -537,7 +544,8 @@ impl<H, R> Children<H, R> {
         }
     }
 
-    /// Who may have changed since the last call; since the supervisor was idle, if it is that again.
+    /// Takes the children that may have changed since the last call or, if `is_idle`, since the
+    /// supervisor was last idle.
     #[cfg(debug_assertions)]
     pub(super) fn take_changed(&mut self, is_idle: bool) -> Vec<ChildKey> {
         let changed = std::mem::take(&mut self.changed);
@@ -554,7 +562,7 @@ impl<H, R> Children<H, R> {
         parts.iter().all(|part| *part <= self.len) && self.len <= self.slots.len()
     }
 
-    /// Whether its neighbours know a child, and their ranks rise.
+    /// Returns whether a child's neighbors link back to it, and its rank exceeds its predecessor's.
     #[cfg(debug_assertions)]
     pub(super) fn is_linked(&self, key: ChildKey) -> bool {
         let slot = &self.slots[key.index()];
@@ -626,7 +634,7 @@ mod tests {
     }
 
     #[test]
-    fn ranks_rise_in_start_order_also_when_they_are_used_up() {
+    fn ranks_keep_start_order_after_the_counter_overflows() {
         let mut children = Children::new(true);
         let mut keys = Vec::new();
         for id in ["a", "b", "c", "d"] {

@@ -1,4 +1,5 @@
-//! What the machine wants done. The shell carries out the commands in the order in which it polls them.
+//! The outputs of the machine. The driver executes the commands in the order in which it polls
+//! them.
 
 use std::error::Error;
 use std::fmt;
@@ -7,10 +8,11 @@ use std::time::Duration;
 
 use super::{CallId, ChildKey, ChildRole, Due, Exceeded, Restart, SpecError, Status};
 
-/// A timer that the machine set. It is handed back as it was when it is due; one that is out of date has no effect.
+/// A timer that the machine set. The driver passes it back unchanged when it is due. A stale timer
+/// has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Timer {
-    /// Never used twice by one machine.
+    /// A number that is unique within one machine.
     pub sequence: u64,
     /// When it is due, on the clock of `now`.
     pub at: Duration,
@@ -20,42 +22,43 @@ pub struct Timer {
 /// What a timer is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum TimerSubject {
-    /// The deadline of what the supervisor does just now.
+    /// The deadline of the supervisor's current activity.
     Activity,
     /// The end of a child's backoff.
     Backoff(ChildKey),
-    /// The next look at a child that is renewed from time to time.
+    /// The next check of whether a child is due for recycling.
     Renewal(ChildKey),
 }
 
-/// What becomes visible of a child's address while no incarnation runs.
+/// The visible state of a child's address while no incarnation is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mark {
-    /// Another incarnation follows: messages may wait for it.
+    /// Another incarnation follows, so messages can be queued for it.
     Restarting,
     /// No incarnation follows until one is requested. New messages are refused, and queued ones
     /// become dead letters.
     Stopped,
 }
 
-/// Something to be done.
+/// An action for the driver to execute.
 #[derive(Clone, Debug)]
 pub enum Command<H, R> {
-    /// Start an incarnation. Answered by `Started`, `Ignored` or `StartFailed` with the same generation.
+    /// Start an incarnation. The response is `Started`, `Ignored` or `StartFailed` with the same
+    /// generation.
     Start {
         /// The child.
         child: ChildKey,
         /// The incarnation, counted from 1.
         generation: u64,
     },
-    /// Ask a child to stop; also while it starts. Answered by `Exited` or `StartFailed`.
+    /// Ask a child to stop, even while it is starting. The response is `Exited` or `StartFailed`.
     Stop {
         /// The child.
         child: ChildKey,
         /// The incarnation.
         generation: u64,
     },
-    /// Kill a child; also while it starts. Answered by `Exited` or `StartFailed`.
+    /// Kill a child, even while it is starting. The response is `Exited` or `StartFailed`.
     Kill {
         /// The child.
         child: ChildKey,
@@ -67,85 +70,89 @@ pub enum Command<H, R> {
         /// The timer.
         timer: Timer,
     },
-    /// The timer is not needed any more. Firing it all the same does no harm.
+    /// Cancel a timer. Firing it anyway is harmless.
     CancelTimer {
         /// The timer.
         timer: Timer,
     },
-    /// Tell this child, a supervisor, what follows its end: [`Machine::set_own_restart`](super::Machine::set_own_restart). It comes before the order
-    /// that it belongs to.
+    /// Call [`Machine::set_own_restart`](super::Machine::set_own_restart) on this child, which is a
+    /// supervisor. This command precedes the start or stop command that it applies to.
     SetOwnRestart {
         /// The child.
         child: ChildKey,
-        /// As what it is restarted.
+        /// The restart type that applies to the child's next exit.
         restart: Restart,
     },
-    /// Find out whether what a child [needs](super::Extras::needs) is there, siblings apart. Answered by `Looked` with the same generation.
+    /// Run the probes for a child's [dependencies](super::Extras::needs), other than siblings. The
+    /// response is `Looked` with the same generation.
     Look {
         /// The child.
         child: ChildKey,
         /// The incarnation that ended last.
         generation: u64,
     },
-    /// Have a child end in its own time and without losing anything, because the next incarnation is to follow. Answered by `Exited`.
+    /// Ask a child to exit without a deadline and without losing work, so that a new incarnation
+    /// can replace it. The response is `Exited`.
     Renew {
         /// The child.
         child: ChildKey,
         /// The incarnation.
         generation: u64,
     },
-    /// Find out how much a child has handled, and what memory it holds. Answered by `Measured` with the same generation.
+    /// Measure a child's message count and memory usage. The response is `Measured` with the same
+    /// generation.
     Measure {
         /// The child.
         child: ChildKey,
         /// The incarnation.
         generation: u64,
     },
-    /// Show this at the child's address.
+    /// Set the state of the child's address.
     Mark {
         /// The child.
         child: ChildKey,
-        /// What to show.
+        /// The new state.
         mark: Mark,
     },
-    /// Send the messages that wait for the child to the dead letters.
+    /// Turn the child's queued messages into dead letters.
     DiscardQueue {
         /// The child.
         child: ChildKey,
     },
-    /// The child is gone from the supervisor and its key is dead: close its address for ever.
+    /// Permanently close the address of a child that was removed. Its key is no longer valid.
     Remove {
         /// The child.
         child: ChildKey,
-        /// What the shell had given with its spec.
+        /// The handle that the driver supplied with the child's specification.
         handle: H,
         /// How often it was restarted.
         restarts: u64,
         /// Worker or supervisor.
         role: ChildRole,
     },
-    /// Answer a call.
+    /// Reply to a call.
     Reply {
         /// The call.
         call: CallId,
-        /// The answer.
+        /// The result of the call.
         result: Result<Answer, AdminError<R>>,
     },
-    /// The children have been started: the supervisor itself counts as started.
+    /// All children have started, so the supervisor itself counts as started.
     Ready,
-    /// Something worth knowing happened to a child.
+    /// Report an event of a child.
     Report {
-        /// The child; it is still there.
+        /// The child. Its key is still valid.
         child: ChildKey,
         /// What happened.
         report: Report<R>,
     },
-    /// The supervisor has ended. No command follows. No child runs, except those reported as hung and abandoned.
+    /// The supervisor has exited, and no command follows. No child is running, except those that
+    /// were reported as hung and abandoned.
     Exit(ExitCause<R>),
 }
 
 impl<H, R> Command<H, R> {
-    /// The same command with another handle; `None` if there is none.
+    /// Converts the command's handle, if it has one. Returns `None` if the conversion does.
     #[inline(always)]
     pub(super) fn try_map_handle<G>(
         self,
@@ -185,19 +192,19 @@ impl<H, R> Command<H, R> {
 /// Why a supervisor ended.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ExitCause<R> {
-    /// It was told to.
+    /// It was asked to shut down.
     Shutdown,
     /// It was killed.
     Killed,
-    /// A child failed to start at the beginning; those started before it have been stopped again. There is no retry
-    /// at this level.
+    /// A child failed during the initial start, and the earlier children have been stopped again.
+    /// This supervisor does not retry.
     StartFailed {
         /// The id of the child.
         id: Arc<str>,
         /// Why it failed.
         reason: R,
     },
-    /// It gave up.
+    /// It exceeded a restart limit.
     Escalated {
         /// The id of the child that failed last.
         id: Arc<str>,
@@ -220,12 +227,12 @@ pub enum Limit {
     Intensity,
     /// Too many failures of one child in a row.
     Consecutive,
-    /// One child failed, and was not healthy, for too long.
+    /// One child kept failing for too long without a healthy run.
     Time,
 }
 
 impl fmt::Display for Limit {
-    /// What has happened when it is exceeded.
+    /// Describes how the limit was exceeded.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Limit::Intensity => "more restarts than the intensity allows",
@@ -235,22 +242,22 @@ impl fmt::Display for Limit {
     }
 }
 
-/// What a call achieved.
+/// The result of a successful call.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Answer {
-    /// The child runs.
+    /// The child has started.
     Started(ChildKey),
     /// The child declined to start (OTP: `{ok, undefined}`).
     Ignored,
-    /// Done.
+    /// The call has completed, and has no result.
     Done,
     /// The children in start order.
     Children(Vec<ChildInfo>),
-    /// How many children of which sort.
+    /// The numbers of children by category.
     Counts(ChildCounts),
 }
 
-/// One line of `which_children`.
+/// One entry in the result of `which_children`.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct ChildInfo {
@@ -264,7 +271,7 @@ pub struct ChildInfo {
     pub role: ChildRole,
 }
 
-/// The answer to `count_children`.
+/// The result of `count_children`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct ChildCounts {
@@ -282,28 +289,29 @@ pub struct ChildCounts {
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum AdminError<R> {
-    /// A child with this id runs already.
+    /// A child with this ID is already running.
     AlreadyStarted(ChildKey),
-    /// A child with this id is known, but does not run: restart or delete it.
+    /// A child with this ID exists but is not running. Restart or delete it.
     AlreadyPresent,
-    /// The child runs: terminate it first.
+    /// The child is running. Terminate it first.
     Running,
     /// The child is about to be restarted: terminate it first.
     Restarting,
     /// There is no such child.
     NotFound,
-    /// Children of a dynamic supervisor are named by key, and cannot be restarted or deleted by hand
-    /// (OTP: `simple_one_for_one`).
+    /// Children of a dynamic supervisor are identified by key, and cannot be restarted or deleted
+    /// manually (OTP: `simple_one_for_one`).
     Dynamic,
     /// There are as many children as `children_max` allows.
     MaxChildren,
-    /// The child failed to start. A child that was to be added was not; one that was there before does not run.
+    /// The child failed to start. A new child was not added, and an existing child remains stopped.
     StartFailed(R),
-    /// The child declined to start, so it has no instance. Its specification is kept, unless it is temporary or dynamic.
+    /// The child declined to start, so it has no instance. Its specification is kept, unless the
+    /// child is temporary or dynamic.
     Declined,
-    /// The specification is refused.
+    /// The specification is invalid.
     Invalid(SpecError),
-    /// The supervisor has been told to end.
+    /// The supervisor is shutting down.
     ShuttingDown,
 }
 
@@ -337,11 +345,11 @@ impl<R: fmt::Display> fmt::Display for AdminError<R> {
 
 impl<R: fmt::Debug + fmt::Display> Error for AdminError<R> {}
 
-/// What happened, for logs, metrics and tests.
+/// A supervision event, for logs, metrics and tests.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Report<R> {
-    /// A child runs.
+    /// A child has started.
     Started {
         /// Its id.
         id: Arc<str>,
@@ -364,7 +372,7 @@ pub enum Report<R> {
         /// The reason.
         reason: R,
     },
-    /// A child ended by itself.
+    /// A child exited without being asked to.
     Exited {
         /// Its id.
         id: Arc<str>,
@@ -373,7 +381,8 @@ pub enum Report<R> {
         /// The reason.
         reason: R,
     },
-    /// A child will be restarted after this delay, with the siblings that the strategy names.
+    /// A child will be restarted after a delay, together with the siblings that the strategy
+    /// selects.
     Restarting {
         /// Its id.
         id: Arc<str>,
@@ -428,7 +437,7 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation.
         generation: u64,
-        /// How long it was waited for.
+        /// How long the supervisor waited.
         waited: Duration,
         /// Whether it was starting; otherwise it was stopping.
         starting: bool,
@@ -439,7 +448,7 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation.
         generation: u64,
-        /// Whether it is left behind; otherwise it is waited for.
+        /// Whether the supervisor abandons the child instead of waiting for it.
         abandoned: bool,
     },
     /// A handler of an actor takes longer than its budget. The watchdog reports this, and decides
@@ -449,14 +458,14 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation.
         generation: u64,
-        /// In which handler, for how long, and what was done about it.
+        /// The handler, its duration, and the watchdog's response.
         overrun: treewarden_runtime::Overrun,
     },
     /// A child failed once more than a limit allows. [`Escalated`](Self::Escalated) follows.
     LimitExceeded {
         /// Its id.
         id: Arc<str>,
-        /// Which limit, and what it allows.
+        /// The limit and its configured value.
         exceeded: Exceeded,
     },
     /// The supervisor gives up.
@@ -468,7 +477,7 @@ pub enum Report<R> {
         /// Why the child failed.
         reason: R,
     },
-    /// The supervisor ends with its significant children.
+    /// The supervisor shuts down because its significant children have exited.
     AutoShutdown {
         /// The child that ended last.
         id: Arc<str>,

@@ -1,4 +1,4 @@
-//! What follows when a child has not started, stopped or died in time.
+//! Handles a child that has not started, stopped, or exited after a kill by its deadline.
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// One child has not started, stopped or died in time.
+    /// Handles an expired deadline of one child.
     fn overdue(&mut self, key: ChildKey, deadline: Deadline, abandon: bool, now: Duration) {
         self.kill_overdue(key, deadline, abandon);
         if deadline.purpose != DeadlinePurpose::Hung {
@@ -80,7 +80,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.kill(key);
     }
 
-    /// Children that were stopped together have not ended in time.
+    /// Handles the expired deadline of children that were stopped together.
     fn overdue_together(&mut self, cause: ExitCause<R>, deadline: Deadline, now: Duration) {
         let is_hung = deadline.purpose == DeadlinePurpose::Hung;
         let abandon = self.flags.abandon_hung && is_hung;
@@ -92,7 +92,7 @@ impl<H, R: Reason> Machine<H, R> {
                 continue;
             };
             left += 1;
-            // Those that have all the time they need do not fall under the deadline of the others.
+            // The shared deadline does not apply to children with `Shutdown::Infinity`.
             if matches!(cause, ExitCause::Killed) || child.spec.shutdown != Shutdown::Infinity {
                 self.kill_overdue(key, deadline, abandon);
                 left -= usize::from(abandon);

@@ -1,4 +1,5 @@
-//! How the supervisor ends: children one after the other in reverse start order, or together (dynamic ones and equal ones), or killed.
+//! Shuts the supervisor down. Children stop sequentially in reverse start order, or concurrently
+//! (dynamic and identical children), or are all killed.
 
 use std::time::Duration;
 
@@ -9,8 +10,8 @@ use super::{
 };
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Stops everything in order. What the supervisor is doing is given up; a child that is being started or stopped
-    /// just now ends first.
+    /// Starts a graceful shutdown and abandons the current activity. A child that is currently
+    /// starting or stopping is stopped first.
     pub(super) fn begin_shutdown(&mut self, cause: ExitCause<R>, now: Duration) {
         let busy_with = match self.activity {
             Activity::StopAll { .. } | Activity::StopTogether { .. } | Activity::Ended => return,
@@ -65,7 +66,8 @@ impl<H, R: Reason> Machine<H, R> {
         self.end(cause);
     }
 
-    /// OTP's `terminate_dynamic_children/1`: all at once, under the longest of their deadlines.
+    /// Stops all children concurrently, with the longest of their timeouts as the deadline (OTP:
+    /// `terminate_dynamic_children/1`).
     fn stop_together(&mut self, cause: ExitCause<R>, now: Duration) {
         self.clear_deadline();
         let mut left = 0;

@@ -1,15 +1,15 @@
-//! How many crashes a tree endures: what it takes until a supervisor gives up, and the one above it, up to the root. For those who want to know
-//! before it happens.
+//! Predicts how many crashes a tree tolerates before a supervisor gives up, and then each
+//! supervisor above it, up to the root.
 
 use std::time::Duration;
 
 use super::intensity::RestartLog;
 use super::{Backoff, Intensity};
 
-/// Whoever endures as many failures in a row is taken to endure them all.
+/// A supervisor that tolerates this many consecutive failures is assumed to tolerate any number.
 const FAILURES_MAX: u32 = 1000;
 
-/// Crashes of one child in a row, as fast as they can come.
+/// A series of consecutive crashes of one child, at the highest possible rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Crashes {
     pub(crate) count: u64,
@@ -23,8 +23,8 @@ impl Crashes {
         take: Duration::ZERO,
     };
 
-    /// How many it takes until the supervisor gives up, if its child fails with each series like this one, and is restarted with this backoff.
-    /// `None`: it never does.
+    /// Returns the crashes needed for the supervisor to give up, or `None` if it never does. Each
+    /// series like `self` causes one failure of the child, which is restarted with `backoff`.
     pub(crate) fn until_given_up(
         self,
         intensity: Intensity,
@@ -43,7 +43,7 @@ impl Crashes {
                 let count = self.count.saturating_mul(failure.into());
                 return Some(Crashes { count, take: now });
             }
-            // Jitter only shortens a delay: this is the shortest.
+            // Jitter only shortens a delay, so the maximum jitter gives the shortest delay.
             let delay = backoff.map(|backoff| backoff.delay(failure, u64::MAX));
             now = now.saturating_add(delay.unwrap_or_default());
         }
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn a_supervisor_endures_as_many_as_its_intensity_and_each_level_multiplies() {
+    fn tolerated_crashes_multiply_at_each_level() {
         let below = Crashes::ONE.until_given_up(intensity(1, 5), None);
         assert_eq!(count(below), Some(2));
         let above = below.and_then(|below| below.until_given_up(intensity(3, 5), None));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn with_a_backoff_that_is_long_enough_it_never_gives_up() {
+    fn long_backoff_never_exceeds_the_intensity() {
         let slow = Backoff::constant(2 * SECOND + SECOND / 10);
         assert_eq!(
             Crashes::ONE.until_given_up(intensity(5, 10), Some(&slow)),
@@ -96,7 +96,7 @@ mod tests {
             take: 5 * SECOND,
         };
         assert_eq!(given_up, Some(crashes));
-        // And the one above has so long to forget.
+        // Each series outlasts the parent's period, so the parent never gives up either.
         assert_eq!(crashes.until_given_up(intensity(1, 3), None), None);
         assert_eq!(
             count(Crashes::ONE.until_given_up(intensity(5, 10), Some(&slow.max_consecutive(7)))),

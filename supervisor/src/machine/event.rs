@@ -1,10 +1,11 @@
-//! What the machine is told: how children fare, which timers fired, and what people ask of the supervisor.
+//! The inputs of the machine: lifecycle events of children, timers, and administration calls.
 
 use std::sync::Arc;
 
 use super::{ChildKey, ChildSpec, Timer};
 
-/// The name that the shell gives to an administration call, to match it with its [`Reply`](super::Command::Reply).
+/// The ID that the driver assigns to an administration call, to match the call with its
+/// [`Reply`](super::Command::Reply).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[allow(
     clippy::exhaustive_structs,
@@ -12,10 +13,11 @@ use super::{ChildKey, ChildSpec, Timer};
 )]
 pub struct CallId(pub u64);
 
-/// Something that happened. Events of an older generation than the child's present one are ignored.
+/// An input of the machine. Events of an earlier generation than the child's current one are
+/// ignored.
 #[derive(Clone, Debug)]
 pub enum Event<H, R> {
-    /// The supervisor is to start its children.
+    /// Start the supervisor's children.
     Begin,
     /// A child that was told to start has started.
     Started {
@@ -31,7 +33,7 @@ pub enum Event<H, R> {
         /// The incarnation, as in the command.
         generation: u64,
     },
-    /// A child that was told to start failed to, and has ended.
+    /// A child failed to start, and has exited.
     StartFailed {
         /// The child.
         child: ChildKey,
@@ -54,16 +56,16 @@ pub enum Event<H, R> {
         /// The timer, as in the command.
         timer: Timer,
     },
-    /// The answer to [`Command::Look`](super::Command::Look).
+    /// The response to [`Command::Look`](super::Command::Look).
     Looked {
         /// The child.
         child: ChildKey,
         /// The incarnation, as in the command.
         generation: u64,
-        /// The first of its needs that is not there; `None`: all are.
+        /// The first unavailable dependency, or `None` if all are available.
         missing: Option<Arc<str>>,
     },
-    /// The answer to [`Command::Measure`](super::Command::Measure).
+    /// The response to [`Command::Measure`](super::Command::Measure).
     Measured {
         /// The child.
         child: ChildKey,
@@ -74,18 +76,17 @@ pub enum Event<H, R> {
         /// How much memory it holds, in bytes, if that is known.
         memory: Option<u64>,
     },
-    /// An administration call to the supervisor. Answered by a `Reply` with the same id, at once or
-    /// later: while the supervisor starts or stops a child, calls wait their turn, as they do in
-    /// OTP.
+    /// An administration call. The response is a `Reply` with the same ID. While the supervisor
+    /// starts or stops a child, calls are queued, as in OTP.
     Call {
-        /// The name of the call.
+        /// The ID of the call.
         call: CallId,
-        /// What is asked.
+        /// The request.
         request: Request<H>,
     },
-    /// The supervisor is to stop its children in order and end. Overtakes calls, and interrupts a start.
+    /// Stop the children gracefully and exit. This overtakes queued calls, and interrupts a start.
     Shutdown,
-    /// The supervisor is to end at once: all children are killed together.
+    /// Kill all children together and exit.
     Kill,
 }
 
@@ -94,7 +95,7 @@ pub enum Event<H, R> {
 pub enum Target {
     /// The child with this id.
     Id(Arc<str>),
-    /// The child with this key: the only way to name one of a dynamic supervisor.
+    /// The child with this key. This is the only way to identify a child of a dynamic supervisor.
     Key(ChildKey),
 }
 
@@ -105,11 +106,12 @@ pub enum Request<H> {
     StartChild {
         /// What to start.
         spec: Box<ChildSpec>,
-        /// What the shell needs to start it.
+        /// The handle that the driver needs to start the child.
         handle: H,
     },
-    /// Stops a child. It keeps its spec unless it is temporary or dynamic. Not an error when it does not run; a retry
-    /// that is under way is cancelled. Siblings are never touched, whatever the strategy.
+    /// Stops a child, and cancels its pending restart. The specification is kept unless the child
+    /// is temporary or dynamic. It is not an error if the child is not running. Siblings are never
+    /// affected, regardless of the strategy.
     TerminateChild(Target),
     /// Starts a child that does not run.
     RestartChild(Target),

@@ -1,15 +1,16 @@
-//! Which limit on restarts was exceeded, with its numbers.
+//! Describes an exceeded restart limit and its configured values.
 
 use std::fmt;
 use std::time::Duration;
 
 use super::Limit;
 
-/// A limit on restarts that was exceeded, with its numbers.
+/// An exceeded restart limit, with its configured values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exceeded {
-    /// The [intensity](crate::Supervisor::intensity) of the supervisor, which counts all its children together.
+    /// The [intensity](crate::Supervisor::intensity) of the supervisor, which counts the restarts
+    /// of all its children together.
     Intensity {
         /// The number of restarts that were allowed.
         restarts: u32,
@@ -29,7 +30,7 @@ pub enum Exceeded {
 }
 
 impl Exceeded {
-    /// Which limit it was.
+    /// Returns the kind of limit.
     #[must_use]
     pub fn limit(self) -> Limit {
         match self {
@@ -41,7 +42,7 @@ impl Exceeded {
 }
 
 impl fmt::Display for Exceeded {
-    /// What has happened, and what would have been allowed.
+    /// Describes the exceeded limit and its configured values.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.limit())?;
         match self {

@@ -1,31 +1,32 @@
-//! Settings that few children have. They lie behind one pointer, so that the others do not pay for them.
+//! Rarely used child settings. They are stored behind one pointer, so other children use no memory
+//! for them.
 
 use super::{ChildSpec, Machine, Reason, Strategy};
 use crate::machine::ChildKey;
 use crate::need::Need;
 use crate::recycle::Recycle;
 
-/// What few children have.
+/// Rarely used settings of a child.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[allow(
     clippy::exhaustive_structs,
     reason = "public under `unstable-machines` alone"
 )]
 pub struct Extras {
-    /// Whether its specification goes with it when it has ended for good, so that its id is free again. (Under
-    /// [`Strategy::Dynamic`] that is so for all.)
+    /// Whether the specification is removed when the child exits permanently, which frees its ID.
+    /// Under [`Strategy::Dynamic`] this applies to all children.
     pub leaves: bool,
-    /// Whether its failures concern it alone: no sibling is restarted with it, and they do not count for the intensity of the supervisor.
-    /// Only its backoff limits them.
+    /// Whether the child's failures are isolated: they restart no sibling, and do not count toward
+    /// the supervisor's intensity. Only the child's backoff limits them.
     pub stands_alone: bool,
-    /// What it needs to run. While one of these is not there, a restart waits.
+    /// The child's dependencies. A restart waits while one of them is unavailable.
     pub needs: Vec<Need>,
     /// When the child is restarted although it has not failed.
     pub recycle: Option<Recycle>,
 }
 
 impl ChildSpec {
-    /// Changes what few children have.
+    /// Returns the rarely used settings for modification, and creates them if necessary.
     pub(crate) fn extras_mut(&mut self) -> &mut Extras {
         std::sync::Arc::make_mut(self.extras.get_or_insert_default())
     }
@@ -41,13 +42,13 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Whether nothing is kept of this child once it has ended for good.
+    /// Returns whether this child is removed when it exits permanently.
     pub(super) fn forgets(&self, key: ChildKey) -> bool {
         let leaves = || self.children.get(key).is_some_and(|c| c.spec.leaves());
         self.flags.strategy == Strategy::Dynamic || leaves()
     }
 
-    /// Whether the failures of this child concern nobody else.
+    /// Returns whether this child's failures are isolated from its siblings.
     pub(super) fn stands_alone(&self, key: ChildKey) -> bool {
         let child = self.children.get(key);
         child.is_some_and(|child| child.spec.stands_alone())

@@ -7,10 +7,11 @@ use super::{AutoShutdown, Intensity, Strategy};
 /// The exit reason of a supervisor that gives up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Escalation {
-    /// As a failure: a *transient* supervisor is restarted by its parent. The default here.
+    /// Exit with a failure, so the parent restarts a *transient* supervisor. This is the default.
     #[default]
     Escalated,
-    /// As OTP does, with `shutdown`: a *transient* supervisor that gave up is then **not** restarted by its parent.
+    /// Exit with `shutdown`, as OTP does. The parent then does **not** restart a *transient*
+    /// supervisor.
     Shutdown,
 }
 
@@ -21,22 +22,23 @@ pub enum Escalation {
     reason = "public under `unstable-machines` alone"
 )]
 pub struct Flags {
-    /// Who else is restarted when one child fails.
+    /// Which siblings are restarted when one child fails.
     pub strategy: Strategy,
     /// How many restarts are tolerated in how much time.
     pub intensity: Intensity,
     /// Whether the end of significant children ends the supervisor.
     pub auto_shutdown: AutoShutdown,
-    /// With what reason the supervisor ends when it gives up.
+    /// The exit reason of the supervisor when it gives up.
     pub escalation: Escalation,
-    /// How many children `start_child` admits; `None`: any number.
+    /// The maximum number of children for `start_child`, or `None` for no limit.
     pub children_max: Option<usize>,
-    /// How long after a kill a child that has still not ended is reported as hung; `None`: never.
+    /// The time after a kill at which a child that has not exited is reported as hung. `None`
+    /// disables the report.
     pub hung_after: Option<Duration>,
-    /// Whether the shutdown of the whole supervisor leaves hung children behind instead of waiting for them.
+    /// Whether a shutdown of the supervisor abandons hung children instead of waiting for them.
     pub abandon_hung: bool,
-    /// Whether the children end together when the supervisor ends, as those of a dynamic one do, instead of one after the other
-    /// in reverse start order. For equal children that do not need each other.
+    /// Whether a shutdown stops the children concurrently, as for a dynamic supervisor, instead of
+    /// in reverse start order. It is meant for identical children that do not depend on each other.
     pub stop_together: bool,
 }
 

@@ -1,5 +1,5 @@
-//! How the siblings of a failed child fall and rise with it: stopped in reverse start order, started in start order
-//! (OTP: `restart_multiple_children/3`).
+//! Group restarts: the siblings of a failed child are stopped in reverse start order, and then
+//! started in start order (OTP: `restart_multiple_children/3`).
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::supervisor::{Activity, AfterGroupStop};
 use super::{ChildKey, Command, Machine, Mark, Reason, Restart, Status, Strategy};
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Stops the siblings that fall with `origin`, in reverse start order.
+    /// Stops the siblings that restart with `origin`, in reverse start order.
     pub(super) fn stop_group(&mut self, origin: ChildKey, then: AfterGroupStop, now: Duration) {
         let last = self.children.last();
         self.stop_group_from(last, origin, then, now);
@@ -28,7 +28,7 @@ impl<H, R: Reason> Machine<H, R> {
                 .earlier(key)
                 .filter(|_| !self.is_group_end(key, origin));
             if key == origin {
-                // It has failed already. While its backoff runs it keeps saying that it is restarting.
+                // The origin has already exited. During its backoff, its status stays `Restarting`.
                 if then == AfterGroupStop::Start {
                     self.children.set_status(key, Status::AwaitingGroup);
                 }
@@ -37,7 +37,7 @@ impl<H, R: Reason> Machine<H, R> {
             let had_just_ended = self
                 .visit(key)
                 .is_some_and(|child| child.status() == Status::Ended);
-            // A temporary one is not started again with the others.
+            // A temporary child is not restarted with the group.
             let restart_after = match self.visit(key).map(|child| child.spec.restart) {
                 Some(Restart::Temporary) => Restart::Temporary,
                 _ => Restart::Permanent,
@@ -52,7 +52,7 @@ impl<H, R: Reason> Machine<H, R> {
                     return;
                 }
                 Stopping::Done if had_just_ended => self.leave_in_group(key),
-                // It was without an instance anyway; the group restart starts it all the same, as in OTP.
+                // The child was not running, but the group restart starts it anyway, as in OTP.
                 Stopping::Done => self.await_group(key),
             }
         }
@@ -68,12 +68,12 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Whether the group of `origin` reaches back no further than `key`.
+    /// Returns whether `key` is the earliest child in the restart group of `origin`.
     fn is_group_end(&self, key: ChildKey, origin: ChildKey) -> bool {
         self.flags.strategy == Strategy::RestForOne && key == origin
     }
 
-    /// A victim of a group restart has ended.
+    /// Handles the exit of a sibling that a group restart stopped.
     pub(super) fn leave_in_group(&mut self, key: ChildKey) {
         self.await_group(key);
         if self.visit(key).is_some() {
@@ -85,7 +85,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Temporary children are not started again, so they leave; the others wait for their turn.
+    /// Marks a child as waiting for the group restart, or removes it if it is temporary.
     fn await_group(&mut self, key: ChildKey) {
         let leaves = self
             .visit(key)
@@ -97,7 +97,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The restart of a group is cancelled: siblings that it had not reached stay without an instance, as in OTP.
+    /// Cancels a group restart. Siblings that were not yet restarted remain stopped, as in OTP.
     pub(super) fn leave_group_stopped(&mut self, origin: ChildKey) {
         let mut next = match self.flags.strategy {
             Strategy::RestForOne => Some(origin),

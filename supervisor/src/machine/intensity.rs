@@ -1,9 +1,10 @@
 //! How many restarts in how much time a supervisor tolerates before it gives up.
 //!
-//! A sliding log for the whole supervisor, as in OTP's `add_restart/1`: a restart at `now` counts together with all
-//! earlier ones at `t >= now - period` (the bound is *inclusive*), and the limit is exceeded when more than `limit`
-//! are counted. A group restart counts once; so does each failed attempt to start a child again. A limit of 0 means
-//! that the first failure is the last.
+//! The whole supervisor has one sliding log, as in OTP's `add_restart/1`. A restart at `now` is
+//! counted together with all earlier ones at `t >= now - period` (the bound is *inclusive*). The
+//! limit is exceeded when the count is greater than `limit`. A group restart counts once, and so
+//! does each failed restart attempt. With a limit of 0, the supervisor gives up at the first
+//! failure.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -14,12 +15,12 @@ pub enum Resolution {
     /// To the nanosecond.
     #[default]
     Exact,
-    /// In whole seconds, rounded down, as OTP does; there for comparisons with it. A restart can then count for
-    /// almost a second longer than the period.
+    /// In whole seconds, rounded down, as in OTP. It exists for comparisons with OTP. A restart can
+    /// then count for almost a second longer than the period.
     WholeSeconds,
 }
 
-/// The limit, before any restart was logged.
+/// The maximum number of restarts within a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[allow(
     clippy::exhaustive_structs,
@@ -30,7 +31,7 @@ pub struct Intensity {
     pub limit: u32,
     /// The length of the window.
     pub period: Duration,
-    /// How fine time is measured.
+    /// The precision of the recorded restart times.
     pub resolution: Resolution,
 }
 
@@ -45,7 +46,8 @@ impl Default for Intensity {
     }
 }
 
-/// The log of restarts. It holds at most `limit + 1` entries of the greatest limit that it had.
+/// The log of restarts. It holds at most `limit + 1` entries, for the highest limit that it has
+/// had.
 #[derive(Clone, Debug)]
 pub(crate) struct RestartLog {
     intensity: Intensity,
@@ -60,16 +62,17 @@ impl RestartLog {
         }
     }
 
-    /// From the next restart on another limit holds, for those before it as well.
+    /// Replaces the limit. From the next restart, the new limit also applies to the logged
+    /// restarts.
     pub(crate) fn set_intensity(&mut self, intensity: Intensity) {
         self.intensity = intensity;
     }
 
-    /// Logs a restart at `now`; false when that exceeds the limit.
+    /// Logs a restart at `now`. Returns `false` if it exceeds the limit.
     pub(crate) fn admits(&mut self, now: Duration) -> bool {
         let Intensity { limit, period, .. } = self.intensity;
         let (now, period) = (self.measured(now), self.measured(period));
-        // Before a whole period has passed since the epoch nothing is old enough to be forgotten.
+        // No entry can expire until a whole period has passed since the epoch.
         if let Some(oldest_kept) = now.checked_sub(period) {
             let is_old = |at: &Duration| *at < oldest_kept;
             while self.restarts_oldest_first.front().is_some_and(is_old) {
@@ -92,7 +95,7 @@ impl RestartLog {
 mod tests {
     use super::*;
 
-    /// Which of the restarts at these times (in ms) are admitted.
+    /// Asserts, for each restart time in milliseconds, whether the restart is admitted.
     fn check(limit: u32, period_ms: u64, resolution: Resolution, cases: &[(u64, bool)]) {
         let period = Duration::from_millis(period_ms);
         let mut log = RestartLog::new(Intensity {
@@ -121,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_seconds_forget_as_otp_does() {
+    fn whole_second_resolution_expires_restarts_as_otp_does() {
         check(
             1,
             5000,

@@ -1,7 +1,9 @@
-//! What holds of a machine whenever it waits for the next event. Checked after each in builds with debug assertions, and not there in others.
+//! The invariants of a machine between events. They are checked after each event, only in builds
+//! with debug assertions.
 //!
-//! An event costs the check what it has changed, however many children there are: [`Children`](super::children::Children) notes which ones
-//! that were. What concerns children that are waited for is checked again when the supervisor is idle, once for each.
+//! The cost of a check depends on the number of children that the event changed, which
+//! [`Children`](super::children::Children) records. When the supervisor becomes idle, each changed
+//! child is checked once more, for the invariants that hold only then.
 
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{Child, ChildKey, Machine, Reason, Status};
@@ -9,7 +11,7 @@ use super::{Child, ChildKey, Machine, Reason, Status};
 impl<H, R: Reason> Machine<H, R> {
     /// # Panics
     ///
-    /// If one does not hold: the machine has a bug.
+    /// Panics if an invariant is violated, which is a bug in the machine.
     pub(super) fn check_invariants(&mut self) {
         self.assert("the activity waits for a child that starts or stops", |m| {
             m.activity_waits_for_a_child_that_starts_or_stops()
@@ -123,7 +125,7 @@ fn waits_for_a_backoff_only_to_restart<H, R>(child: &Child<H, R>) -> bool {
     child.pause.is_none() || child.status() == Status::Restarting
 }
 
-/// An end is handled before the supervisor is idle, and whoever is to be restarted then has a timer.
+/// Checks that an idle supervisor has handled the child's exit, and has a timer for its restart.
 fn is_not_forgotten<H, R>(child: &Child<H, R>) -> bool {
     match child.status() {
         Status::Ended => false,
@@ -144,7 +146,7 @@ mod tests {
 
     type TestMachine = Machine<(), ExitReason>;
 
-    /// A supervisor whose two children run.
+    /// Returns a machine with two running children.
     fn running() -> (TestMachine, [ChildKey; 2]) {
         let mut machine = TestMachine::new(Flags::new(Strategy::OneForOne), 0);
         let keys = ["a", "b"].map(|id| machine.add(ChildSpec::worker(id), ()).expect("it is new"));
@@ -158,12 +160,12 @@ mod tests {
         (machine, keys)
     }
 
-    /// What the next event finds after `mistake`.
+    /// Corrupts the machine with `mistake`, and asserts that the next event panics with `expected`.
     #[track_caller]
     fn check(expected: &str, mistake: impl FnOnce(&mut TestMachine, [ChildKey; 2])) {
         let (mut machine, keys) = running();
         mistake(&mut machine, keys);
-        // One that is out of date, and changes nothing.
+        // A stale event, which changes nothing.
         let event = Event::Started {
             child: keys[0],
             generation: 0,
@@ -175,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_that_cannot_be_is_found_at_the_next_event() {
+    fn invalid_state_is_detected_at_the_next_event() {
         check("nobody is forgotten", |machine, [a, _]| {
             machine.children.set_status(a, Status::Restarting);
         });

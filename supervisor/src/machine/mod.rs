@@ -1,35 +1,36 @@
 //! The sans-I/O state machine of a supervisor. It has no task, clock or random source.
 //!
-//! A [`Machine`] is told what happened ([`Event`]) and when (`now`, the time since an arbitrary epoch, never going
-//! back), and says what to do ([`Command`]). The order of calls:
+//! A [`Machine`] takes an [`Event`] and the current time, and returns each resulting [`Command`].
+//! The time `now` is measured from an arbitrary epoch, and must never decrease. The order of calls
+//! is:
 //!
 //! 1. [`Machine::new`], then [`Machine::add`] for each child in start order.
 //! 2. [`Machine::handle`] with [`Event::Begin`].
-//! 3. After each `handle`, [`Machine::poll_command`] until it returns `None`, and carry the commands out in order.
-//! 4. After [`Command::Exit`] nothing follows, and every later call is answered with
+//! 3. After each `handle`, call [`Machine::poll_command`] until it returns `None`, and execute the
+//!    commands in order.
+//! 4. No command follows [`Command::Exit`], and every later call is answered with
 //!    [`AdminError::ShuttingDown`].
 //!
-//! The semantics are those of OTP 25's `supervisor` module; what is added (backoff, deadlines for starts, history,
-//! escalation as a failure, queues that survive a restart) is off or invisible unless it is asked for. One thing
-//! happens at a time: while a child is being started or stopped, exits, retries and calls wait in an inbox, as
-//! they would in the mailbox of OTP's process. Only [`Event::Shutdown`] and [`Event::Kill`] overtake, and may
-//! interrupt a start.
+//! The semantics are those of OTP 25's `supervisor` module. The additions (backoff, start
+//! deadlines, history, escalation as a failure, queues that survive a restart) are off or invisible
+//! unless they are requested. The machine does one thing at a time. While a child is being started
+//! or stopped, exits, retries and calls wait in an inbox, as they would in the mailbox of OTP's
+//! process. Only [`Event::Shutdown`] and [`Event::Kill`] overtake them, and may interrupt a start.
 //!
-//! What happens to one child costs the same however many siblings it has; group restarts and shutdown cost the size
-//! of the group.
+//! The cost of an event of one child does not depend on the number of siblings. The cost of a group
+//! restart or a shutdown is proportional to the size of the group.
 
-// | file | subject |
-// |---|---|
-// | `restart`, `restarting`, `groups` | the policy ([`Restart::decide`]), how a restart is carried out, and what it does to siblings |
-// | `starting`, `stopping`, `ending` | one child, and all of them |
-// | `needs` | restarts that wait for what a child needs |
-// | `renewal` | new incarnations of children that have not failed |
-// | `own_restart` | who is told at once that a child does not come back |
-// | `deadlines` | those who are late |
-// | `endurance` | how many crashes it takes until a whole tree gives up |
-// | `extras` | what few children have |
-// | `administration`, `changing` | calls, and other specifications at run time |
-// | `invariants` | what holds whenever the machine waits, checked in debug builds |
+// - `restart`, `restarting`, `groups`: the policy ([`Restart::decide`]), its execution, and its
+//   effect on siblings.
+// - `starting`, `stopping`, `ending`: starting children, stopping one, and stopping all.
+// - `needs`: restarts that wait for a child's dependencies.
+// - `renewal`: recycling of children that have not failed.
+// - `own_restart`: closing the addresses of children that will not be restarted.
+// - `deadlines`: expired start and stop deadlines.
+// - `endurance`: the number of crashes after which a whole tree gives up.
+// - `extras`: rarely used child settings.
+// - `administration`, `changing`: calls, and changes of specifications at run time.
+// - `invariants`: the invariants between events, checked in debug builds.
 
 mod administration;
 mod backoff;

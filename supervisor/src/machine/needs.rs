@@ -1,15 +1,20 @@
-//! Restarts that wait for what a child needs.
+//! Restarts that wait for a child's dependencies.
 //!
-//! A child that fails because its database is away would fail again at each restart, until the supervisor gives up and takes with it whoever needs no
-//! database. So before a child with [needs](Need) is restarted, the machine finds out whether they are there. While one is not, the child waits, and is
-//! looked after again and again.
+//! A child that fails because its database is down would fail again at each restart, until the
+//! supervisor gives up and also stops the children that need no database. The machine therefore
+//! checks a child's [dependencies](Need) before restarting it. While one is unavailable, the child
+//! waits and the check is repeated.
 //!
-//! - **A wait costs nothing.** What failed while something was away counts neither for the intensity nor for the backoff, nor does the restart at the end of
-//!   the wait. So ten children that waited for one thing can come back together.
-//! - If all is there, the failure is the child's own, and is treated as that of any other.
-//! - What runs is not stopped because something that it needs went away, and a first start does not wait: a tree that cannot start says so.
-//! - Siblings are known here; for [probes](Need::probe) the shell is asked ([`Command::Look`]).
-//! - Under a strategy that restarts siblings with the child, they are stopped while it waits, as during a backoff.
+//! - **Waiting is free.** A failure while a dependency was unavailable counts toward neither the
+//!   intensity nor the backoff, and neither does the restart after the wait. Ten children that
+//!   waited for one dependency can therefore restart together.
+//! - If all dependencies are available, the failure is treated like any other.
+//! - A running child is not stopped when a dependency becomes unavailable. A first start does not
+//!   wait, so a tree that cannot start returns an error.
+//! - The machine knows the status of siblings. It asks the driver to run [probes](Need::probe)
+//!   ([`Command::Look`]).
+//! - If the strategy restarts siblings with the child, they are stopped while it waits, as during a
+//!   backoff.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,30 +28,32 @@ use super::{
 };
 use crate::need::Need;
 
-/// How often one looks again, at the longest. Half of it is random, so that not all come back at one moment.
+/// The longest interval between checks. Up to half of it is jitter, so that waiting children do not
+/// all restart at once.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// When the shell is asked again that has not answered. It answers within seconds, or not at all.
+/// The time after which an unanswered check is repeated. The driver responds within seconds or
+/// never.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// Why a child that is to be restarted is not started yet.
+/// The reason why a child's restart is delayed.
 #[derive(Clone, Debug)]
 pub(crate) struct Pause {
-    /// When it goes on.
+    /// The timer that ends the pause.
     pub(super) timer: Timer,
-    /// What is not there, as far as that is known.
+    /// The unavailable dependency, if it is known.
     pub(super) waits_for: Option<Arc<str>>,
     pub(super) until: Until,
 }
 
-/// What a pause ends with.
+/// The event that a pause waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Until {
-    /// The next start: it is a backoff.
+    /// The end of a backoff, after which the child starts.
     Start,
-    /// The next look at what the child needs.
+    /// The next check of the child's dependencies.
     Look,
-    /// The answer of the shell.
+    /// The driver's response to a check.
     Answer,
 }
 
@@ -55,7 +62,8 @@ impl ChildSpec {
         self.extras.as_ref().map_or(&[], |extras| &extras.needs)
     }
 
-    /// Refuses what could never be there: siblings have to start before the child, so that two cannot wait for each other.
+    /// Rejects a dependency on a sibling that does not start earlier. This prevents two children
+    /// from waiting for each other.
     pub(super) fn check_needs(&self, is_before: impl Fn(&str) -> bool) -> Result<(), SpecError> {
         let is_wrong = |need: &&Need| need.is_sibling() && !is_before(need.name());
         match self.needs().iter().find(is_wrong) {
@@ -69,7 +77,7 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// A child is to be restarted: now, or when what it needs is there.
+    /// Restarts a child now, or once its dependencies are available.
     pub(super) fn restart_when_possible(&mut self, key: ChildKey, now: Duration) {
         match self.children.get(key) {
             Some(child) if !child.spec.needs().is_empty() => self.look(key, None, now),
@@ -77,7 +85,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Finds out whether all is there. `waited_for`: what was not, so far.
+    /// Checks a child's dependencies. `waited_for` is the one that was last unavailable.
     pub(super) fn look(&mut self, key: ChildKey, waited_for: Option<Arc<str>>, now: Duration) {
         let Some(child) = self.visit(key) else { return };
         let generation = child.generation;
@@ -101,7 +109,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.command(Command::Look { child, generation });
     }
 
-    /// The shell has looked. `missing`: what it did not find.
+    /// Handles the result of the probes. `missing` is the first unavailable dependency.
     pub(super) fn handle_looked(
         &mut self,
         key: ChildKey,
@@ -129,7 +137,8 @@ impl<H, R: Reason> Machine<H, R> {
             .children
             .by_id(id)
             .and_then(|key| self.children.get(key));
-        // All children are restarted together and in order there; and nobody waits for one that was deleted.
+        // Under `OneForAll`, all children restart together and in order, so none has to wait. A
+        // deleted sibling is not waited for either.
         self.flags.strategy != Strategy::OneForAll
             && sibling.is_some_and(|sibling| sibling.status() != Status::Running)
     }
@@ -158,7 +167,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// All is there.
+    /// Continues with the restart, because all dependencies are available.
     fn go_on(&mut self, key: ChildKey, waited_for: Option<Arc<str>>, now: Duration) {
         match waited_for {
             None => self.restart_or_give_up(key, now),
@@ -170,7 +179,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Sets a child aside that is to be restarted.
+    /// Delays a child's restart until the timer at `at` fires.
     pub(super) fn pause(
         &mut self,
         key: ChildKey,

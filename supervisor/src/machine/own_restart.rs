@@ -1,11 +1,14 @@
-//! Who still waits in vain when children end: what follows the end of this supervisor, and of each child.
+//! Tracks whether this supervisor and each child will be restarted, so that callers do not wait for
+//! a child that is gone permanently.
 //!
-//! While a supervisor ends, those of its children that still run may wait for one that does not: for an answer, or for room in its
-//! queue. If that one comes back, with the next incarnation of the supervisor, they are to wait. If it does not, its address is
-//! marked as stopped at once, so that whoever waits hears of it now and not at a deadline.
+//! During a supervisor's shutdown, running children may be waiting for a reply or for mailbox
+//! capacity from a stopped sibling. If the supervisor's next incarnation will restart that sibling,
+//! they should keep waiting. Otherwise the sibling's address is marked as stopped immediately, so
+//! that they get an error now instead of at a deadline.
 //!
-//! What follows an end is said as a restart type: that of the specification as long as nobody orders an end; with an order,
-//! *permanent* for "another incarnation follows", *temporary* for "none does by itself".
+//! This information is expressed as a restart type. Until a stop is commanded, it is the type in
+//! the specification. With a stop command, *permanent* means that another incarnation follows, and
+//! *temporary* means that none follows automatically.
 
 use super::supervisor::Activity;
 use super::{
@@ -14,8 +17,8 @@ use super::{
 };
 
 impl<H, R: Reason> Machine<H, R> {
-    /// What follows the end of this supervisor. Nothing follows that of a root, which is [`Restart::Temporary`]; what is assumed until
-    /// this is called is [`Restart::Permanent`].
+    /// Sets the restart type that applies when this supervisor exits. A root is never restarted, so
+    /// it uses [`Restart::Temporary`]. The default is [`Restart::Permanent`].
     pub fn set_own_restart(&mut self, own_restart: Restart) {
         self.own_restart = own_restart;
         if let Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } =
@@ -26,12 +29,12 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Whether this child is started again when the supervisor has ended for this cause.
+    /// Returns whether this child will be restarted after the supervisor exits with this cause.
     fn will_restart(&self, key: ChildKey, cause: &ExitCause<R>) -> bool {
         let class = match cause {
             ExitCause::Shutdown | ExitCause::AutoShutdown { .. } => ExitClass::Shutdown,
             ExitCause::Killed => ExitClass::Killed,
-            // Whoever started it for the first time does not try again.
+            // A failed first start is not retried.
             ExitCause::StartFailed { .. } if self.is_first_run => return false,
             ExitCause::StartFailed { .. } => ExitClass::Failure,
             ExitCause::Escalated { .. } => match self.flags.escalation {
@@ -43,7 +46,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.own_restart.decide(class) == RestartDecision::Restart && is_specified(key)
     }
 
-    /// What follows the end of a child that ends with the supervisor.
+    /// Returns the restart type for a child that stops because the supervisor exits.
     pub(super) fn restart_after_end(&self, key: ChildKey, cause: &ExitCause<R>) -> Restart {
         match self.will_restart(key, cause) {
             true => Restart::Permanent,
@@ -51,7 +54,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Tells a supervisor among the children what follows its end, if that is news to it.
+    /// Sends a child supervisor the restart type for its next exit, if the type has changed.
     pub(super) fn tell_own_restart(&mut self, key: ChildKey, restart: Restart) {
         let Some(child) = self.children.get_mut(key) else {
             return;
@@ -63,7 +66,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// A child has no instance any more. If the supervisor is ending, this may have been the last one.
+    /// Closes the address of a child that has exited, if the supervisor is shutting down and the
+    /// child will not be restarted.
     pub(super) fn close_address_if_last(&mut self, key: ChildKey) {
         if let Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } =
             &self.activity
@@ -73,7 +77,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The supervisor begins to end: children that wait for a restart, or have failed and not been seen to, will get none.
+    /// At the start of a shutdown, closes the addresses of children that are not running and will
+    /// not be restarted. This includes children with a pending restart or an unhandled exit.
     pub(super) fn close_addresses_without_instance(&mut self, cause: &ExitCause<R>) {
         if self.children.all_run() {
             return;

@@ -1,8 +1,8 @@
-//! What the machine needs to know of an exit reason: its class, and nothing else.
+//! The machine's view of an exit reason.
 
 use std::fmt;
 
-/// The classes of exit reasons that the policy tells apart.
+/// The classes of exit reasons that the restart policy distinguishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ExitClass {
     /// The child finished its work (OTP: `normal`).
@@ -15,9 +15,9 @@ pub enum ExitClass {
     Failure,
 }
 
-/// An exit reason of whatever type the shell uses.
+/// The driver's type of exit reason.
 pub trait Reason: Clone + fmt::Debug {
-    /// The class that decides about a restart.
+    /// Returns the class, which determines whether the child is restarted.
     fn class(&self) -> ExitClass;
 
     /// Whether another attempt to start would fail in the same way.

@@ -1,9 +1,13 @@
-//! New incarnations of children that have not failed.
+//! Recycling, here called renewal: replacing the incarnation of a child that has not failed.
 //!
-//! A child that is due is told to end in its own time: the supervisor goes on with everything else meanwhile, and there is no deadline that would cut off
-//! what it is doing. Its end is then followed by a start, whatever its restart type, and counts for no limit. If it fails on the way out, that is a failure.
+//! A child that is due is asked to exit without a deadline, so its current work is not cut off. The
+//! supervisor handles other events in the meantime. After the exit, the child is started again
+//! regardless of its restart type, and this counts toward no limit. A failure while it exits is
+//! treated as an ordinary failure.
 //!
-//! **Never two at a time.** The next one is told only when the one before runs again, and ages differ by a random part; so a pool keeps all its workers but one.
+//! **Only one child is renewed at a time.** The next one is asked only after the previous one is
+//! running again, and the ages have jitter. All but one of a pool's workers therefore stay
+//! available.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,10 +22,10 @@ use super::{
 };
 use crate::recycle::Recycle;
 
-/// How often messages and memory are looked at, and whether the turn of a child has come.
+/// The longest interval between checks of a child's message count, memory and turn to be renewed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// How much earlier than its age a child may be renewed, as a share of it.
+/// The maximum fraction of its configured age by which a child is renewed early.
 const SPREAD: f64 = 0.1;
 
 /// Why a child is renewed.
@@ -37,7 +41,7 @@ pub enum Due {
 }
 
 impl fmt::Display for Due {
-    /// What has been reached.
+    /// Describes the threshold that was reached.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Due::Age => "it has run for long enough",
@@ -47,21 +51,21 @@ impl fmt::Display for Due {
     }
 }
 
-/// What is known of the children that are renewed from time to time; nothing of others.
+/// The state of the children that are configured for renewal.
 #[derive(Debug, Default)]
 pub(super) struct Renewals {
     watched: BTreeMap<ChildKey, Watched>,
-    /// The one that was told to end last, and its incarnation.
+    /// The child and incarnation that were last asked to exit for renewal.
     latest: Option<(ChildKey, u64)>,
 }
 
 #[derive(Debug)]
 struct Watched {
     generation: u64,
-    /// When it is next looked at.
+    /// The timer for the next check.
     timer: Timer,
     old_at: Option<Duration>,
-    /// How many messages its address had handled when it was first looked at.
+    /// The address's message count at the first measurement of this incarnation.
     handled_before: Option<u64>,
     is_due: Option<Due>,
 }
@@ -73,7 +77,7 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// An incarnation has started.
+    /// Schedules the first renewal check for an incarnation that has just started.
     pub(super) fn expect_renewal(&mut self, key: ChildKey, now: Duration) {
         let random_share = SPREAD * share(self.random.next_u64());
         let Some(child) = self.children.get(key) else {
@@ -87,7 +91,7 @@ impl<H, R: Reason> Machine<H, R> {
         let old_at = age.map(|age| now.saturating_add(age));
         let is_measured = recycle.is_measured();
         let at = match is_measured {
-            // Now, because the messages of earlier incarnations do not count.
+            // Measure a baseline now, because the messages of earlier incarnations do not count.
             true => Some(now),
             false => old_at,
         };
@@ -104,14 +108,14 @@ impl<H, R: Reason> Machine<H, R> {
         self.renewals.watched.insert(key, watched);
     }
 
-    /// The child is not watched any more.
+    /// Cancels the renewal checks of a child.
     pub(super) fn forget_renewal(&mut self, key: ChildKey) {
         if let Some(Watched { timer, .. }) = self.renewals.watched.remove(&key) {
             self.command(Command::CancelTimer { timer });
         }
     }
 
-    /// It is time to look at a child.
+    /// Handles the timer for a child's renewal check.
     pub(super) fn look_at_age(&mut self, key: ChildKey, timer: Timer, now: Duration) {
         let Some(watched) = self.renewals.watched.get_mut(&key) else {
             return;
@@ -125,7 +129,7 @@ impl<H, R: Reason> Machine<H, R> {
         let (generation, is_due) = (watched.generation, watched.is_due);
         let is_meant = |child: &super::Child<H, R>| {
             let is_current = child.generation == generation && child.status() == Status::Running;
-            // The setting may have been taken back.
+            // A change of specification may have removed the setting.
             is_current && child.spec.recycle().is_some()
         };
         if !self.children.get(key).is_some_and(is_meant) {
@@ -162,7 +166,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The answer to [`Command::Measure`].
+    /// Handles the response to [`Command::Measure`].
     pub(super) fn handle_measured(
         &mut self,
         key: ChildKey,
@@ -192,7 +196,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Whether the one that was told to end last runs again, or never will.
+    /// Returns whether the last renewed child is running again, or never will be.
     fn is_turn_free(&self) -> bool {
         let Some((key, generation)) = self.renewals.latest else {
             return true;
@@ -225,13 +229,13 @@ impl<H, R: Reason> Machine<H, R> {
         self.command(Command::Renew { child, generation });
     }
 
-    /// Whether this incarnation has ended because it was to be renewed.
+    /// Returns whether this incarnation exited because of a renewal.
     pub(super) fn is_renewed(&self, key: ChildKey, generation: u64, class: ExitClass) -> bool {
-        // With another reason it has failed, or was done just then.
+        // Any other class means that the child failed, or happened to finish at the same time.
         class == ExitClass::Shutdown && self.renewals.latest == Some((key, generation))
     }
 
-    /// Starts the next incarnation of a child that has ended for that.
+    /// Starts the next incarnation of a child that exited for renewal.
     pub(super) fn start_renewed(&mut self, key: ChildKey, now: Duration) {
         self.forget_failures_if_healthy(key, now);
         self.children.set_status(key, Status::Restarting);

@@ -1,11 +1,11 @@
-//! When a child that ended comes back: OTP's restart types.
+//! OTP's restart types, which determine whether a child is restarted after it exits.
 //!
-//! The whole policy is [`Restart::decide`], clause for clause `do_restart/3` of OTP's `supervisor`. How a restart is
-//! carried out (which siblings, after what delay) is not decided here.
+//! The whole policy is [`Restart::decide`], which matches `do_restart/3` of OTP's `supervisor`
+//! clause by clause. Other modules decide which siblings restart, and after what delay.
 
 use super::ExitClass;
 
-/// Whether a child is restarted after it ended by itself.
+/// Whether a child is restarted after it exits without being asked to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Restart {
     /// Always, even after a normal end. The default, as in OTP.
@@ -13,24 +13,25 @@ pub enum Restart {
     Permanent,
     /// Only after a failure, not after a normal end or an orderly shutdown.
     Transient,
-    /// Never. Its specification is removed with it, so the id can be used again.
+    /// Never. Its specification is removed when it exits, so the ID can be reused.
     Temporary,
 }
 
-/// What becomes of a child that ended by itself.
+/// The decision about a child that exited without being asked to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum RestartDecision {
-    /// It is started again, with the siblings that the strategy names, unless the intensity forbids it.
+    /// Restart the child and the siblings that the strategy selects, if the intensity allows it.
     Restart,
-    /// It stays without an instance; its spec is kept, and `restart_child` brings it back.
+    /// Leave the child stopped but keep its specification, so that `restart_child` can start it.
     Keep,
-    /// Its spec goes with it.
+    /// Remove the child and its specification.
     Remove,
 }
 
 impl Restart {
-    /// What holds while the whole program ends: a permanent child that ends in order has no reason to come back. One that fails has, because
-    /// what still drains may need it.
+    /// Returns the effective restart type. While the whole program shuts down, a permanent child is
+    /// not restarted after an orderly exit. It is still restarted after a failure, because draining
+    /// children may need it.
     pub(super) fn in_force(self, winds_down: bool) -> Restart {
         match self {
             Restart::Permanent if winds_down => Restart::Transient,
@@ -38,7 +39,7 @@ impl Restart {
         }
     }
 
-    /// The policy.
+    /// Decides what happens to a child that exited with this class of reason.
     #[must_use]
     pub fn decide(self, exit: ExitClass) -> RestartDecision {
         use ExitClass::{Failure, Killed, Normal, Shutdown};
@@ -56,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn while_the_program_ends_only_a_failure_brings_a_permanent_child_back() {
+    fn wind_down_restarts_a_permanent_child_only_after_failure() {
         let decision = |exit| Restart::Permanent.in_force(true).decide(exit);
         assert_eq!(decision(ExitClass::Normal), RestartDecision::Keep);
         assert_eq!(decision(ExitClass::Shutdown), RestartDecision::Keep);

@@ -1,4 +1,4 @@
-//! What follows when a child ended by itself: OTP's `do_restart/3` and `restart/2`.
+//! Handles a child that exited without being asked to (OTP: `do_restart/3` and `restart/2`).
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::{
 };
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Applies the policy to a child that ended by itself.
+    /// Applies the restart policy to a child that exited without being asked to.
     pub(super) fn decide_about_exit(&mut self, key: ChildKey, now: Duration) {
         let winds_down = self.winds_down;
         let Some(child) = self.visit(key) else { return };
@@ -76,7 +76,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Counts one more restart; then restarts at once, after the backoff, or never again.
+    /// Counts a restart, and then restarts the child immediately or after its backoff, or gives up.
     pub(super) fn restart_or_give_up(&mut self, key: ChildKey, now: Duration) {
         let within_intensity = self.stands_alone(key) || self.restart_log.admits(now);
         let random = self.random.next_u64();
@@ -114,12 +114,12 @@ impl<H, R: Reason> Machine<H, R> {
         }
         self.pause(key, now.saturating_add(delay), None, Until::Start);
         if self.takes_siblings(key) {
-            // The group is down as a whole while the delay runs: nobody works with half of it.
+            // Stop the whole group during the delay, so that it never runs partially.
             self.stop_group(key, AfterGroupStop::Wait, now);
         }
     }
 
-    /// One attempt to start the child again, with the siblings that the strategy names.
+    /// Makes one attempt to restart the child and the siblings that the strategy selects.
     pub(super) fn attempt_restart(&mut self, key: ChildKey, now: Duration) {
         self.cancel_backoff(key);
         if self.takes_siblings(key) {
@@ -165,7 +165,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// For a child whose run ends now, whoever ended it: after a healthy one, the next failure is the first in a row.
+    /// Resets the consecutive failures if the run that ends now, for any reason, lasted long enough
+    /// to count as healthy.
     pub(super) fn forget_failures_if_healthy(&mut self, key: ChildKey, now: Duration) {
         let intensity_period = self.flags.intensity.period;
         let Some(child) = self.visit(key) else { return };

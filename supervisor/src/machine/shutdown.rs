@@ -1,4 +1,4 @@
-//! How long a child may take to end when it is told to, and which of its exit reasons are then no surprise.
+//! How long a child may take to stop, and which exit reasons are expected when it does.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ pub enum Shutdown {
     BrutalKill,
     /// Ask it to stop, and kill it if it has not ended after this time.
     Timeout(Duration),
-    /// Ask it to stop, and wait as long as it takes. Right for supervisors: their own children have deadlines.
+    /// Ask it to stop, and wait without a limit. This suits supervisors, because their own children
+    /// have deadlines.
     Infinity,
 }
 
@@ -21,14 +22,15 @@ impl Shutdown {
     /// OTP's default for a supervisor: as long as it takes.
     pub const SUPERVISOR: Shutdown = Shutdown::Infinity;
 
-    /// Whether an ordered stop that ended with this class went as ordered; otherwise it is reported as
-    /// [`StoppedBadly`](super::Report::StoppedBadly) (OTP: `shutdown_error`). As `shutdown/1` of OTP's `supervisor`.
+    /// Returns whether this class of exit is expected after a stop command, as in `shutdown/1` of
+    /// OTP's `supervisor`. Other exits are reported as
+    /// [`StoppedBadly`](super::Report::StoppedBadly) (OTP: `shutdown_error`).
     #[must_use]
     pub fn is_expected(self, exit: ExitClass, restart: Restart) -> bool {
         match (self, exit) {
             (Shutdown::BrutalKill, ExitClass::Killed) => true,
             (Shutdown::Timeout(_) | Shutdown::Infinity, ExitClass::Shutdown) => true,
-            // A permanent child is not supposed to end on its own account just then.
+            // A permanent child is not expected to exit on its own, even during a stop.
             (_, ExitClass::Shutdown | ExitClass::Normal) => restart != Restart::Permanent,
             (_, ExitClass::Killed | ExitClass::Failure) => false,
         }

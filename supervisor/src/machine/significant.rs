@@ -1,23 +1,25 @@
-//! Supervisors that end with their significant children (OTP 24 and later: `auto_shutdown`).
+//! Automatic shutdown of a supervisor when its significant children exit (OTP 24 and later:
+//! `auto_shutdown`).
 //!
-//! Only a child that ends *by itself* and stays ended counts: not one that is stopped by `terminate_child` or as a
-//! victim of a group restart, and not one that is restarted.
+//! Only a child that exits *on its own* and is not restarted counts. A child that is stopped by
+//! `terminate_child` or by a group restart does not.
 
-/// When a supervisor ends because significant children did.
+/// When a supervisor shuts down because its significant children have exited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AutoShutdown {
     /// Never. The default.
     #[default]
     Never,
-    /// As soon as one significant child has ended by itself.
+    /// As soon as one significant child exits on its own.
     AnySignificant,
-    /// As soon as no significant child is left, when the last one ended by itself.
+    /// As soon as the last significant child exits on its own.
     AllSignificant,
 }
 
 impl AutoShutdown {
-    /// Whether the supervisor ends now that a child has ended by itself for good; `significant_left` counts the
-    /// significant children that run or are about to run again.
+    /// Returns whether the supervisor shuts down after a child has exited on its own and will not
+    /// be restarted. `significant_left` counts the significant children that are running or about
+    /// to restart.
     #[must_use]
     pub fn ends_with(self, child_is_significant: bool, significant_left: usize) -> bool {
         match self {

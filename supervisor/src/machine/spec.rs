@@ -1,4 +1,4 @@
-//! What a supervisor knows of a child before it has started it, and which combinations are refused.
+//! Child specifications and their validation.
 
 use std::error::Error;
 use std::fmt;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::{AutoShutdown, Backoff, Extras, Restart, Shutdown};
 
-/// Whether a child does work or supervises; it only matters for counts.
+/// Whether a child is a worker or a supervisor. It matters only for counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ChildRole {
     /// Does the work.
@@ -33,7 +33,8 @@ pub enum QueueFate {
     reason = "public under `unstable-machines` alone"
 )]
 pub struct ChildSpec {
-    /// Unique among the children of a supervisor, except under [`Strategy::Dynamic`](super::Strategy::Dynamic).
+    /// Unique among the children of a supervisor, except under
+    /// [`Strategy::Dynamic`](super::Strategy::Dynamic).
     pub id: Arc<str>,
     /// When it is restarted.
     pub restart: Restart,
@@ -43,15 +44,16 @@ pub struct ChildSpec {
     pub role: ChildRole,
     /// Whether the end of this child can end the supervisor; see [`AutoShutdown`].
     pub significant: bool,
-    /// How long a start may take before the child is killed and the start counts as failed; `None`: for ever, as OTP.
+    /// How long a start may take before the child is killed and the start fails. `None` means no
+    /// limit, as in OTP.
     pub start_timeout: Option<Duration>,
-    /// The delays between restarts; `None`: at once, as OTP.
+    /// The delays between restarts. `None` means an immediate restart, as in OTP.
     pub backoff: Option<Arc<Backoff>>,
-    /// The messages that wait when the child itself failed.
+    /// What happens to queued messages when the child itself fails.
     pub queue_on_own_restart: QueueFate,
-    /// The messages that wait when it is restarted because a sibling failed.
+    /// What happens to queued messages when the child is restarted because a sibling failed.
     pub queue_on_group_restart: QueueFate,
-    /// What few children have.
+    /// Rarely used settings.
     pub extras: Option<Arc<Extras>>,
 }
 
@@ -83,7 +85,7 @@ impl ChildSpec {
         }
     }
 
-    /// Refuses what OTP refuses.
+    /// Rejects the combinations of settings that OTP rejects.
     pub(crate) fn check(&self, auto_shutdown: AutoShutdown) -> Result<(), SpecError> {
         if self.significant && auto_shutdown == AutoShutdown::Never {
             return Err(SpecError::SignificantWithoutAutoShutdown {
@@ -99,7 +101,7 @@ impl ChildSpec {
     }
 }
 
-/// Why a child specification is refused. The supervisor is as it was before.
+/// The error for an invalid child specification. The supervisor is unchanged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SpecError {
@@ -108,18 +110,18 @@ pub enum SpecError {
         /// The id that both have.
         id: Arc<str>,
     },
-    /// A significant child under a supervisor that never shuts down by itself.
+    /// A child is significant, but its supervisor has no automatic shutdown.
     SignificantWithoutAutoShutdown {
         /// The id of the child.
         id: Arc<str>,
     },
-    /// A supervisor of dynamic children cannot become one of named children, nor the other way round.
+    /// A supervisor cannot be changed to or from the dynamic strategy.
     DynamicForEver,
     /// A child waits for a sibling that does not start before it.
     UnknownNeed {
         /// The id of the child.
         id: Arc<str>,
-        /// What it waits for.
+        /// The ID of the sibling.
         need: Arc<str>,
     },
     /// A permanent child is always restarted, so it never exits permanently and cannot be

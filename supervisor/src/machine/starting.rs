@@ -1,4 +1,4 @@
-//! How children start: one after the other, each only when the one before has started or declined.
+//! Starts children sequentially, each after the previous one has started or declined.
 
 use std::time::Duration;
 
@@ -61,7 +61,8 @@ impl<H, R: Reason> Machine<H, R> {
 
     pub(super) fn handle_started(&mut self, key: ChildKey, generation: u64, now: Duration) {
         let Some(child) = self.visit(key) else { return };
-        // A child that was told to end while it started may still say that it has started. Its exit follows.
+        // A child that was stopped while starting may still report that it started. Its exit
+        // follows.
         if child.generation != generation
             || child.status() != Status::Starting
             || child.is_start_overdue
@@ -88,7 +89,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The child declined. Its spec is kept, unless it could never be started again anyway.
+    /// Handles a child that declined to start. Its specification is kept, unless it could never be
+    /// started again.
     pub(super) fn handle_ignored(&mut self, key: ChildKey, generation: u64, now: Duration) {
         let Some(child) = self
             .visit(key)
@@ -98,7 +100,7 @@ impl<H, R: Reason> Machine<H, R> {
         };
         match child.status() {
             Status::Starting => {}
-            // It was told to stop while it started; then this is how it ended.
+            // The child was asked to stop while starting, so this event is its exit.
             Status::Stopping => return self.handle_stopped_without_reason(key, now),
             _ => return,
         }
@@ -143,7 +145,7 @@ impl<H, R: Reason> Machine<H, R> {
             },
         );
         match self.activity {
-            // There is no retry at this level: those already started are stopped again.
+            // This supervisor does not retry. It stops the children that have already started.
             Activity::StartAll { .. } => {
                 self.begin_shutdown(ExitCause::StartFailed { id, reason }, now)
             }
@@ -159,7 +161,8 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 self.reply(call, Err(AdminError::StartFailed(reason)));
             }
-            // Nobody else depends on it, and its restarts would only use up the intensity of the others.
+            // No sibling restarts with it, and retrying a permanent failure would only use up the
+            // shared intensity.
             Activity::RestartOne { .. } if reason.is_permanent() => {
                 self.activity = Activity::Idle;
                 match self.forgets(key) {
@@ -170,7 +173,7 @@ impl<H, R: Reason> Machine<H, R> {
                     }),
                 }
             }
-            // Siblings of the group that have been started again keep running until the next attempt.
+            // Siblings that were already restarted keep running until the next attempt.
             Activity::RestartOne { .. } | Activity::StartGroup { .. } => {
                 self.activity = Activity::Idle;
                 self.children.set_status(key, Status::Restarting);

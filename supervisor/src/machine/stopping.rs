@@ -1,4 +1,4 @@
-//! How one child ends on the supervisor's orders, and what goes on when it has.
+//! Stops one child, and resumes the supervisor's activity after the child exits.
 
 use std::time::Duration;
 
@@ -8,17 +8,18 @@ use super::{
     Restart, Shutdown, Status,
 };
 
-/// Whether a child that is to be stopped has to be waited for.
+/// Whether the supervisor must wait for a child that it stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stopping {
-    /// Its exit will be an event.
+    /// An event will report the child's exit.
     Waits,
-    /// It has no incarnation (any more).
+    /// The child has no live incarnation.
     Done,
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Asks a child to stop or kills it, as its spec says, and sets the deadline. `restart`: what follows its end.
+    /// Stops or kills a child according to its specification, and sets the deadline.
+    /// `restart_after` is the restart type that applies to this exit.
     pub(super) fn stop(
         &mut self,
         key: ChildKey,
@@ -50,7 +51,8 @@ impl<H, R: Reason> Machine<H, R> {
                 Stopping::Waits
             }
             Status::Ended => {
-                // It died before it was its turn: that death is this stop, and is not handled again.
+                // The child exited before its turn. That exit counts as this stop, and is not
+                // handled again.
                 if let Some(reason) = self.visit(key).and_then(|child| child.ended_with.take()) {
                     self.report_stop(key, reason);
                 }

@@ -10,8 +10,8 @@ pub enum Strategy {
     OneForAll,
     /// The child that failed and those started after it.
     RestForOne,
-    /// Any number of children without ids or order, each restarted alone, and stopped together under one deadline. OTP's
-    /// `simple_one_for_one`.
+    /// Any number of children without IDs or an order (OTP: `simple_one_for_one`). Each is
+    /// restarted alone, and they are stopped concurrently under one deadline.
     Dynamic,
 }
 

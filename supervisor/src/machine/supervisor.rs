@@ -1,4 +1,4 @@
-//! The machine itself: what it is doing, what waits for it, and how events reach the one or the other.
+//! The `Machine` type: its current activity, its inbox, and the dispatch of events.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -16,23 +16,25 @@ use super::{
     Flags, Reason, Report, Request, Restart, SpecError, Status, Strategy, Timer,
 };
 
-/// A supervisor that decides and does not act; see the [module](super) for the order of calls. `H` is what the shell
-/// keeps with each child, `R` its exit reason.
+/// The sans-I/O state machine of a supervisor. See the [module](super) for the order of calls.
+///
+/// `H` is the driver's handle for each child, and `R` is its type of exit reason.
 #[derive(Debug)]
 pub struct Machine<H, R> {
     pub(super) flags: Flags,
     pub(super) children: Children<H, R>,
     pub(super) activity: Activity<R>,
     pub(super) restart_log: RestartLog,
-    /// What follows the end of this supervisor; see [`set_own_restart`](Self::set_own_restart).
+    /// The restart type of this supervisor. See [`set_own_restart`](Self::set_own_restart).
     pub(super) own_restart: Restart,
-    /// Whether it has not ended before.
+    /// Whether this is the supervisor's first incarnation.
     pub(super) is_first_run: bool,
     pub(super) random: Random,
     /// The deadline of the activity, if it has one.
     pub(super) deadline: Option<Deadline>,
-    /// Children that were removed by commands that have not been polled: until then they can be looked at.
-    /// They are polled in the order in which they were removed, so whoever is looked for is in front.
+    /// Removed children whose `Remove` command has not been polled yet. They remain accessible
+    /// until then. Commands are polled in order of removal, so a lookup finds its child at the
+    /// front.
     removed: VecDeque<(ChildKey, Child<H, R>)>,
     pub(super) renewals: Renewals,
     inbox: VecDeque<Message<H>>,
@@ -40,20 +42,22 @@ pub struct Machine<H, R> {
     timers_set: u64,
     #[cfg(feature = "unstable-machines")]
     children_visited: u64,
-    /// Whether the whole program ends, and not only this supervisor.
+    /// Whether the whole program is shutting down, and not only this supervisor.
     pub(super) winds_down: bool,
 }
 
-/// What the supervisor does just now. Each variant that names a child waits for an event of that child.
+/// The supervisor's current activity. A variant that names a child waits for an event of that
+/// child.
 #[derive(Clone, Debug)]
 pub(super) enum Activity<R> {
     /// `Begin` has not arrived.
     NotBegun,
-    /// Nothing: the next message of the inbox is handled.
+    /// The supervisor is ready to handle the next inbox message.
     Idle,
-    /// The first start of all children; this one is starting.
+    /// The initial start of all children.
     StartAll { starting: ChildKey },
-    /// A child starts because of a call; `added` when its spec came with the call.
+    /// A child is starting because of a call. `added` is set if the call supplied its
+    /// specification.
     StartForCall {
         call: CallId,
         child: ChildKey,
@@ -61,34 +65,34 @@ pub(super) enum Activity<R> {
     },
     /// A child is restarted alone.
     RestartOne { child: ChildKey },
-    /// A group is stopped because `origin` failed; this one is stopping.
+    /// A group is being stopped because `origin` failed.
     StopGroup {
         origin: ChildKey,
         then: AfterGroupStop,
         stopping: ChildKey,
     },
-    /// A group is started again because `origin` failed; this one is starting.
+    /// A group is being restarted after a failure.
     StartGroup { starting: ChildKey },
     /// A child is stopped because of a call.
     TerminateForCall { call: CallId, child: ChildKey },
-    /// All children are stopped one after the other; this one is stopping.
+    /// All children are being stopped sequentially.
     StopAll {
         cause: ExitCause<R>,
         stopping: ChildKey,
         next: Option<ChildKey>,
     },
-    /// All children are stopped together; so many have not ended.
+    /// All children are being stopped concurrently. `left` of them have not exited yet.
     StopTogether { cause: ExitCause<R>, left: usize },
     /// The supervisor has ended.
     Ended,
 }
 
-/// What follows when the group of a failed child has been stopped.
+/// The next step after the group of a failed child has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AfterGroupStop {
-    /// It is started again at once.
+    /// Restart the group immediately.
     Start,
-    /// The backoff of the child that failed is waited for.
+    /// Wait for the backoff of the failed child.
     Wait,
 }
 
@@ -110,18 +114,18 @@ pub(super) enum DeadlinePurpose {
     Hung,
 }
 
-/// Stands for the handle of a removed child until its command is polled.
+/// A placeholder for the handle of a removed child, until its command is polled.
 #[derive(Debug)]
 pub(super) struct Removed;
 
-/// What waits while the supervisor is busy, in order of arrival.
+/// An event that is queued in arrival order while the supervisor is busy.
 #[derive(Debug)]
 enum Message<H> {
     Exit {
         child: ChildKey,
         generation: u64,
     },
-    /// OTP's `try_again_restart`: a restart failed, and what had arrived before it is handled first.
+    /// Retries a failed restart after the messages that arrived earlier (OTP: `try_again_restart`).
     TryAgain {
         child: ChildKey,
         generation: u64,
@@ -146,7 +150,7 @@ enum Message<H> {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// A supervisor without children; `seed` decides about jitter alone.
+    /// Creates a supervisor without children. `seed` affects only jitter.
     #[must_use]
     pub fn new(flags: Flags, seed: u64) -> Self {
         Machine {
@@ -173,7 +177,7 @@ impl<H, R: Reason> Machine<H, R> {
     ///
     /// # Errors
     ///
-    /// If the id is taken or the combination of settings makes no sense; nothing was added.
+    /// Fails if the ID is taken or the combination of settings is invalid. Nothing is added.
     pub fn add(&mut self, spec: ChildSpec, handle: H) -> Result<ChildKey, SpecError> {
         spec.check(self.flags.auto_shutdown)?;
         spec.check_needs(|id| self.child_by_id(id).is_some())?;
@@ -186,11 +190,12 @@ impl<H, R: Reason> Machine<H, R> {
         Ok(key)
     }
 
-    /// Whether [`add`](Self::add) would take this specification, for those who have to make the handle first.
+    /// Checks whether [`add`](Self::add) would accept this specification, before the caller builds
+    /// the handle.
     ///
     /// # Errors
     ///
-    /// As those of `add`.
+    /// Returns the same errors as `add`.
     pub fn check(&self, spec: &ChildSpec) -> Result<(), SpecError> {
         spec.check(self.flags.auto_shutdown)?;
         spec.check_needs(|id| self.child_by_id(id).is_some())?;
@@ -202,7 +207,8 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// The whole program is ending: from now on a child that ends in order by itself is not restarted, even if it is permanent.
+    /// Records that the whole program is shutting down. From now on, a child is not restarted after
+    /// an orderly exit, even if it is permanent.
     pub fn wind_down(&mut self) {
         self.winds_down = true;
     }
@@ -213,7 +219,7 @@ impl<H, R: Reason> Machine<H, R> {
         &self.flags
     }
 
-    /// A child; `None` when it is gone, that is, when [`Command::Remove`] has been polled.
+    /// Returns a child, or `None` once its [`Command::Remove`] has been polled.
     #[must_use]
     pub fn child(&self, key: ChildKey) -> Option<&Child<H, R>> {
         self.children.get(key).or_else(|| {
@@ -222,7 +228,7 @@ impl<H, R: Reason> Machine<H, R> {
         })
     }
 
-    /// What the shell gave with a child.
+    /// Returns the handle that the driver supplied with a child.
     #[must_use]
     pub fn handle_mut(&mut self, key: ChildKey) -> Option<&mut H> {
         let child = match self.children.get_mut(key) {
@@ -235,7 +241,7 @@ impl<H, R: Reason> Machine<H, R> {
         child.map(|child| &mut child.handle)
     }
 
-    /// The child with this id; never one of a dynamic supervisor.
+    /// Returns the child with this ID. A dynamic supervisor always returns `None`.
     #[must_use]
     pub fn child_by_id(&self, id: &str) -> Option<ChildKey> {
         self.children.by_id(id)
@@ -246,9 +252,9 @@ impl<H, R: Reason> Machine<H, R> {
         self.children.iter_in_start_order()
     }
 
-    /// The children in some slots of the table, whatever their order, each with a rank that rises
-    /// in start order. A child never changes its slot ([`ChildKey::index`]), so a reader that
-    /// iterates over [all of them](Self::slot_count) in slices sees it once.
+    /// Returns the children in a range of slots, in slot order, each with a rank that increases in
+    /// start order. A child never changes its slot ([`ChildKey::index`]), so a reader that iterates
+    /// over [all slots](Self::slot_count) in slices sees each child once.
     pub fn children_in_slots(
         &self,
         slots: std::ops::Range<usize>,
@@ -262,7 +268,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.children.slot_count()
     }
 
-    /// How many children of which sort there are.
+    /// Returns the numbers of children by category.
     #[must_use]
     pub fn counts(&self) -> ChildCounts {
         self.children.counts()
@@ -280,16 +286,16 @@ impl<H, R: Reason> Machine<H, R> {
         matches!(self.activity, Activity::Ended)
     }
 
-    /// How many children have been looked at so far: the cost of all decisions.
+    /// Returns the number of child accesses so far, as a measure of the machine's cost.
     #[cfg(feature = "unstable-machines")]
     #[must_use]
     pub fn children_visited(&self) -> u64 {
         self.children_visited
     }
 
-    /// Prepares a supervisor that has ended for its next start, as a new one with the children of `keep`, in that
-    /// order, and no others. Keys, generations and histories go on, so that nothing of the past is taken for news.
-    /// Changes nothing before [`Command::Exit`].
+    /// Resets an exited supervisor for its next start, with only the children in `keep`, in that
+    /// order. Keys, generations and histories are kept, so that stale events are not mistaken for
+    /// new ones. It has no effect before [`Command::Exit`].
     pub fn renew(&mut self, keep: &[ChildKey]) {
         if !self.has_ended() {
             return;
@@ -314,7 +320,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.is_first_run = false;
     }
 
-    /// Takes note of what happened at `now`. Then poll the commands.
+    /// Handles an event that occurred at `now`. Poll the commands afterwards.
     pub fn handle(&mut self, event: Event<H, R>, now: Duration) {
         match event {
             Event::Begin => {
@@ -374,7 +380,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.check_invariants();
     }
 
-    /// The next thing to do; `None` when all has been said until the next event.
+    /// Returns the next command, or `None` if there are no more until the next event.
     #[inline(always)]
     pub fn poll_command(&mut self) -> Option<Command<H, R>> {
         let command = self.commands.pop_front()?;
@@ -431,7 +437,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// A child ended, whether it was starting, running or stopping.
+    /// Handles the exit of a child that was starting, running or stopping.
     fn handle_ended(&mut self, key: ChildKey, generation: u64, reason: R, now: Duration) {
         let Some(child) = self
             .visit(key)
@@ -453,7 +459,7 @@ impl<H, R: Reason> Machine<H, R> {
                 });
             }
             Status::Stopping => self.handle_stopped(key, reason, now),
-            // The death of an incarnation is handled once.
+            // The exit of an incarnation is handled only once.
             Status::Stopped | Status::AwaitingGroup | Status::Ended | Status::Restarting => {}
         }
     }
@@ -463,7 +469,8 @@ impl<H, R: Reason> Machine<H, R> {
             .push_back(Message::TryAgain { child, generation });
     }
 
-    /// Empties the inbox when the supervisor is about to end: calls are answered, the rest has become void.
+    /// Empties the inbox before the supervisor exits. Calls get an error, and other messages are
+    /// dropped.
     pub(super) fn refuse_waiting_calls(&mut self) {
         for message in std::mem::take(&mut self.inbox) {
             if let Message::Call { call, .. } = message {
@@ -472,7 +479,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// A child that is to be looked at; counted.
+    /// Returns a child, and counts the access.
     pub(super) fn visit(&mut self, key: ChildKey) -> Option<&mut Child<H, R>> {
         #[cfg(feature = "unstable-machines")]
         {

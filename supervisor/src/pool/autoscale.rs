@@ -1,7 +1,8 @@
-//! How many workers a pool should have: a pure machine. Loads and `now` in, a number out.
+//! A sans-I/O state machine that computes the size of a pool from its load and the current time.
 //!
-//! The law is that of the Kubernetes horizontal autoscaler: as many workers as bring the load of each to the target, with a tolerance, growth that at
-//! most doubles, and a shrink only to what was enough all through a cool-down.
+//! The algorithm is that of the Kubernetes horizontal autoscaler. It chooses the number of workers
+//! that brings the load per worker to the target, within a tolerance. One step at most doubles the
+//! pool. The pool shrinks only to a size that was sufficient throughout the cooldown.
 
 use std::cmp::Ordering;
 use std::collections::VecDeque;
@@ -9,14 +10,14 @@ use std::time::Duration;
 
 /// The autoscaling policy of a pool. See [`Workers::scale_by_load`](super::Workers::scale_by_load).
 ///
-/// The load of a pool is the pending work of its workers: asks through its router that are not
-/// answered, or messages queued, whichever is more, of all workers together.
+/// The load of a pool is the pending work of all its workers. A worker's pending work is the
+/// greater of its unanswered asks through the router and its queued messages.
 ///
 /// ```
 /// use std::time::Duration;
 /// use treewarden_supervisor::Autoscale;
 ///
-/// // From 2 to 16 workers, so many that each has four requests at a time.
+/// // From 2 to 16 workers, aiming for four pending requests per worker.
 /// let autoscale = Autoscale::between(2, 16).target(4.0).cool_down(Duration::from_secs(120));
 /// # let _ = autoscale;
 /// ```
@@ -31,7 +32,7 @@ pub struct Autoscale {
     cool_down: Duration,
 }
 
-/// So far from the target, nothing is changed: a tenth, as in Kubernetes.
+/// The relative deviation from the target that causes no resize: 10%, as in Kubernetes.
 const TOLERANCE: f64 = 0.1;
 
 impl Autoscale {
@@ -51,9 +52,9 @@ impl Autoscale {
         }
     }
 
-    /// How many requests each worker should have, on average. Less than one keeps workers in reserve.
+    /// Sets the target average number of requests per worker. A value below 1 keeps spare workers.
     pub fn target(mut self, per_worker: f64) -> Self {
-        // Nought would want all the workers there can be for any load, and less makes no sense.
+        // Zero would request the maximum size for any load, and a negative target is meaningless.
         self.target = per_worker.max(0.001);
         self
     }
@@ -77,7 +78,7 @@ impl Autoscale {
         self
     }
 
-    /// How many workers this load wants.
+    /// Returns the desired number of workers for this load.
     fn wanted(&self, workers: usize, outstanding: usize) -> usize {
         let outstanding = outstanding as f64;
         let ratio = outstanding / (workers as f64 * self.target);
@@ -89,12 +90,13 @@ impl Autoscale {
     }
 }
 
-/// Follows the load of one pool.
+/// The autoscaling state of one pool.
 #[derive(Debug)]
 pub(super) struct Scaler {
     law: Autoscale,
     changed_at: Duration,
-    /// What was wanted during the cool-down: only what is more than everything after it, the oldest first.
+    /// The desired sizes during the cooldown, oldest first. For a sliding maximum, only entries
+    /// that exceed all later ones are kept.
     wanted: VecDeque<(Duration, usize)>,
 }
 
@@ -107,7 +109,8 @@ impl Scaler {
         }
     }
 
-    /// How many workers there should be, if that is another number than there are. It is taken to be carried out.
+    /// Returns the new number of workers, or `None` for no change. It assumes that the caller
+    /// applies the change.
     pub(super) fn decide(
         &mut self,
         now: Duration,
@@ -130,7 +133,7 @@ impl Scaler {
         decision
     }
 
-    /// The most that was wanted during the cool-down, now included.
+    /// Records the desired size, and returns the maximum over the cooldown, including this one.
     fn remember(&mut self, now: Duration, wanted: usize) -> usize {
         while self.wanted.back().is_some_and(|(_, less)| *less <= wanted) {
             self.wanted.pop_back();
@@ -159,7 +162,7 @@ mod tests {
             .cool_down(seconds(60))
     }
 
-    /// Feeds loads, one a second, and carries the decisions out; how many workers there are after each.
+    /// Feeds one load per second and applies each decision. Returns the pool size after each load.
     fn run(law: Autoscale, mut workers: usize, loads: &[usize]) -> Vec<usize> {
         let mut scaler = Scaler::new(law, Duration::ZERO);
         let mut sizes = Vec::new();
@@ -174,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn so_many_workers_are_wanted_that_each_has_the_target() {
+    fn desired_size_brings_each_worker_to_the_target() {
         let cases = [
             // workers, outstanding, wanted
             (4, 8, 4),
@@ -183,11 +186,11 @@ mod tests {
             (4, 3, 2),
             (4, 0, 2),
             (4, 1000, 10),
-            // Within a tenth of the target nothing is wanted.
+            // A load within 10% of the target causes no change.
             (10, 19, 10),
             (10, 18, 10),
             (10, 17, 9),
-            // Whatever the load, the bounds hold.
+            // The bounds apply at any load.
             (1, 2, 2),
             (20, 40, 10),
         ];
@@ -198,14 +201,14 @@ mod tests {
     }
 
     #[test]
-    fn it_at_most_doubles_and_rests_before_it_grows_again() {
+    fn pool_at_most_doubles_and_pauses_between_steps() {
         let sizes = run(law(), 2, &[1000; 10]);
         assert_eq!(sizes, [2, 2, 2, 4, 4, 4, 8, 8, 8, 10]);
     }
 
     #[test]
-    fn it_shrinks_only_to_what_was_enough_all_through_the_cool_down() {
-        // Little to do, but for one second in the middle.
+    fn pool_shrinks_to_the_peak_demand_of_the_cooldown() {
+        // The pool is idle, except for one second.
         let mut loads = vec![0; 200];
         loads[50] = 12;
         let sizes = run(law(), 10, &loads);
@@ -217,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_load_that_swings_within_the_cool_down_keeps_its_workers() {
+    fn oscillating_load_does_not_shrink_the_pool() {
         let loads: Vec<_> = (0..1000)
             .map(|second| if second % 40 < 2 { 16 } else { 1 })
             .collect();
@@ -226,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn it_remembers_no_more_than_it_needs() {
+    fn history_of_desired_sizes_is_bounded() {
         let mut scaler = Scaler::new(law(), Duration::ZERO);
         for second in 0..10_000 {
             scaler.decide(seconds(second), 10, (second % 20) as usize);

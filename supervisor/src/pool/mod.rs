@@ -1,14 +1,14 @@
-//! Pools: equal workers under one supervisor, and a router in front of them.
+//! Pools: identical workers under one supervisor, behind a router.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | [`Pool`], and [`Workers`] that run: growing, and draining before they shrink |
-//! | `autoscale` | [`Autoscale`]: how many there should be; pure |
-//! | `shown` | a pool among the figures and actions of its system |
+//! - `mod`: [`Pool`], and the running [`Workers`], which grow, and drain before they shrink.
+//! - `autoscale`: [`Autoscale`], which computes the desired size without I/O.
+//! - `shown`: registers a pool's metrics and actions with its system.
 //!
-//! A worker that leaves goes through four steps: out of the router; its asks are answered; it handles what is queued and ends; its specification is
-//! deleted. While it drains it is *transient*: its end in good order is final, and a crash is restarted, so that what is behind the message that
-//! crashed is handled as well. The supervisor is not kept busy meanwhile: other workers are restarted as ever.
+//! A worker is removed in four steps: it leaves the router, it answers its pending asks, it handles
+//! its queued messages and exits, and its specification is deleted. While it drains it is
+//! *transient*. An orderly exit is then final, but a crash is followed by a restart, so that the
+//! remaining messages are still handled. Draining does not block the supervisor, which restarts
+//! other workers as usual.
 
 mod autoscale;
 mod shown;
@@ -34,11 +34,11 @@ use crate::tree::Tree;
 
 pub use self::autoscale::Autoscale;
 
-/// How often a worker that leaves, and is being restarted, is looked at.
+/// The polling interval for a draining worker that is being restarted.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
-/// A number of equal workers under one supervisor, with a router in front. Each worker is a child with its number, from
-/// 0, as its id.
+/// Identical workers under one supervisor, behind a router. The ID of each worker is its number,
+/// counted from 0.
 ///
 /// ```
 /// use std::time::Duration;
@@ -76,7 +76,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// let image = router.ask(|reply| Msg::Thumbnail(vec![1, 2, 3], reply)).await?;
 /// assert_eq!(image, [1, 2, 3]);
 ///
-/// workers.resize(2).await?; // two handle what they have, and stop
+/// workers.resize(2).await?; // two workers drain and stop
 /// # assert_eq!(workers.count(), 2);
 /// # tree.shutdown().await;
 /// # Ok(())
@@ -91,11 +91,13 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// A pool of `workers` children, at least one. `make` builds each from its number; the id it sets is ignored.
-    /// Messages go to the least loaded worker, unless you set another [`routing`](Self::routing).
+    /// Creates a pool of `workers` children, at least one. `make` builds each child from its
+    /// number, and the ID that it sets is ignored. Messages go to the least loaded worker, unless
+    /// you set another [`routing`](Self::routing).
     ///
-    /// **All workers share one restart limit**, by default 1 in 5 s: the second crash within that time, of any worker,
-    /// ends them all. Set another [`intensity`](Supervisor::intensity) with [`with`](Self::with).
+    /// **All workers share one restart limit**, by default 1 in 5 s. A second crash of any worker
+    /// within that time stops them all. Set another [`intensity`](Supervisor::intensity) with
+    /// [`with`](Self::with).
     pub fn new(
         id: impl Into<Arc<str>>,
         workers: usize,
@@ -115,7 +117,7 @@ impl Pool {
         self
     }
 
-    /// How the next worker is chosen.
+    /// Sets how the next worker is chosen.
     pub fn routing(self, routing: Routing) -> Self {
         self.router(Router::builder(routing))
     }
@@ -126,24 +128,26 @@ impl Pool {
         self
     }
 
-    /// How long a worker that leaves may take to answer its asks, and then again to handle its queue, before it is
-    /// stopped as its specification says. Default: 30 s.
+    /// Sets how long a removed worker may take to answer its asks. It then has the same time again
+    /// to handle its queue, before it is stopped according to its specification. The default is 30
+    /// s.
     pub fn drain_for(mut self, time_max: Duration) -> Self {
         self.drain_max = time_max;
         self
     }
 
-    /// The supervisor of the pool. Add it to a tree.
+    /// Returns the supervisor of the pool, to be added to a tree.
     pub fn child(&self) -> Supervisor {
         self.plan.child()
     }
 
-    /// The running workers, with a new router. `parent` is the supervisor to which you added [`child`](Self::child). To
-    /// resize, use only clones of one handle: each handle knows only its own resizes.
+    /// Returns a handle to the running workers, with a new router. `parent` is the supervisor to
+    /// which you added [`child`](Self::child). To resize, use only clones of one handle, because a
+    /// handle does not see resizes made through another.
     ///
     /// # Errors
     ///
-    /// If they are not there, or take messages of another type.
+    /// Fails if the workers do not exist, or accept another message type.
     pub fn find<M: Send + 'static>(&self, parent: &Tree) -> Result<Workers<M>, LookupError> {
         self.workers_of(parent.supervisor(self.id())?)
     }
@@ -152,7 +156,7 @@ impl Pool {
         self.plan.id()
     }
 
-    /// All that there are: a resize may have changed their number.
+    /// Returns a handle to all current workers. A resize may have changed their number.
     pub(crate) fn workers_of<M: Send + 'static>(
         &self,
         tree: Tree,
@@ -173,7 +177,8 @@ impl Pool {
         })
     }
 
-    /// So many workers, and those behind them, up to `before`, as leaving.
+    /// Returns a specification with `after` regular workers, followed by the draining workers
+    /// `after..before`. Permanent ones among those become transient.
     fn leaving(&self, after: usize, before: usize) -> Supervisor {
         let leaving = (after..before).map(|number| {
             let mut child = self.plan.partition(number);
@@ -186,7 +191,7 @@ impl Pool {
     }
 }
 
-/// The workers of a pool that runs. Cheap to clone; clones are the same workers.
+/// A handle to the workers of a running pool. Clones are cheap, and refer to the same workers.
 pub struct Workers<M> {
     inner: Arc<Inner<M>>,
 }
@@ -195,14 +200,14 @@ struct Inner<M> {
     tree: Tree,
     pool: Pool,
     router: Router<M>,
-    /// By number.
+    /// Indexed by worker number.
     workers: Mutex<Vec<ActorRef<M>>>,
-    /// Resizes come one after the other.
+    /// Serializes resizes.
     resizing: tokio::sync::Mutex<()>,
 }
 
 impl<M: Send + 'static> Workers<M> {
-    /// The router in front of them. It stays the same through resizes and restarts.
+    /// Returns the pool's router. It stays the same across resizes and restarts.
     #[must_use]
     pub fn router(&self) -> &Router<M> {
         &self.inner.router
@@ -220,18 +225,19 @@ impl<M: Send + 'static> Workers<M> {
         self.inner.workers.locked().clone()
     }
 
-    /// Changes the number of workers; at least one stays.
+    /// Changes the number of workers, to at least one.
     ///
     /// - **Growing**: new workers are started, then added to the router.
-    /// - **Shrinking**: the last workers leave the router, answer their asks, handle their queues, and stop; see
-    ///   [`Pool::drain_for`].
+    /// - **Shrinking**: the last workers leave the router, answer their asks, handle their queues,
+    ///   and stop. See [`Pool::drain_for`].
     ///
-    /// A restart of the supervisor itself uses the new number. A resize waits for the previous one, and resolves when
-    /// workers that leave have ended. Dropping the future does not stop it.
+    /// A restart of the supervisor itself uses the new number. A resize waits for the previous one,
+    /// and resolves when the removed workers have exited. Dropping the future does not cancel it.
     ///
     /// # Errors
     ///
-    /// If a new worker cannot be started, or the tree ends. [`count`](Self::count) then returns the current number.
+    /// Fails if a new worker cannot be started, or if the tree exits. [`count`](Self::count) then
+    /// returns the current number.
     pub async fn resize(&self, workers: usize) -> Result<(), CallError> {
         let inner = self.inner.clone();
         let resizing = tokio::spawn(async move {
@@ -242,7 +248,7 @@ impl<M: Send + 'static> Workers<M> {
                 false => inner.grow(before, after).await,
             }
         });
-        // It does not panic, and is aborted only with its runtime.
+        // The task does not panic, and is aborted only when its runtime shuts down.
         resizing.await.unwrap_or(Err(AdminError::ShuttingDown))
     }
 
@@ -266,7 +272,8 @@ impl<M: Send + 'static> Workers<M> {
         self.register()
     }
 
-    /// Grows and shrinks by load until the tree ends. To be run as a task, or better as a child:
+    /// Resizes the pool according to its load until the tree exits. Run it as a task or,
+    /// preferably, as a child:
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -294,7 +301,8 @@ impl<M: Send + 'static> Workers<M> {
     /// # }
     /// ```
     ///
-    /// What [`Autoscale`] decides is written as a `tracing` event. While workers drain, nothing else is decided.
+    /// Each decision of [`Autoscale`] is logged as a `tracing` event. No decision is made while
+    /// workers drain.
     pub async fn scale_by_load(&self, autoscale: Autoscale) {
         let began = Instant::now();
         let mut scaler = Scaler::new(autoscale, Duration::ZERO);
@@ -330,18 +338,18 @@ impl<M: Send + 'static> Inner<M> {
         for number in (after..before).rev() {
             self.tree.remove_child(&number.to_string()).await?;
         }
-        // What a restart of the supervisor begins with.
+        // Update the specification that a restart of the supervisor uses.
         tree.change(pool.plan.of_size(after)).await.map(drop)
     }
 
     async fn grow(&self, before: usize, after: usize) -> Result<(), CallError> {
         let Inner { tree, pool, .. } = self;
-        // New ones have no instance yet.
+        // This adds the new workers without starting them.
         tree.change(pool.plan.of_size(after)).await?;
         for number in before..after {
             let started = tree.restart_child(&*number.to_string()).await;
             let worker = started.and_then(|child| {
-                // Just now it was there, and what kind of child it is does not change.
+                // This should succeed: the child existed a moment ago, and its kind is fixed.
                 child.actor().map_err(|_| AdminError::NotFound)
             });
             match worker {
@@ -351,7 +359,7 @@ impl<M: Send + 'static> Inner<M> {
                 }
                 Err(error) => {
                     for left_over in (number..after).rev() {
-                        // The error that matters is the first.
+                        // Ignore cleanup errors, and return the original one.
                         let _ = self.tree.remove_child(&left_over.to_string()).await;
                     }
                     let _ = tree.change(pool.plan.of_size(number)).await;
@@ -363,10 +371,10 @@ impl<M: Send + 'static> Inner<M> {
     }
 }
 
-/// Waits until a worker that is out of the router has nothing left, or for as long as it may take.
+/// Waits until a worker that has left the router has finished its work, or until the timeout.
 async fn drain<M: Send + 'static>(leaving: &Leaving<M>, time_max: Duration) {
     let worker = leaving.worker();
-    // An answer may come from elsewhere than its handler: it has to live on until then.
+    // A reply may be sent outside the handler, so the worker must keep running until then.
     let answered = timeout(time_max, leaving.answered()).await;
     let drained = timeout(time_max, handle_what_is_queued(worker)).await;
     if answered.is_err() || drained.is_err() {
@@ -374,7 +382,7 @@ async fn drain<M: Send + 'static>(leaving: &Leaving<M>, time_max: Duration) {
     }
 }
 
-/// Drains a worker, over crashes, until it has ended in good order.
+/// Drains a worker, across restarts, until it has stopped permanently.
 async fn handle_what_is_queued<M: Send + 'static>(worker: &ActorRef<M>) {
     let mut ends = worker.monitor();
     loop {

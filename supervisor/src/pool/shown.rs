@@ -1,4 +1,4 @@
-//! Pools among the figures and actions of their system.
+//! Registers a pool's metrics and its resize action with the system.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::{Inner, Workers};
 
-/// More than anybody wants, and few enough to start at once.
+/// The limit for the resize action: above any practical size, but small enough to start at once.
 const WORKERS_MAX: u64 = 10_000;
 
 pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {

@@ -1,4 +1,4 @@
-//! Why a child is not given what it names.
+//! The error for a dependency that cannot be resolved.
 
 use std::error::Error;
 use std::fmt;
@@ -17,12 +17,12 @@ pub enum SiblingError {
         /// The candidate names, nearest first. It is empty if they are unknown.
         present: Vec<Arc<str>>,
     },
-    /// It starts after the child.
+    /// The dependency starts after the child.
     StartsLater {
         /// Its name.
         name: Arc<str>,
     },
-    /// It is the child itself, or a supervisor above it.
+    /// The dependency is the child itself, or one of its ancestors.
     Itself {
         /// Its name.
         name: Arc<str>,
@@ -31,9 +31,9 @@ pub enum SiblingError {
     OtherType {
         /// Its name.
         name: Arc<str>,
-        /// The type of messages that the child would send, or what it should be.
+        /// The expected message type, or the expected kind of child.
         expected: &'static str,
-        /// The type of messages that it takes, or what it is.
+        /// The actual message type, or the actual kind of child.
         found: &'static str,
     },
 }

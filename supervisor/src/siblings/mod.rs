@@ -1,19 +1,23 @@
-//! Children that use others of their tree: [`Child::using`] gives them what they name, at each start, with its type.
+//! Dependency injection between children: [`Child::using`] passes a child typed references to the
+//! children that it names, at each start.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | [`Siblings`]: how others are named, and as what they are given |
-//! | `using` | [`Using`]: the kinds of children that are given something |
-//! | `view` | who can be seen from the place of a child |
-//! | `error` | why a child is not given what it names |
+//! | `mod` | [`Siblings`]: how dependencies are named, and their reference types |
+//! | `using` | [`Using`]: the kinds of children that receive dependencies |
+//! | `view` | the names that are visible from a child's position |
+//! | `error` | the error for an unresolved dependency |
 //!
 //! Rules:
 //!
-//! - A child sees those that start before it: its siblings, what is below them, and those of the supervisors above it. The nearest one of a name counts.
-//!   So nobody can use each other in a circle.
-//! - All names and types are checked while the tree is built, before anything starts. Whoever is added later is checked by its start.
-//! - They are looked up anew at each start, because a sibling may have been deleted and added again.
-//! - A start looks up in the child's own task, where no supervisor is locked. A tree that is built is looked at in place.
+//! - A child can use only children that start before it: its siblings, their descendants, and the
+//!   children of its ancestors. The nearest match of a name wins. Cycles are therefore impossible.
+//! - All names and types are checked while the tree is built, before anything starts. A child that
+//!   is added later is checked when it starts.
+//! - Dependencies are resolved again at each start, because a sibling may have been deleted and
+//!   added again.
+//! - A start resolves them in the child's own task, where no supervisor is locked. While a tree is
+//!   built, they are resolved directly in the locked cores.
 
 mod error;
 mod using;
@@ -46,8 +50,8 @@ impl Child {
     /// | its [`PartitionSupervisor`] | [`Partitions`] |
     /// | a tuple of up to six of these | a tuple |
     ///
-    /// A name that does not exist, that starts later, or that takes other messages is an error of
-    /// [`Supervisor::start`](crate::Supervisor::start), before anything has started.
+    /// [`Supervisor::start`](crate::Supervisor::start) fails before anything has started if a named
+    /// child does not exist, starts later, or accepts another message type.
     ///
     /// ```
     /// use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
@@ -82,7 +86,8 @@ impl Child {
     }
 }
 
-/// How a child names others, and as what it is given them; see [`Child::using`].
+/// A value that names the dependencies of a child, and resolves to references of type `Given`. See
+/// [`Child::using`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not give a child `{Given}`",
     note = "an id gives an `ActorRef` or a `Tree`, a `Pool` its `Workers`, a `PartitionSupervisor` its `Partitions`, a tuple a tuple"
@@ -154,7 +159,7 @@ impl From<LookupError> for SiblingError {
                 found,
             },
             LookupError::NotFound { name } => SiblingError::missing(name),
-            // There is no other one today.
+            // `LookupError` currently has no other variant.
             other => SiblingError::missing(other.to_string()),
         }
     }

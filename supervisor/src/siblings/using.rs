@@ -1,4 +1,4 @@
-//! The kinds of children that are given something.
+//! Constructors for the kinds of children that receive dependencies.
 
 use std::fmt;
 use std::future::{Future, ready};
@@ -57,7 +57,8 @@ impl<S> Using<S> {
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let factory = factory.clone();
             Child::host_actor::<A, _, _>(context, move |init| {
-                // The error of the factory is the user's, so the start fails in another way.
+                // The factory returns the user's error type, so fail the start through the failure
+                // handle instead.
                 let instance = match used.find() {
                     Ok(given) => Some((factory.locked())(init, given)),
                     Err(failure) => {

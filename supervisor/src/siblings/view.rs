@@ -1,4 +1,4 @@
-//! Who can be seen from the place of a child.
+//! Resolves the names that are visible from a child's position in the tree.
 
 use std::sync::{Arc, Weak};
 
@@ -10,32 +10,33 @@ use crate::child::{Child, ChildContext, Found};
 use crate::core::Core;
 use crate::tree::Tree;
 
-/// How many names an error lists.
+/// The maximum number of names that an error lists.
 const PRESENT_MAX: usize = 10;
 
-/// What a child can see. Names are looked for among its siblings first, then among those of the supervisors above it.
+/// The children that a child can use. Names are resolved among its siblings first, and then among
+/// the children of its ancestors.
 pub struct View<'a>(Seen<'a>);
 
 enum Seen<'a> {
-    /// Of a tree that is being built, by whoever has locked it.
+    /// A tree that is being built. The builder holds the core's lock.
     Built(Building<'a>, &'a Core),
-    /// Of one that is there. No supervisor is locked.
+    /// A tree that is already built. No supervisor is locked.
     Running(Arc<SupervisorCell>),
 }
 
-/// How far the supervisor of a child has been built.
+/// The progress of building a child's supervisor.
 #[derive(Clone, Copy)]
 pub(crate) struct Building<'a> {
     /// The child itself, and those that start after it.
     pub(crate) rest: &'a [Child],
-    /// What the supervisor can see itself; `None`: it is a root.
+    /// The supervisor's own view, or `None` for a root.
     pub(crate) above: Option<&'a View<'a>>,
 }
 
-/// Where a child is to live.
+/// The position of a new child in the tree.
 pub(crate) struct ChildSite<'a> {
     supervisor: &'a Weak<SupervisorCell>,
-    /// `None`: its tree is there already.
+    /// `None` if the tree is already built.
     pub(crate) view: Option<View<'a>>,
 }
 
@@ -55,7 +56,8 @@ impl<'a> ChildSite<'a> {
         self.supervisor.clone()
     }
 
-    /// Finds what the child uses at each start; now as well, if its tree is being built.
+    /// Returns a resolver of the child's dependencies, for use at each start. If the tree is being
+    /// built, this also checks them now.
     pub(super) fn found_at_start<S, Given>(
         &self,
         siblings: &Arc<S>,
@@ -80,21 +82,21 @@ impl<'a> ChildSite<'a> {
     }
 }
 
-/// What a child uses, to be found at each start.
+/// The dependencies of a child, which are resolved at each start.
 pub(super) struct FoundAtStart<S> {
     siblings: Arc<S>,
     supervisor: Weak<SupervisorCell>,
 }
 
 impl<S> FoundAtStart<S> {
-    /// In the child's own task.
+    /// Resolves the dependencies. Call it in the child's own task.
     pub(super) fn find<Given>(&self) -> Result<Given, Failure>
     where
         S: Siblings<Given>,
     {
         let supervisor = self.supervisor.upgrade();
         let supervisor = supervisor.ok_or_else(|| Failure::msg("its supervisor is gone"))?;
-        // Nobody adds it again while the child is tried again and again.
+        // The failure is permanent, because retrying will not bring back a deleted dependency.
         let found = self.siblings.look_up(&View(Seen::Running(supervisor)));
         found.map_err(Failure::permanent)
     }
@@ -146,7 +148,7 @@ impl View<'_> {
         }
     }
 
-    /// What can be used, the nearest first.
+    /// Returns the names that the child can use, nearest first.
     fn names(&self) -> Vec<Arc<str>> {
         let Seen::Built(building, core) = &self.0 else {
             return Vec::new();

@@ -1,4 +1,4 @@
-//! The child behind a spawned future: a task that tells its handle of the end.
+//! The child kind of a spawned future: a task that reports its final exit to its handle.
 
 use std::borrow::Cow;
 use std::sync::{Arc, Mutex};
@@ -10,7 +10,8 @@ use treewarden_runtime::{AddressState, ExitReason, Failure};
 use super::Address;
 use crate::child::{Child, ChildKind, TaskContext, TaskFuture, TaskKind};
 
-/// Tells the handle that nothing follows. Dropped unused, it says that there was nothing at all.
+/// Reports the final exit to the handle. If it is dropped unused, it reports that the child was
+/// never started.
 pub(super) struct Ending {
     told: Option<oneshot::Sender<ExitReason>>,
     supervisor: Arc<str>,
@@ -30,7 +31,7 @@ impl Ending {
         }
     }
 
-    /// `None`: it was never started.
+    /// `last_exit` is `None` if the child was never started.
     fn tell(&mut self, last_exit: Option<ExitReason>) {
         let Some(told) = self.told.take() else {
             return;
@@ -40,7 +41,7 @@ impl Ending {
             tracing::warn!(%path, "{name:?} was spawned and not started: its supervisor has ended, or has as many children as children_max allows");
             ExitReason::Failed(Failure::msg("it was not started"))
         });
-        // Most handles are dropped at once.
+        // The send usually fails, because most handles are dropped immediately.
         let _ = told.send(reason);
     }
 }
@@ -59,14 +60,14 @@ pub(super) fn child(
     ending: Ending,
     address: Arc<Address>,
 ) -> Child {
-    // It belongs to one supervisor, which makes it once.
+    // The child belongs to one supervisor, which builds it once.
     let made_of = Mutex::new(Some((ending, make)));
     Child::custom(name, move |context| {
         let (ending, make) = made_of
             .locked()
             .take()
             .ok_or_else(|| Failure::msg("a spawned child is made once"))?;
-        // It was empty.
+        // The child is built only once, so the path is not set yet.
         let _ = address.path.set(context.path().clone());
         let make = Arc::new(Mutex::new(make));
         let task = match is_told {
@@ -100,7 +101,7 @@ impl ChildKind for SpawnedKind {
     }
 
     fn mark(&mut self, state: AddressState) {
-        // The supervisor has ended, and does not know it when it is started again.
+        // The supervisor has exited, and its next incarnation will not have this child.
         if state == AddressState::Stopped {
             self.retire();
         }

@@ -1,13 +1,14 @@
-//! [`Tree::spawn`]: a future as a child, with no more words than `tokio::spawn` takes.
+//! [`Tree::spawn`]: runs a future as a child, as concisely as `tokio::spawn`.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | what users call, and [`Spawned`], what they get |
-//! | `outcome` | what a future may return |
-//! | `kind` | the child, which tells its handle of the end |
+//! | `mod` | the public methods, and the [`Spawned`] handle |
+//! | `outcome` | the permitted output types |
+//! | `kind` | the child kind, which reports its exit to the handle |
 //!
-//! It is for programs that exist, so nothing that it does may end more than a task of tokio would: a spawned child is restarted alone, as often as
-//! it fails, and its delays grow. When it is done it leaves nothing behind.
+//! It is meant for existing programs, so a spawned child must not stop anything that a tokio task
+//! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
+//! is removed from the tree.
 
 mod kind;
 mod outcome;
@@ -33,9 +34,9 @@ const FIRST_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_DELAY: Duration = Duration::from_secs(30);
 
 impl Tree {
-    /// Runs a future as a child. It takes the place of `tokio::spawn`: it does not wait, and the
-    /// future begins as soon as the supervisor is not starting or stopping another child. `make`
-    /// creates it again for each restart.
+    /// Runs a future as a child. It replaces `tokio::spawn`, and likewise returns immediately. The
+    /// future starts as soon as the supervisor is not starting or stopping another child. `make`
+    /// creates a new future for each restart.
     ///
     /// ```
     /// # use std::{io, time::Duration};
@@ -63,9 +64,9 @@ impl Tree {
     /// - **When the tree stops**, it is dropped at its next await. To let it finish something
     ///   first, see `spawn_with_token` (feature `cancellation`).
     ///
-    /// Several may have the same name; the later ones get a number. If the supervisor has ended or
-    /// is [full](crate::Supervisor::children_max), nothing is started: both the log and [`Spawned`]
-    /// report it.
+    /// Several children may have the same name, and the later ones get a number. If the supervisor
+    /// has exited or is [full](crate::Supervisor::children_max), nothing is started, and both the
+    /// log and [`Spawned`] report that.
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
@@ -108,14 +109,16 @@ impl Tree {
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         self.spawn_task(name.into(), true, move |cx| {
-            // First: if `make` panics, that is no failed start, after which nobody would try again.
+            // Report readiness first. Otherwise a panic in `make` would be a failed start, which is
+            // not retried.
             cx.ready();
             let future = make(cx.cancellation_token());
             Box::pin(async move { future.await.into_result() })
         })
     }
 
-    /// `is_told`: it hears of the order to stop, and may finish.
+    /// If `is_told` is set, the task is notified of a stop and may finish, instead of being
+    /// dropped.
     #[track_caller]
     fn spawn_task(
         &self,
@@ -134,7 +137,8 @@ impl Tree {
             .backoff(backoff);
         let extras = child.spec.extras_mut();
         (extras.leaves, extras.stands_alone) = (true, true);
-        // If the supervisor has ended, the message is dropped, and the child with it: its handle hears of that.
+        // If the supervisor has exited, the message and the child are dropped, and the handle
+        // reports that.
         let _ = self.cell.post(Message::Spawn(Box::new(child)));
         Spawned {
             end,
@@ -144,15 +148,16 @@ impl Tree {
     }
 }
 
-/// Where a spawned child is, once its supervisor has come round to it.
+/// The path of a spawned child, set once its supervisor has built it.
 #[derive(Debug)]
 pub(crate) struct Address {
     pub(crate) path: OnceLock<Arc<str>>,
 }
 
-/// A child that was [spawned](Tree::spawn); the equivalent of a task's `JoinHandle`. As a future it
-/// resolves when the child has exited permanently, however often it was restarted before, with its
-/// last exit reason. Dropping it changes nothing.
+/// The handle of a [spawned](Tree::spawn) child, equivalent to a task's `JoinHandle`.
+///
+/// As a future, it resolves with the last exit reason when the child has exited permanently, after
+/// any number of restarts. Dropping the handle has no effect on the child.
 #[derive(Debug)]
 pub struct Spawned {
     end: oneshot::Receiver<ExitReason>,
@@ -163,7 +168,7 @@ pub struct Spawned {
 impl Spawned {
     /// Stops the child, without waiting for it. It is not restarted.
     pub fn abort(&self) {
-        // Behind the order to start it, if that still waits.
+        // The inbox is ordered, so this is handled after a pending spawn request.
         let _ = self.tree.cell.post(Message::Abort(self.address.clone()));
     }
 
@@ -179,7 +184,7 @@ impl Future for Spawned {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<ExitReason> {
         let end = Pin::new(&mut self.end).poll(cx);
-        // Whoever would tell it has gone with the runtime.
+        // An error means that the sender was dropped with the runtime.
         end.map(|end| end.unwrap_or(ExitReason::Killed))
     }
 }

@@ -1,11 +1,13 @@
-//! What a spawned future may return.
+//! The permitted output types of a spawned future.
 
 use std::error::Error;
 
 use treewarden_runtime::Failure;
 
-/// What a future may return that is [spawned](crate::Tree::spawn): nothing, never, or a `Result`. An error is anything that becomes a
-/// `Box<dyn Error + Send + Sync>`: a standard error, a text, [`Failure`], the errors of `anyhow` and `eyre`.
+/// The output of a [spawned](crate::Tree::spawn) future: `()`, `!` or a `Result`.
+///
+/// The error can be any type that converts into a `Box<dyn Error + Send + Sync>`, such as a
+/// standard error, a string, [`Failure`], or the errors of `anyhow` and `eyre`.
 #[diagnostic::on_unimplemented(
     message = "a spawned future cannot return `{Self}`",
     note = "it returns `()` or a `Result`, whose error says that it is to be restarted"
@@ -30,7 +32,7 @@ impl<T, E: Into<Box<dyn Error + Send + Sync>>> Outcome for Result<T, E> {
     }
 }
 
-/// A loop without an end returns `!`, which can be written only as what a function returns.
+/// An infinite loop has the type `!`, which stable Rust can name only as a function's return type.
 mod never {
     pub trait Returns {
         type Output;

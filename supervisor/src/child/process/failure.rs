@@ -1,4 +1,4 @@
-//! The errors with which a process ends.
+//! Errors that describe how a process exited.
 
 use std::error::Error;
 use std::fmt;
@@ -28,14 +28,17 @@ impl fmt::Display for ProcessFailed {
 
 impl Error for ProcessFailed {}
 
-/// A process was asked to stop and did, but others of its group did not within the child's time, and were killed. What they had not saved is
-/// lost.
+/// The error for a process group that did not stop in time.
+///
+/// The leader exited when asked to stop, but other members of its group outlasted the child's
+/// shutdown timeout and were killed. Their unsaved data is lost.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GroupKilled {
-    /// How the process itself, the leader of the group, had ended.
+    /// The exit status of the group's leader.
     pub status: ExitStatus,
-    /// The names and ids of those that were killed, for example `worker (1234)`. Empty where the system has no `/proc` to read them from.
+    /// The names and IDs of the killed processes, for example `worker (1234)`. The list is empty on
+    /// systems without `/proc`.
     pub killed: Vec<String>,
 }
 
@@ -58,13 +61,14 @@ impl fmt::Display for GroupKilled {
 
 impl Error for GroupKilled {}
 
-/// Whether `SIGTERM` ended it. Shells, and programs that catch the signal, say so with 128 and its number.
+/// Returns whether `SIGTERM` ended the process. Shells and programs that catch the signal report
+/// this with the exit code 128 plus the signal number.
 pub(super) fn was_terminated(status: ExitStatus) -> bool {
     let signal = Signal::SIGTERM as i32;
     status.signal() == Some(signal) || status.code() == Some(128 + signal)
 }
 
-/// Whether `SIGKILL` ended it.
+/// Returns whether `SIGKILL` ended the process.
 pub(super) fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(Signal::SIGKILL as i32)
 }

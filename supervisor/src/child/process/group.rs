@@ -1,10 +1,11 @@
-//! The process group of one incarnation: signals to all of it, and waiting until nothing is left of it.
+//! The process group of one incarnation: signaling it, and waiting until it is empty.
 //!
-//! The leader is waited for by whoever has started it. The others are children of their own parents, and after those of process 1; where that is
-//! this process, as in a container, they are waited for here, or they would stay as zombies. Nobody else is ever waited for: other children of
-//! this process are none of our business. Who leaves the group is out of reach.
+//! The code that spawned the leader reaps it. Other members are reaped by their parents, or by
+//! process 1 once they are orphaned. If the current process is process 1, as in a container, this
+//! module reaps them so that they do not remain as zombies. It never reaps children outside the
+//! group. A process that leaves the group is no longer supervised.
 //!
-//! The kernel does not give the id of a group to another process as long as the group has members.
+//! The kernel does not reuse the ID of a group while the group has members.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,23 +19,26 @@ use tokio::process::Child;
 use super::members::{self, Member};
 use super::reaper::Reaper;
 
-/// How long a group that is dropped with its runtime is waited for, so that no zombie stays: so many times so long.
-/// Who is killed needs a processor to end, which a busy machine may withhold for a second or two.
+/// A group that is dropped with its runtime is polled up to `DROP_WAITS` times, `DROP_WAIT` apart,
+/// so that no zombie remains. A killed process needs CPU time to exit, which can take a second or
+/// two on a busy machine.
 const DROP_WAITS: u32 = 3000;
 const DROP_WAIT: Duration = Duration::from_millis(1);
 
-/// How often one looks whether something is left: often at first, because most end together.
+/// The first and the longest interval between checks for remaining members. Checks are frequent at
+/// first, because most members exit together.
 const FIRST_LOOK: Duration = Duration::from_millis(1);
 const LAST_LOOK: Duration = Duration::from_millis(50);
 
-/// From when on `/proc` is looked at as well: that costs some microseconds for each process of the machine.
+/// The polling interval from which `/proc` is also scanned. A scan costs a few microseconds for
+/// each process on the machine.
 const CLOSER_LOOK: Duration = Duration::from_millis(8);
 
-/// A process group of which something may be left. Dropping it kills it.
+/// A process group that may still have members. Dropping it kills them.
 pub(super) struct Group {
-    /// The id of the leader, and of the group. `None` when nothing is left.
+    /// The ID of the leader and of the group, or `None` once the group is empty.
     id: Option<Pid>,
-    /// Those of whom is known that they are left.
+    /// The members that are known to remain.
     left: Vec<Member>,
     path: Arc<str>,
     reaper: Option<Arc<Reaper>>,
@@ -56,7 +60,8 @@ impl Group {
         }
     }
 
-    /// Asks all to end, also those that a terminal or a debugger has stopped: they get the signal when they go on.
+    /// Sends `SIGTERM` to the group. `SIGCONT` follows, so that processes that a terminal or
+    /// debugger has stopped receive it too.
     pub(super) fn terminate(&self) {
         self.signal(Signal::SIGTERM);
         self.signal(Signal::SIGCONT);
@@ -66,7 +71,7 @@ impl Group {
         self.signal(Signal::SIGKILL);
     }
 
-    /// Kills what has outlived the leader, and says who that was, as far as the system tells.
+    /// Kills the members that outlived the leader, and returns their names if they are available.
     pub(super) fn kill_left_over(&mut self) -> Vec<String> {
         if let Some(id) = self.id
             && !self.has_known_left(id)
@@ -79,7 +84,7 @@ impl Group {
         killed
     }
 
-    /// Resolves when nothing is left, once the leader has been waited for. Cancel safe.
+    /// Waits until the group is empty. The leader must have been reaped. Cancel safe.
     pub(super) async fn gone(&mut self) {
         let mut pause = FIRST_LOOK;
         while let Some(id) = self.id {
@@ -91,7 +96,8 @@ impl Group {
         }
     }
 
-    /// Whether nothing is left, at a glance, once the leader has been waited for.
+    /// Returns whether the group is empty, without scanning `/proc`. The leader must have been
+    /// reaped.
     pub(super) fn is_gone(&mut self) -> bool {
         if self.id.is_some_and(|id| self.is_empty(id)) {
             self.end();
@@ -103,13 +109,14 @@ impl Group {
         wait_for_dead(id);
         match killpg(id, None) {
             Ok(()) => false,
-            // Somebody is there whom we may not signal. Other systems say so of zombies.
+            // On Linux, a member exists that we may not signal. Other systems return this for
+            // zombies.
             Err(Errno::EPERM) => !cfg!(target_os = "linux"),
             Err(_) => true,
         }
     }
 
-    /// `false` also if it cannot be told.
+    /// Returns whether only zombies remain, or `false` if that cannot be determined.
     async fn has_only_zombies(&mut self, id: Pid) -> bool {
         if self.has_known_left(id) {
             return false;
@@ -136,7 +143,7 @@ impl Group {
         let Some(id) = self.id.take() else {
             return;
         };
-        // Those who have died since the last look, and may be nobody else's.
+        // Reap the members that exited since the last check, as no other process may do so.
         wait_for_dead(id);
         if let Some(reaper) = &self.reaper {
             reaper.forget(id);
@@ -145,19 +152,20 @@ impl Group {
 
     fn signal(&self, signal: Signal) {
         if let Some(id) = self.id {
-            // Nobody there any more is no error: that is what was wanted.
+            // An error is expected if the group is already empty, which is the goal.
             let _ = killpg(id, signal);
         }
     }
 }
 
-/// Waits for those of the group that are children of this process and have ended. Whether others of its children have not.
+/// Reaps the exited members that are children of this process. Returns whether any such child is
+/// still running.
 fn wait_for_dead(group: Pid) -> bool {
     let any_of_group = Pid::from_raw(-group.as_raw());
     loop {
         match waitpid(any_of_group, Some(WaitPidFlag::WNOHANG)) {
             Ok(WaitStatus::StillAlive) => return true,
-            // One more of them; `EINVAL`: with a status that has no name.
+            // One member was reaped. `EINVAL` means that its status is not recognized.
             Ok(_) | Err(Errno::EINVAL) => {}
             Err(_) => return false,
         }
@@ -165,7 +173,8 @@ fn wait_for_dead(group: Pid) -> bool {
 }
 
 impl Drop for Group {
-    /// Its runtime is being dropped: there is nobody to wait for the end but this thread, so it waits a moment.
+    /// Kills the group and blocks briefly to reap it. The runtime is being dropped, so no task can
+    /// do that.
     fn drop(&mut self) {
         let Some(id) = self.id else {
             return;

@@ -1,7 +1,9 @@
-//! What a process hands on to its children unless somebody sees to it: ignored and blocked signals, and standard input.
+//! Prevents child processes from accidentally inheriting ignored signals, blocked signals and
+//! standard input.
 //!
-//! Whoever has started this process may ignore or block signals, and that outlives `exec`. With `SIGCHLD` ignored the kernel throws the exit codes
-//! of children away. A child that ignores or blocks `SIGTERM` cannot be stopped in order. The standard library resets `SIGPIPE` alone.
+//! The parent of this process may have ignored or blocked signals, and that state survives `exec`.
+//! If `SIGCHLD` is ignored, the kernel discards the exit codes of children. A child that ignores or
+//! blocks `SIGTERM` cannot be stopped gracefully. The standard library resets only `SIGPIPE`.
 
 use std::io;
 use std::process::Stdio;
@@ -10,10 +12,11 @@ use nix::sys::signal::{SigSet, SigmaskHow, Signal};
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Before the first child: has `SIGCHLD` and `SIGTERM` no longer ignored. A handler that does nothing stands in, which for this process is the
-/// same, and which children do not inherit.
+/// Stops ignoring `SIGCHLD` and `SIGTERM`. Call it before the first child is spawned.
+///
+/// It installs no-op handlers, which have the same effect on this process but are not inherited.
 pub(super) fn stop_ignoring_signals() -> io::Result<()> {
-    // Where it was not ignored nothing changes either: by default nothing happens at `SIGCHLD`.
+    // This is harmless if `SIGCHLD` was not ignored, because its default action is to do nothing.
     let _handled_from_now_on = signal(SignalKind::child())?;
     if is_ignored(Signal::SIGTERM) {
         let _handled_from_now_on = signal(SignalKind::terminate())?;
@@ -21,7 +24,7 @@ pub(super) fn stop_ignoring_signals() -> io::Result<()> {
     Ok(())
 }
 
-/// Known on Linux alone; elsewhere an ignored `SIGTERM` stays ignored in the children.
+/// Works only on Linux. On other systems, children inherit an ignored `SIGTERM`.
 fn is_ignored(signal: Signal) -> bool {
     let status = std::fs::read_to_string("/proc/thread-self/status").unwrap_or_default();
     is_in_mask(&status, "SigIgn:", signal)
@@ -33,13 +36,13 @@ fn is_in_mask(status: &str, field: &str, signal: Signal) -> bool {
     mask.is_some_and(|mask| mask >> (signal as u32 - 1) & 1 == 1)
 }
 
-/// Starts something with no signal blocked: a child begins with the mask of the thread that starts it.
+/// Calls `start` with no signal blocked, because a child inherits the mask of the spawning thread.
 pub(super) fn with_no_signal_blocked<T>(start: impl FnOnce() -> T) -> T {
     struct Restore(Option<SigSet>);
     impl Drop for Restore {
         fn drop(&mut self) {
             if let Some(mask) = &self.0 {
-                // It was the mask a moment ago.
+                // This mask was valid a moment ago, so restoring it cannot fail.
                 let _ = mask.thread_set_mask();
             }
         }
@@ -52,13 +55,14 @@ pub(super) fn with_no_signal_blocked<T>(start: impl FnOnce() -> T) -> T {
     start()
 }
 
-/// Whether the command says where its standard input comes from. `None` if it cannot be known.
+/// Returns whether the command sets its standard input, or `None` if that cannot be determined.
 ///
-/// `Command` has no method for it. But its alternate debug format, which is documented to show more than program and arguments, has a line for it
-/// if it was set. Whether that still is so is tried with a command of which it is known.
+/// `Command` has no getter for it. However, its alternate debug format is documented to show more
+/// than the program and arguments, and has a `stdin` line if one was set. A probe command verifies
+/// that the format still works this way.
 pub(super) fn chooses_input(command: &Command) -> Option<bool> {
     fn shows_input(command: &std::process::Command) -> bool {
-        // Texts of the user are escaped, so that they cannot begin a line.
+        // User-supplied strings are escaped, so they cannot start a line.
         format!("{command:#?}").contains("\n    stdin: ")
     }
     let mut known = std::process::Command::new("");
@@ -72,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_tells_whether_its_input_was_chosen() {
+    fn explicit_stdin_of_a_command_is_detected() {
         let mut command = Command::new("cat");
         command.args(["a\n    stdin: b"]).stdout(Stdio::null());
         assert_eq!(chooses_input(&command), Some(false));
@@ -82,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_signal_is_found_in_the_mask_of_the_system() {
+    fn ignored_signal_is_found_in_proc_status() {
         let status = "Name:\tsh\nSigBlk:\t0000000000000000\nSigIgn:\t0000000000004000\n";
         assert!(is_in_mask(status, "SigIgn:", Signal::SIGTERM));
         assert!(!is_in_mask(status, "SigIgn:", Signal::SIGINT));

@@ -1,11 +1,12 @@
-//! Who is in a process group, as `/proc` tells (Linux).
+//! Reads the members of a process group from `/proc` (Linux).
 //!
-//! The kernel counts a zombie as a member: a group that got `SIGKILL` seems to live as long as nobody waits for its dead. In a container whose
-//! process 1 waits for nobody that is for ever. Only `/proc` tells them apart, and gives names to the others.
+//! The kernel counts zombies as members, so a killed group appears alive until they are reaped. In
+//! a container whose process 1 reaps nothing, that never happens. Only `/proc` distinguishes
+//! zombies from live processes, and it also provides their names.
 
 use std::fmt;
 
-/// A process that is no zombie.
+/// A live (non-zombie) process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Member {
     id: i32,
@@ -19,13 +20,14 @@ impl fmt::Display for Member {
 }
 
 impl Member {
-    /// Whether it still is in this group, and no zombie.
+    /// Returns whether the process is still alive and in this group.
     pub(super) fn is_still_in(&self, group: i32) -> bool {
         read(self.id, group).is_some()
     }
 }
 
-/// The members of a group. `None`: there is no `/proc`, or it shows the processes of another namespace.
+/// Returns the live members of a group, or `None` if `/proc` is missing or belongs to another PID
+/// namespace.
 pub(super) fn of_group(group: i32) -> Option<Vec<Member>> {
     let myself = std::fs::read_link("/proc/self").ok()?;
     if myself.to_str()?.parse() != Ok(std::process::id()) {
@@ -38,13 +40,13 @@ pub(super) fn of_group(group: i32) -> Option<Vec<Member>> {
 }
 
 fn read(id: i32, group: i32) -> Option<Member> {
-    // It may end while it is being looked at.
+    // The process may exit at any time.
     let stat = std::fs::read(format!("/proc/{id}/stat")).ok()?;
     let (name, its_group) = parse(&String::from_utf8_lossy(&stat))?;
     (its_group == group).then_some(Member { id, name })
 }
 
-/// Name and group of a process; `None` if it is dead.
+/// Returns the name and group of a process, or `None` if it is dead.
 fn parse(stat: &str) -> Option<(String, i32)> {
     // The name may contain spaces and brackets.
     let (head, rest) = stat.rsplit_once(')')?;
@@ -60,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_is_in_its_group_whatever_its_name_and_a_zombie_in_none() {
+    fn stat_parser_accepts_odd_names_and_skips_zombies() {
         let in_group = Some(("a) b (c".to_owned(), 7));
         assert_eq!(parse("12 (a) b (c) S 1 7 7 0 -1"), in_group);
         assert_eq!(parse("12 (sh) Z 1 7 7 0 -1"), None);

@@ -1,21 +1,24 @@
 //! OS processes as children (feature `process`, on Unix).
 //!
-//! Each incarnation is one process, the leader of a process group of its own, with a task that waits for it. An order to stop is `SIGTERM` to the
-//! group, an order to kill `SIGKILL`. What outlives the leader has the time of the child to stop, and is killed then. The end is reported when
-//! nothing is left of the group, so that there is no zombie and no overlap with the next incarnation.
+//! Each incarnation is one process that leads a new process group, with a task that waits for it. A
+//! stop command sends `SIGTERM` to the group, and a kill command sends `SIGKILL`. Processes that
+//! outlive the leader have the child's shutdown timeout to exit, and are then killed. The exit is
+//! reported once the group is empty, so there are no zombies and no overlap with the next
+//! incarnation.
 //!
-//! None is left behind when this process ends: in order, by the tree's shutdown; with the runtime, because the group is killed when the task is
-//! dropped; by `SIGKILL` or a crash, because a small [reaper](reaper) notices.
+//! No process is left behind when the current process exits. A graceful exit shuts down the tree.
+//! If the runtime is dropped, dropping the task kills the group. After `SIGKILL` or a crash, a
+//! small [reaper](reaper) process kills the group.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | what a user says of a process, and the kind |
-//! | `run` | one incarnation, from its start to its end |
-//! | `termination` | which signals the group gets, and when; what its end means (pure) |
-//! | `group`, `members` | signals to a process group, and who is left of it |
-//! | `inherited` | what a child would inherit by accident |
+//! | `mod` | the public specification, and the child kind |
+//! | `run` | one incarnation, from spawn to exit |
+//! | `termination` | the timing of signals, and the exit reason (sans-I/O) |
+//! | `group`, `members` | signaling a process group, and listing its members |
+//! | `inherited` | state that a child must not inherit |
 //! | `output` | lines of output as events |
-//! | `reaper` | who kills what is left when this process has died |
+//! | `reaper` | cleanup after this process has died |
 //! | `failure` | how a process can fail |
 
 mod failure;
@@ -49,8 +52,9 @@ type Readiness = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 /// The destination of a process's output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Output {
-    /// Each line becomes a `tracing` event with the path of the child: standard output at level INFO, standard error at WARN. Of a line
-    /// longer than 8 KiB the rest is left out, and the event says so.
+    /// Each line becomes a `tracing` event with the child's path: standard output at level INFO,
+    /// and standard error at WARN. A line longer than 8 KiB is truncated, and the event records
+    /// that.
     #[default]
     Events,
     /// The output is inherited from this process.
@@ -85,13 +89,13 @@ pub struct Process {
 }
 
 impl Process {
-    /// The factory makes the command of each incarnation: program, arguments, environment, working
-    /// directory, standard input. Standard output and error, the process group and what happens
-    /// when it is dropped are set here.
+    /// Creates a process specification. For each incarnation, the factory builds the command:
+    /// program, arguments, environment, working directory and standard input. The supervisor
+    /// overrides standard output, standard error, the process group and kill-on-drop.
     ///
-    /// Standard input is `/dev/null` unless the command says otherwise. To inherit this process's
-    /// standard input, call `command.stdin(Stdio::inherit())`. But its group is in the background
-    /// of a terminal, so the process is stopped if it reads from that terminal.
+    /// Standard input is `/dev/null` unless the command sets it. To inherit this process's standard
+    /// input, call `command.stdin(Stdio::inherit())`. The child runs in a background process group,
+    /// so it is suspended if it reads from a terminal.
     ///
     /// The process starts with no signal blocked, and with `SIGTERM` and `SIGCHLD` not ignored,
     /// however this process was started.
@@ -110,16 +114,17 @@ impl Process {
         self
     }
 
-    /// It counts as started when it writes a line, to standard output or error, of which `is_ready`
-    /// is true; until then later siblings wait, and its end is a failed start. Implies
-    /// [`Output::Events`]. Default: the process counts as started once it is spawned.
+    /// Sets a readiness condition. The process counts as started when it writes a line, to standard
+    /// output or error, for which `is_ready` returns `true`. Until then, later siblings wait and an
+    /// exit is a failed start. This implies [`Output::Events`]. By default, the process counts as
+    /// started once it is spawned.
     pub fn ready_when(mut self, is_ready: impl Fn(&str) -> bool + Send + Sync + 'static) -> Self {
         self.ready_when = Some(Arc::new(is_ready));
         self
     }
 
-    /// Whether a reaper, a shell that waits for the end of this process, kills the group when this process dies without a chance to do it
-    /// itself. Default: yes.
+    /// Sets whether to run a reaper. This is a shell that kills the child's process group if the
+    /// current process dies without cleaning up. The default is `true`.
     pub fn reaper(mut self, reaper: bool) -> Self {
         self.reaper = reaper;
         self
@@ -141,7 +146,7 @@ pub(super) struct ProcessKind {
     terms: (Restart, Shutdown),
     reaper: Option<Arc<Reaper>>,
     orders: Orders,
-    /// The id of the newest process, for people.
+    /// The ID of the newest process, for display and memory measurement.
     id: Arc<Mutex<Option<u32>>>,
 }
 
@@ -200,7 +205,7 @@ impl ChildKind for ProcessKind {
         self.orders.give(Order::Kill);
     }
 
-    /// On Linux, in `VmRSS:    1234 kB`.
+    /// Reads the line `VmRSS:    1234 kB` from `/proc`. Works only on Linux.
     fn memory(&self) -> Option<u64> {
         let id = (*self.id.locked())?;
         let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;

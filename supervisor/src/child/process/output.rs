@@ -1,4 +1,4 @@
-//! What a process writes, line by line, as events.
+//! Turns each line of a process's output into a log event.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,13 +11,13 @@ use tokio::task::JoinSet;
 
 use super::Readiness;
 
-/// Of a longer line the rest is left out, in bytes.
+/// The maximum length of a line, in bytes. Longer lines are truncated.
 const LINE_BYTES_MAX: usize = 8 * 1024;
 
-/// How long to read on when the process has ended: what it had written is there, and nothing else can come.
+/// How long to keep reading after the process has exited. Its output is already in the pipe.
 const REST: Duration = Duration::from_millis(500);
 
-/// The readers of one process. Dropping them ends them.
+/// The tasks that read the output of one process. Dropping this aborts them.
 pub(super) struct Lines {
     readers: JoinSet<()>,
     was_ready: Arc<Notify>,
@@ -30,7 +30,7 @@ enum Stream {
 }
 
 impl Lines {
-    /// Reads what of the output comes through pipes.
+    /// Starts a reader for each output stream that is piped.
     pub(super) fn of(child: &mut Child, path: &Arc<str>, ready_when: Option<Readiness>) -> Self {
         let was_ready = Arc::new(Notify::new());
         let mut readers = JoinSet::new();
@@ -45,16 +45,16 @@ impl Lines {
         Lines { readers, was_ready }
     }
 
-    /// Resolves when a line has said that the process is ready.
+    /// Waits for a line that reports that the process is ready.
     pub(super) async fn ready(&self) {
         self.was_ready.notified().await;
     }
 
-    /// Reads what is left when the process has ended. Whether a line among it, or one that nobody has heard of yet, says that the
-    /// process was ready.
+    /// Reads the remaining output after the process has exited. Returns whether a readiness line
+    /// was read that `ready` has not yet reported.
     pub(super) async fn finish(&mut self) -> bool {
         let all = async { while self.readers.join_next().await.is_some() {} };
-        // Whoever has got hold of a pipe and left the group may keep it open.
+        // A process that inherited a pipe and left the group may keep the pipe open.
         let _ = tokio::time::timeout(REST, all).await;
         self.ready().now_or_never().is_some()
     }
@@ -80,7 +80,8 @@ async fn read(
     }
 }
 
-/// The next line without its end, as far as it fits, and how many bytes of it did not; `None` at the end of the stream.
+/// Reads the next line into `line`, without its line ending. Returns the number of truncated bytes,
+/// or `None` at the end of the stream.
 async fn next_line(
     stream: &mut (impl AsyncBufRead + Unpin),
     line: &mut Vec<u8>,
@@ -117,7 +118,7 @@ mod tests {
     async fn lines_are_found_and_bounded() {
         let long = "x".repeat(3 * LINE_BYTES_MAX);
         let text = format!("one\r\n\n{long}\nlast without an end");
-        // Small reads, so that lines are put together.
+        // Use a small buffer, so that lines span several reads.
         let mut stream = BufReader::with_capacity(7, text.as_bytes());
         let (mut line, mut found) = (Vec::new(), Vec::new());
         while let Some(cut) = next_line(&mut stream, &mut line).await.unwrap() {

@@ -1,11 +1,15 @@
-//! Who kills what is left when this process dies without a chance to do it itself: by `SIGKILL`, by the kernel, by an abort.
+//! The reaper kills the remaining process groups if this process dies without cleaning up: from
+//! `SIGKILL`, a kill by the kernel, or an abort.
 //!
-//! A shell that reads a pipe whose other end this process alone holds. It is told of each process group that begins and ends. When the pipe
-//! closes, however that comes about, it kills the groups that are left, and ends. It is in a process group of its own, so that what a terminal
-//! sends does not reach it, and ignores what a service manager sends to all processes of a service: it is needed until this process has ended.
+//! The reaper is a shell that reads a pipe whose write end only this process holds. It receives a
+//! line whenever a process group starts or exits. When the pipe closes for any reason, it kills the
+//! remaining groups and exits. It must outlive this process. It therefore runs in its own process
+//! group, out of reach of terminal signals, and ignores the signals that a service manager sends to
+//! all processes of a service.
 //!
-//! Between the start of a process and the moment in which the reaper has heard of it, nobody stands in. (`PR_SET_PDEATHSIG` would leave no such
-//! moment, but it exists on Linux alone, dies with the thread that started the child, and does not reach grandchildren.)
+//! A process is unprotected between its spawn and its registration with the reaper.
+//! `PR_SET_PDEATHSIG` has no such gap, but it exists only on Linux, fires when the spawning thread
+//! exits, and does not reach grandchildren.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;
@@ -30,12 +34,13 @@ for group in $left; do
 done
 "#;
 
-/// The reaper of one child, over all its incarnations. Begins with the first, ends when it is dropped.
+/// The reaper for all incarnations of one child. It starts with the first incarnation and exits
+/// when this value is dropped.
 #[derive(Debug, Default)]
 pub(super) struct Reaper(Mutex<Option<Child>>);
 
 impl Reaper {
-    /// Sees to it that it runs. Without one the process is started all the same.
+    /// Starts the reaper unless it is running. If that fails, the child process is still started.
     pub(super) fn prepare(&self) {
         let mut shell = self.0.locked();
         let runs = shell
@@ -60,12 +65,12 @@ impl Reaper {
         }
     }
 
-    /// A group has begun.
+    /// Registers a group that has started.
     pub(super) fn watch(&self, leader: Pid) {
         self.tell('+', leader);
     }
 
-    /// A group has ended.
+    /// Unregisters a group that has exited.
     pub(super) fn forget(&self, leader: Pid) {
         self.tell('-', leader);
     }
@@ -88,7 +93,7 @@ impl Reaper {
 impl Drop for Reaper {
     fn drop(&mut self) {
         if let Some(mut shell) = self.0.locked().take() {
-            // The end of its input is its end; it takes no time worth mentioning.
+            // The shell exits as soon as its input closes, so the wait is short.
             drop(shell.stdin.take());
             let _ = shell.wait();
         }

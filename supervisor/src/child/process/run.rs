@@ -1,4 +1,5 @@
-//! Runs one incarnation to its end: starts the process, does what its [termination](super::termination) says, and waits until nothing is left of its group.
+//! Runs one incarnation: spawns the process, sends the signals that its
+//! [termination](super::termination) state machine requests, and waits until its group is empty.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Stdio;
@@ -25,18 +26,18 @@ use crate::child::order::Order;
 use crate::machine::{Restart, Shutdown};
 use crate::program;
 
-/// A service manager may send `SIGTERM` to a service and its children at once. For how long the end of a child can be known sooner than that this
-/// process got the signal as well.
+/// A service manager may send `SIGTERM` to a service and its children at the same time. This is how
+/// long to wait, after a child's exit, for this process to observe the same signal.
 const SAME_SIGNAL: Duration = Duration::from_millis(200);
 
-/// What an incarnation is told when it begins.
+/// The parameters of an incarnation.
 pub(super) struct Begin {
     pub(super) process: Process,
     pub(super) path: Arc<str>,
     pub(super) terms: (Restart, Shutdown),
     pub(super) reaper: Option<Arc<Reaper>>,
     pub(super) orders: watch::Receiver<Order>,
-    /// Where the id is noted while the process runs.
+    /// Holds the process ID while the process runs.
     pub(super) id: Arc<Mutex<Option<u32>>>,
 }
 
@@ -58,18 +59,18 @@ pub(super) async fn run(begin: Begin, reporter: &mut IncarnationReporter) -> Exi
     }
     let reason = follow(&mut child, &mut group, &mut lines, begin, reporter).await;
     if lines.finish().await {
-        // It was up, however soon after that it ended.
+        // The process reported readiness, even though it exited right afterwards.
         reporter.started();
     }
     if reason.is_orderly() {
-        // Who ends without a failure has been up, whether or not it said so.
+        // An orderly exit implies a successful start, even without a readiness line.
         reporter.started();
     }
     reason
 }
 
 fn spawn(mut command: Command, begin: &Begin) -> std::io::Result<Child> {
-    // Without I/O tokio would panic after it has started the process, and leave it running.
+    // Without the I/O driver, tokio would panic after spawning the process and leave it running.
     drop(MissingDriver::Io.detect(UnixStream::pair)??);
     let output = match begin.process.ready_when {
         Some(_) => Output::Events,
@@ -97,7 +98,7 @@ fn spawn(mut command: Command, begin: &Begin) -> std::io::Result<Child> {
     })
 }
 
-/// From the start of the process until nothing is left of its group.
+/// Supervises the process from its start until its group is empty.
 async fn follow(
     child: &mut Child,
     group: &mut Group,

@@ -1,7 +1,9 @@
-//! What is done with a process group until nothing is left of it. Pure: what happened and the time go in, signals come out.
+//! A sans-I/O state machine that terminates a process group. It takes events and the current time,
+//! and returns the signals to send.
 //!
-//! A group is asked once, by `SIGTERM`: on order, or because its leader has ended by itself. From then on it has the time that the child's
-//! [`Shutdown`] grants. After an order the supervisor watches that time, and orders a kill at its end; otherwise it is watched here.
+//! A group receives `SIGTERM` once: on a stop command, or when its leader exits unprompted. It then
+//! has the child's [`Shutdown`] timeout to exit. After a stop command, the supervisor tracks that
+//! deadline and sends a kill command. Otherwise this state machine tracks it.
 
 use std::process::ExitStatus;
 
@@ -12,7 +14,7 @@ use super::failure::{GroupKilled, ProcessFailed, was_killed, was_terminated};
 use crate::child::order::Order;
 use crate::machine::Shutdown;
 
-/// What to send to the whole group.
+/// A signal for the whole group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum GroupSignal {
     /// `SIGTERM`.
@@ -27,13 +29,13 @@ pub(super) struct Termination {
     shutdown: Shutdown,
     last_order: Order,
     was_asked: bool,
-    /// How the leader ended, and what it had been ordered to do.
+    /// The leader's exit status, and the command in effect when it exited.
     leader: Option<(ExitStatus, Order)>,
     kill_at: Option<Instant>,
 }
 
 impl Termination {
-    /// `shutdown`: what the group is granted if its leader ends by itself.
+    /// `shutdown` is the time that the group has to exit if its leader exits unprompted.
     pub(super) fn new(shutdown: Shutdown) -> Self {
         Termination {
             shutdown,
@@ -44,52 +46,52 @@ impl Termination {
         }
     }
 
-    /// The strongest order so far.
+    /// Returns the strongest command received so far.
     pub(super) fn last_order(&self) -> Order {
         self.last_order
     }
 
-    /// Whether the leader ended without an order, and like this.
+    /// Returns whether the leader exited unprompted, with a status that satisfies `how`.
     pub(super) fn ended_by_itself(&self, how: impl Fn(ExitStatus) -> bool) -> bool {
         let ended = self.leader;
         ended.is_some_and(|(status, order)| order == Order::Run && how(status))
     }
 
-    /// When [`handle_time_over`](Self::handle_time_over) is to be called.
+    /// Returns when [`handle_time_over`](Self::handle_time_over) must be called.
     pub(super) fn kill_at(&self) -> Option<Instant> {
         self.kill_at
     }
 
-    /// The supervisor gives an order.
+    /// Handles a command from the supervisor.
     pub(super) fn handle_order(&mut self, order: Order) -> Option<GroupSignal> {
         self.last_order = order;
         match order {
             Order::Kill => Some(GroupSignal::Kill),
-            // A second `SIGTERM` means "at once" to many programs.
+            // Many programs treat a second `SIGTERM` as a request to exit immediately.
             Order::Stop | Order::Run => self.ask(),
         }
     }
 
-    /// The leader has ended.
+    /// Records the leader's exit.
     pub(super) fn handle_leader_end(&mut self, status: ExitStatus) {
         self.leader = Some((status, self.last_order));
     }
 
-    /// Others of the group have not ended with it.
+    /// Handles members of the group that outlived the leader.
     pub(super) fn handle_left_over(&mut self, now: Instant) -> Option<GroupSignal> {
         if self.last_order != Order::Run {
             return None;
         }
         match self.shutdown {
             Shutdown::BrutalKill => return Some(GroupSignal::Kill),
-            // `None`: past the end of time.
+            // On overflow, there is no deadline.
             Shutdown::Timeout(after) => self.kill_at = now.checked_add(after),
             Shutdown::Infinity => {}
         }
         self.ask()
     }
 
-    /// What was left has had its time.
+    /// Handles the expiry of the deadline for the remaining members.
     pub(super) fn handle_time_over(&mut self) -> GroupSignal {
         self.kill_at = None;
         GroupSignal::Kill
@@ -100,8 +102,10 @@ impl Termination {
         asks.then_some(GroupSignal::Terminate)
     }
 
-    /// What the end means, now that the whole group is gone. `killed`: who was killed after the end of the leader.
-    /// `service_ends`: the `SIGTERM` that ends the service may have reached the process as well.
+    /// Returns the exit reason once the group is empty.
+    ///
+    /// `killed` lists the members that were killed after the leader exited. `service_ends` means
+    /// that the `SIGTERM` that stops the service may have reached the child process too.
     pub(super) fn reason(&self, killed: Option<Vec<String>>, service_ends: bool) -> ExitReason {
         let Some((status, last_order)) = self.leader else {
             return ExitReason::Killed;
@@ -141,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_crash_leaves_is_asked_and_killed_when_the_time_of_the_child_is_over() {
+    fn survivors_of_a_crash_get_sigterm_then_sigkill() {
         let (mut termination, now) = (termination(), Instant::now());
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
@@ -154,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_after_an_order_has_until_the_order_to_kill_and_is_not_asked_twice() {
+    fn survivors_of_a_stop_get_no_signal_until_the_kill() {
         let mut termination = termination();
         assert_eq!(
             termination.handle_order(Order::Stop),
@@ -170,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_to_stop_what_a_crash_left_gives_it_no_second_signal() {
+    fn stop_after_a_crash_sends_no_second_sigterm() {
         let (mut termination, now) = (termination(), Instant::now());
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
@@ -182,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_granted_may_be_none_or_without_end() {
+    fn shutdown_timeout_may_be_zero_or_infinite() {
         let left_over = |shutdown| {
             let mut termination = Termination::new(shutdown);
             termination.handle_leader_end(exit_code(0));
@@ -201,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_means_what_the_order_makes_of_it() {
+    fn exit_reason_depends_on_status_and_last_command() {
         let terminated = [ExitStatus::from_raw(SIGTERM), exit_code(128 + SIGTERM)];
         let kind = |order, status, service_ends| {
             let mut termination = termination();
@@ -224,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn who_had_to_be_killed_after_an_order_is_named_and_a_crash_stays_a_crash() {
+    fn killed_members_are_reported_unless_the_leader_crashed() {
         let killed = || Some(vec!["worker (12)".to_owned()]);
         let mut stopped = termination();
         stopped.handle_order(Order::Stop);
