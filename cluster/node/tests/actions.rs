@@ -1,4 +1,4 @@
-//! What people can do to a node that runs, as a page or a terminal offers it. Real sockets on loopback.
+//! Tests of the operator actions that the dashboard and the CLI offer, on real loopback sockets.
 
 use treewarden_cluster::{Node, NodeConfig, membership::State, node::Preset};
 use treewarden_runtime::{Action, ActionOrder, System};
@@ -15,7 +15,7 @@ fn offered(node: &Node, path: &str) -> Vec<Action> {
     node.system().actions_at(path)
 }
 
-/// Does it, and returns what was said before and afterwards.
+/// Runs an action, and returns its description and its result.
 async fn act(node: &Node, path: &str, verb: &str) -> (String, String) {
     let offered = offered(node, path).into_iter();
     let action = offered.into_iter().find(|action| action.verb == verb);
@@ -25,7 +25,7 @@ async fn act(node: &Node, path: &str, verb: &str) -> (String, String) {
 }
 
 #[tokio::test]
-async fn a_node_is_cordoned_with_the_name_of_who_did_it_and_put_back() {
+async fn cordon_records_the_operator_and_uncordon_reverts_it() {
     let node = Node::start(&System::new("a"), config("a")).await.unwrap();
     act(&node, "node", "cordon").await;
     assert_eq!(node.agent().metadata().values["cordon"], "by eve");
@@ -41,7 +41,7 @@ async fn a_node_is_cordoned_with_the_name_of_who_did_it_and_put_back() {
 }
 
 #[tokio::test]
-async fn a_member_is_declared_down_and_then_there_is_nothing_more_to_do_to_it() {
+async fn down_action_downs_a_member_and_is_then_not_offered() {
     let first = Node::start(&System::new("a"), config("a")).await.unwrap();
     let second = config("b").seeds([first.local_addr()]);
     let second = Node::start(&System::new("b"), second).await.unwrap();
@@ -61,7 +61,7 @@ async fn a_member_is_declared_down_and_then_there_is_nothing_more_to_do_to_it() 
 
 #[cfg(feature = "file")]
 #[tokio::test]
-async fn a_file_is_read_again_and_what_changes_is_said_before() {
+async fn reload_action_previews_and_applies_changes() {
     let folder = temp_dir();
     let file = folder.path().join("node.toml");
     let write = |rest: &str| {
@@ -80,7 +80,7 @@ async fn a_file_is_read_again_and_what_changes_is_said_before() {
     assert!(effect.contains("Not before the next start: links.asks_max: the default becomes 7."));
     assert_eq!(said, change);
     assert_eq!(node.agent().metadata().roles, ["mail"]);
-    // A file that no node would start with changes nothing.
+    // An invalid file changes nothing.
     write("[metadata]\nrolls = ['x']\n");
     let reload = offered(&node, "node")
         .into_iter()

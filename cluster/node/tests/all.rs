@@ -23,8 +23,10 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use treewarden_cluster::node::Key;
 use treewarden_test_support::lease_server as server;
 
-/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
-/// one key the two clusters would become one.
+/// Returns a key that is unique to the test's thread.
+///
+/// Members keep contacting the port of a departed member, and a concurrent test may reuse that
+/// port. With a shared key, the two clusters would merge.
 fn key() -> Key {
     let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
     let mut bytes = [7; 32];

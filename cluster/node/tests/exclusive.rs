@@ -1,4 +1,4 @@
-//! Exclusive singletons of running nodes, on real sockets of the loopback interface, and with a server of leases that fails.
+//! Tests of exclusive singletons on real loopback sockets, with a lease server that can fail.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,7 @@ use crate::server::{Fault, Server};
 
 const LIMIT: Duration = Duration::from_secs(30);
 const TTL: Duration = Duration::from_secs(2);
-/// It settles at once.
+/// The takeover margin. The settling period is set to zero separately.
 const MARGIN: Duration = Duration::from_secs(2);
 
 async fn start(name: &str, seeds: &[&Node]) -> Node {
@@ -34,7 +34,7 @@ fn elect(node: &Node, server: &Arc<impl Lease + 'static>) -> SingletonElection {
 fn elect_for(node: &Node, server: &Arc<impl Lease + 'static>, ttl: Duration) -> SingletonElection {
     let at_once = SingletonConfig {
         settling: Duration::ZERO,
-        // Nothing is cut off here, and a pause of a busy machine is no reason to stop the work.
+        // These tests have no partitions, and a pause on a busy machine must not stop the work.
         contact: LIMIT / 3,
         ..SingletonConfig::new(MARGIN)
     };
@@ -46,7 +46,7 @@ async fn next(election: &mut SingletonElection) -> SingletonCommand {
     told.expect("something is told").expect("the node runs")
 }
 
-/// The token with which it begins.
+/// Waits for `Begin`, and returns its fencing token.
 async fn begins(election: &mut SingletonElection) -> Token {
     match next(election).await {
         SingletonCommand::Begin(term) => term.token(),
@@ -70,18 +70,18 @@ async fn the_host_begins_only_when_it_has_the_lease_and_with_its_token() {
 }
 
 #[tokio::test]
-async fn while_the_provider_is_away_the_work_stops_in_time_and_begins_again_when_it_is_back() {
+async fn work_stops_during_a_provider_outage_and_restarts_after_it() {
     let server = Server::new();
     let node = start("a", &[]).await;
     let mut election = elect(&node, &server);
     let mut token = begins(&mut election).await;
-    // A pause of a busy machine takes from the time to stop: then there is another outage.
+    // A pause on a busy machine shortens the time to stop. In that case, repeat the outage.
     let mut times_to_stop: Vec<Duration> = Vec::new();
     while times_to_stop.last().is_none_or(|time| *time < TTL / 8) {
         assert!(times_to_stop.len() < 5, "{times_to_stop:?}");
         server.set(Some(Fault::Hangs));
         assert_eq!(next(&mut election).await, SingletonCommand::Stop);
-        // There is time to stop, and an end to it.
+        // The work gets time to stop before the lease lapses.
         let told_at = Instant::now();
         assert!(timeout(LIMIT, election.lapsed()).await.is_ok());
         times_to_stop.push(told_at.elapsed());
@@ -97,8 +97,8 @@ async fn while_the_provider_is_away_the_work_stops_in_time_and_begins_again_when
 }
 
 #[tokio::test]
-async fn a_node_that_leaves_gives_the_lease_back_so_that_the_next_one_begins_at_once() {
-    // Nobody here could wait until it has run out.
+async fn leaving_node_releases_the_lease_for_its_successor() {
+    // The TTL is far too long for the test to wait for its expiry.
     let ttl = 100 * LIMIT;
     let server = Server::new();
     let a = start("a", &[]).await;
@@ -136,14 +136,14 @@ async fn the_next_host_waits_until_the_lease_of_a_dead_one_has_run_out() {
     let _c = start("c", &[&a, &b]).await;
     let mut second = elect(&b, &server);
     let waits = tokio::spawn(async move { (begins(&mut second).await, second) });
-    // Without a word: it is dead for the others, and its lease is renewed no more.
+    // Simulate a crash: the node does not leave, and its lease is no longer renewed.
     drop(first);
     a.agent().shutdown().await;
     let (next_token, _second) = timeout(LIMIT, waits).await.unwrap().unwrap();
     assert!(next_token > token);
 }
 
-/// The way of one node to the server.
+/// One node's connection to the lease server, which the test can cut.
 #[derive(Debug)]
 struct Way {
     server: Arc<Server>,
@@ -200,7 +200,7 @@ async fn if_the_oldest_member_cannot_reach_the_provider_another_one_stands_in() 
     assert!(stand_in > token);
     assert_eq!(second.host(), Some(b.id()));
 
-    // The oldest takes over again when the other one is done.
+    // The oldest member takes over again when the stand-in leaves.
     way.is_open.store(true, Ordering::SeqCst);
     let work = tokio::spawn(async move {
         while let Some(command) = second.next().await {

@@ -16,7 +16,7 @@ use treewarden_runtime::{
     Routing, SpawnOptions, System,
 };
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// A timeout against hangs. Nothing here should take nearly this long.
 const SAFETY_NET: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -30,7 +30,7 @@ enum Work {
     Be(Mood),
 }
 
-/// What a worker does with a question.
+/// How a worker handles an ask.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Mood {
     Helpful,
@@ -44,7 +44,7 @@ impl From<Note> for Work {
     }
 }
 
-// For a broadcast, which tells nobody to answer.
+// Broadcasts need `Clone`, and never carry a `Reply`.
 impl Clone for Work {
     fn clone(&self) -> Self {
         match self {
@@ -97,8 +97,8 @@ impl Actor for Worker {
     }
 }
 
-/// A node in a zone, with a worker in the group. Others take seconds to find it dead, so that no busy machine makes a member
-/// ineligible in between.
+/// Starts a node in a zone, with a worker in the group. Failure detection takes seconds, so that a
+/// busy machine does not make a member ineligible.
 async fn start(name: &str, zone: &str, seeds: &[&Node]) -> (Node, ActorRef<Work>) {
     let system = System::new(name);
     let config = NodeConfig::new("test", name)
@@ -116,7 +116,7 @@ async fn start(name: &str, zone: &str, seeds: &[&Node]) -> (Node, ActorRef<Work>
     (node, worker)
 }
 
-/// Waits until `node` sees that many members that may be given something.
+/// Waits until `node` sees exactly `open` eligible members.
 async fn until(node: &Node, open: usize) {
     let router = node.groups().router::<Work>("workers", Routing::RoundRobin);
     let wait = async {
@@ -134,7 +134,7 @@ async fn until(node: &Node, open: usize) {
     waited.unwrap_or_else(|_| panic!("not {open} members: {:?}", router.members()));
 }
 
-/// Who answers so many asks.
+/// Sends `asks` requests, and returns the distinct names of the workers that replied.
 async fn who(router: &GroupRouter<Work>, asks: usize) -> Vec<String> {
     let mut answers = Vec::new();
     for _ in 0..asks {
@@ -146,7 +146,7 @@ async fn who(router: &GroupRouter<Work>, asks: usize) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn every_policy_reaches_every_member_on_every_node_and_a_key_has_the_same_one_everywhere() {
+async fn every_policy_reaches_all_members_and_keys_route_consistently() {
     let (a, on_a) = start("a", "", &[]).await;
     let (b, on_b) = start("b", "", &[&a]).await;
     let (c, on_c) = start("c", "", &[&a, &b]).await;
@@ -177,7 +177,7 @@ async fn every_policy_reaches_every_member_on_every_node_and_a_key_has_the_same_
     }
     let counts = routers[0].broadcast(Work::Note(Note(7))).await;
     assert_eq!((counts.told, counts.missed), (3, 0));
-    // The router and local and remote members are told things in the same way.
+    // A `Recipient` works in the same way for local and remote members.
     let members: Vec<Recipient<Note>> = a
         .groups()
         .members::<Work>("workers")
@@ -202,7 +202,7 @@ async fn every_policy_reaches_every_member_on_every_node_and_a_key_has_the_same_
     }
 }
 
-/// Takes a message when it is let, and says so.
+/// An actor that handles one message per permit, and signals each handled message.
 struct Gated {
     let_in: Arc<Semaphore>,
     took: Arc<Semaphore>,
@@ -220,9 +220,9 @@ impl Actor for Gated {
 }
 
 #[tokio::test]
-async fn a_broadcast_waits_for_all_who_have_no_room_at_once() {
+async fn broadcast_waits_for_full_members_concurrently() {
     let (node, _worker) = start("a", "", &[]).await;
-    // The one that makes room is told first, or last.
+    // The member that gains capacity is either the first or the last target.
     for makes_room in [0, 1] {
         let group = format!("full-{makes_room}");
         let mut gates = Vec::new();
@@ -232,7 +232,7 @@ async fn a_broadcast_waits_for_all_who_have_no_room_at_once() {
             let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
             let actor = node.system().spawn_with(options, Gated { let_in, took });
             let actor = actor.unwrap();
-            // One is being handled and one waits.
+            // One message is being handled, and one fills the mailbox.
             actor.tell(Work::Note(Note(0))).await.unwrap();
             while actor.queue_depth() > 0 {
                 tokio::task::yield_now().await;
@@ -274,7 +274,7 @@ async fn messages_stay_in_the_zone_while_it_has_members_and_go_elsewhere_when_it
 }
 
 #[tokio::test]
-async fn who_is_unreachable_draining_or_cordoned_gets_nothing_and_without_members_the_message_comes_back()
+async fn unreachable_draining_and_cordoned_members_are_skipped()
  {
     let (a, on_a) = start("a", "", &[]).await;
     let (b, _on_b) = start("b", "", &[&a]).await;
@@ -310,7 +310,7 @@ async fn who_is_unreachable_draining_or_cordoned_gets_nothing_and_without_member
     assert_eq!(refused, Err(GroupAskError::NobodyEligible));
 }
 
-/// The member on the node of this name.
+/// Returns the address of the member on the named node.
 fn on(router: &GroupRouter<Work>, name: &str) -> Address {
     let members = router.members();
     let mut addresses = members.into_iter().map(|member| member.address);
@@ -325,7 +325,7 @@ fn ejected(router: &GroupRouter<Work>) -> Vec<String> {
         .collect()
 }
 
-/// How many of so many asks fail.
+/// Sends `asks` requests, and returns how many fail.
 async fn failures(router: &GroupRouter<Work>, asks: usize) -> usize {
     let mut failures = 0;
     for _ in 0..asks {
@@ -338,7 +338,7 @@ async fn failures(router: &GroupRouter<Work>, asks: usize) -> usize {
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[tokio::test]
-async fn a_member_that_fails_too_often_in_a_row_is_left_out_by_the_router_that_saw_it_and_comes_back()
+async fn failing_member_is_ejected_per_router_and_readmitted()
  {
     let (a, _on_a) = start("a", "", &[]).await;
     let (b, on_b) = start("b", "", &[&a]).await;
@@ -357,13 +357,14 @@ async fn a_member_that_fails_too_often_in_a_row_is_left_out_by_the_router_that_s
     assert_eq!(ejected(&patient), ["c"]);
     assert_eq!(ejected(&indifferent), [""; 0]);
     assert_eq!(failures(&indifferent, 60).await, 20);
-    // Of three members at a half one may be out. Whose turn it would be, goes to one of the others by lot.
+    // With a maximum share of one half, only one of three members can be ejected. Its turns go to a
+    // random other member.
     on_b.tell(Work::Be(Mood::DropsReplies)).await.unwrap();
     let failed = failures(&patient, 60).await;
     assert!((20..=40).contains(&failed), "{failed}");
     assert_eq!(ejected(&patient), ["c"]);
     on_b.tell(Work::Be(Mood::Helpful)).await.unwrap();
-    // Neither told nor asked, by key or by lot.
+    // An ejected member gets neither broadcasts nor keyed asks.
     let counts = patient.broadcast(Work::Note(Note(1))).await;
     assert_eq!((counts.told, counts.missed), (2, 1));
     for key in 0..20 {
@@ -373,7 +374,7 @@ async fn a_member_that_fails_too_often_in_a_row_is_left_out_by_the_router_that_s
             .await;
         assert_ne!(answer.unwrap(), "c");
     }
-    // Back by a word, or when its time is up.
+    // A member returns when it is readmitted, or when its ejection expires.
     assert_eq!(failures(&forgiving, 9).await, 3);
     on_c.tell(Work::Be(Mood::Helpful)).await.unwrap();
     assert!(patient.readmit(&on(&patient, "c")));
@@ -389,7 +390,7 @@ async fn a_member_that_fails_too_often_in_a_row_is_left_out_by_the_router_that_s
 }
 
 #[tokio::test]
-async fn what_is_reported_counts_and_a_member_can_be_ejected_by_hand() {
+async fn reported_failures_and_manual_calls_eject_a_member() {
     let (a, _on_a) = start("a", "", &[]).await;
     let (_b, _on_b) = start("b", "", &[&a]).await;
     until(&a, 2).await;
@@ -412,7 +413,7 @@ async fn what_is_reported_counts_and_a_member_can_be_ejected_by_hand() {
     assert!(!router.eject(&nobody, None) && !router.readmit(&nobody));
 }
 
-/// Takes other messages than the group is for.
+/// An actor whose message type differs from the group's.
 struct Stranger;
 
 #[derive(Serialize, Deserialize)]
@@ -433,7 +434,7 @@ impl Actor for Stranger {
 }
 
 #[tokio::test]
-async fn a_member_that_takes_no_such_messages_is_ejected_though_it_says_so_at_once() {
+async fn member_with_the_wrong_message_type_is_ejected() {
     let (a, _on_a) = start("a", "", &[]).await;
     let (b, _on_b) = start("b", "", &[&a]).await;
     let stranger = System::new("strangers").spawn(Stranger);
@@ -447,7 +448,7 @@ async fn a_member_that_takes_no_such_messages_is_ejected_though_it_says_so_at_on
 }
 
 #[tokio::test]
-async fn a_gather_over_nodes_is_over_with_the_first_a_quorum_or_all_and_says_who_is_missing() {
+async fn gather_awaits_first_quorum_or_all_and_lists_failures() {
     let (a, _on_a) = start("a", "north", &[]).await;
     let (b, on_b) = start("b", "south", &[&a]).await;
     let (_c, on_c) = start("c", "south", &[&a, &b]).await;
@@ -459,7 +460,7 @@ async fn a_gather_over_nodes_is_over_with_the_first_a_quorum_or_all_and_says_who
     assert_eq!(names, ["a", "b", "c"], "in all zones");
     assert_eq!(gather(SAFETY_NET).first().await.unwrap().answers.len(), 1);
 
-    // One that is silent is not waited for once there is enough.
+    // A silent member is not awaited once the quorum is reached.
     on_c.tell(Work::Be(Mood::NeverAnswers)).await.unwrap();
     let most = gather(SAFETY_NET).quorum(2).await.unwrap();
     assert_eq!((most.answers.len(), most.failures.len()), (2, 0));
@@ -469,7 +470,7 @@ async fn a_gather_over_nodes_is_over_with_the_first_a_quorum_or_all_and_says_who
     let silent = (on(&router, "c"), timeout);
     assert!(too_few.gathered.failures.contains(&silent), "{too_few}");
 
-    // One that fails and one that is not asked are named, and what the others say is there.
+    // The error lists the failed and the skipped member, and includes the other replies.
     on_c.tell(Work::Be(Mood::DropsReplies)).await.unwrap();
     assert!(router.eject(&on(&router, "b"), None));
     let too_few = gather(SAFETY_NET).await.unwrap_err();
@@ -492,7 +493,7 @@ async fn a_gather_over_nodes_is_over_with_the_first_a_quorum_or_all_and_says_who
     assert!(too_few.gathered.failures.is_empty());
 }
 
-/// Answers with what the other members say.
+/// An actor that replies with the replies of the other members.
 struct Asker(GroupRouter<Work>);
 
 impl Actor for Asker {

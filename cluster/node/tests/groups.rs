@@ -11,7 +11,7 @@ use treewarden_cluster::{
 };
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// A timeout against hangs. Nothing here should take nearly this long.
 const SAFETY_NET: Duration = Duration::from_secs(30);
 
 #[derive(Serialize, Deserialize)]
@@ -49,7 +49,7 @@ async fn start(name: &str, seeds: &[&Node]) -> (Node, ActorRef<Greet>) {
     (node, greeter)
 }
 
-/// Waits, from change to change, until it is so.
+/// Waits until `is_so` holds, checking after each change of the directory.
 async fn until(node: &Node, what: &str, is_so: impl Fn(&Node) -> bool) {
     let groups = node.groups();
     let mut changes = groups.changes();
@@ -62,7 +62,7 @@ async fn until(node: &Node, what: &str, is_so: impl Fn(&Node) -> bool) {
     waited.unwrap_or_else(|_| panic!("{} waits in vain: {what}", node.id()));
 }
 
-/// What all members of the group say, in order.
+/// Asks all members of the group for their names, and returns them sorted.
 async fn names(node: &Node, group: &str) -> Vec<String> {
     let mut names = Vec::new();
     for member in node.groups().members::<Greet>(group) {
@@ -85,7 +85,7 @@ fn count(group: &'static str, expected: usize) -> impl Fn(&Node) -> bool {
 #[tokio::test]
 async fn members_of_a_group_are_found_and_reached_from_every_node() {
     let (a, on_a) = start("a", &[]).await;
-    // Before anybody else is there, and by one that comes last.
+    // One actor joins before any other node exists, and another joins on the last node.
     a.groups().join("greeters", &on_a).unwrap();
     a.groups().join("greeters", &on_a).unwrap();
     let (b, on_b) = start("b", &[&a]).await;
@@ -109,7 +109,7 @@ async fn members_of_a_group_are_found_and_reached_from_every_node() {
 }
 
 #[tokio::test]
-async fn a_name_has_one_holder_and_passes_on_when_that_is_gone() {
+async fn name_has_one_holder_and_is_freed_when_the_holder_stops() {
     let (a, on_a) = start("a", &[]).await;
     let (b, on_b) = start("b", &[&a]).await;
     let board = |node: &Node| node.groups().whereis("board");
@@ -138,7 +138,7 @@ async fn a_name_has_one_holder_and_passes_on_when_that_is_gone() {
 }
 
 #[tokio::test]
-async fn what_is_on_a_node_that_dies_is_marked_and_then_goes() {
+async fn entries_of_a_dead_node_are_marked_and_then_removed() {
     let (a, on_a) = start("a", &[]).await;
     let (b, on_b) = start("b", &[&a]).await;
     let (c, _) = start("c", &[&a, &b]).await;
@@ -167,7 +167,7 @@ async fn what_is_on_a_node_that_dies_is_marked_and_then_goes() {
 }
 
 #[tokio::test]
-async fn a_member_that_takes_other_messages_is_not_found_as_one_of_these() {
+async fn local_member_with_another_message_type_is_omitted() {
     #[derive(Serialize, Deserialize)]
     struct Other;
     impl RemoteMessage for Other {
@@ -181,7 +181,7 @@ async fn a_member_that_takes_other_messages_is_not_found_as_one_of_these() {
 }
 
 #[tokio::test]
-async fn who_follows_the_changes_hears_of_the_end_of_the_node() {
+async fn change_subscription_ends_when_the_node_stops() {
     let (node, _) = start("a", &[]).await;
     let groups = node.groups();
     let mut changes = groups.changes();

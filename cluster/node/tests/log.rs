@@ -1,4 +1,4 @@
-//! What the log says of links.
+//! Tests of the log messages about links.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ impl RemoteMessage for Note {
 }
 
 #[tokio::test]
-async fn whoever_reads_it_learns_why_messages_were_not_sent() {
+async fn log_explains_why_messages_were_not_sent() {
     let log = LogCapture::start(Level::WARN);
     let config = NodeConfig::new("test", "a")
         .key(Key::from_bytes([7; 32]))

@@ -1,4 +1,4 @@
-//! What a node promises: membership and links, joined. Real sockets on loopback.
+//! Tests of a node's guarantees, which combine membership and links, on real loopback sockets.
 
 use std::{
     net::SocketAddr,
@@ -76,7 +76,7 @@ async fn start(name: &str, seeds: &[&Node]) -> Node {
     node
 }
 
-/// Waits until `node` believes that a member of that name works.
+/// Waits until `node` sees a reachable member with this name.
 async fn knows(node: &Node, name: &str) -> NodeId {
     let mut events = node.events();
     soon(async {
@@ -90,7 +90,7 @@ async fn knows(node: &Node, name: &str) -> NodeId {
     .await
 }
 
-/// Waits until `node` knows this process of the other one.
+/// Waits until `node` knows the current boot of `other`.
 async fn finds(node: &Node, other: &Node) -> NodeId {
     let mut events = node.events();
     let name = other.id().name;
@@ -104,7 +104,7 @@ fn greeter(from: &Node, on: &NodeId) -> RemoteRef<Greet> {
     from.remote(on, "greeter")
 }
 
-/// The reason of the last event.
+/// Waits for the monitor's final event, and returns its reason.
 async fn gone(monitor: &mut treewarden_cluster::remote::RemoteMonitor) -> ExitReason {
     loop {
         match soon(monitor.next()).await {
@@ -170,7 +170,7 @@ async fn a_node_that_dies_is_found_and_declared_down() {
         async move { to_c.ask(Greet::Hold).await }
     });
     assert_eq!(soon(to_c.ask(Greet::Name)).await, Ok("c".into()));
-    // Without a word to the cluster.
+    // Simulate a crash: the node does not leave the cluster.
     drop(c);
     assert_eq!(
         soon(asking).await.unwrap(),
@@ -252,7 +252,7 @@ async fn a_port_in_use_is_an_error_that_names_address_and_protocol() {
     let tcp = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at = tcp.local_addr().unwrap();
     check(try_at(at).await, at, Protocol::Tcp);
-    // A port that is free for datagrams may be taken for streams.
+    // A port that is free for UDP may be in use for TCP.
     let (at, refused) = soon(async {
         loop {
             let udp = UdpSocket::bind("127.0.0.1:0").await.unwrap();
@@ -283,7 +283,7 @@ async fn a_node_does_not_start_without_a_key() {
 }
 
 #[tokio::test]
-async fn a_node_does_not_start_before_it_was_said_how_its_links_are_protected() {
+async fn node_does_not_start_without_valid_link_security() {
     let system = System::new("test");
     let plain = || NodeConfig::new("test", "a").key(crate::key());
     let refused = Node::start(&system, plain()).await;
@@ -310,7 +310,7 @@ async fn a_node_does_not_start_before_it_was_said_how_its_links_are_protected() 
     assert!(matches!(refused, Err(NodeError::WrongCredentials { .. })));
 }
 
-/// Keeps the kinds of events, with whom they are about.
+/// Records the path, kind and reason of each event.
 #[derive(Default)]
 struct Heard(Mutex<Vec<String>>);
 
@@ -321,7 +321,7 @@ impl EventSink for Heard {
     }
 }
 
-/// It looks well until it is started again: that is what makes it dangerous.
+/// An expired certificate is dangerous because the node seems healthy until it restarts.
 #[tokio::test]
 async fn a_node_whose_certificate_has_ended_is_refused_until_it_has_a_new_one() {
     const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -361,7 +361,7 @@ async fn a_node_whose_certificate_has_ended_is_refused_until_it_has_a_new_one() 
     let left = ends.unwrap().duration_since(SystemTime::now()).unwrap();
     assert!(left > 29 * DAY && left < 30 * DAY, "{left:?}");
 
-    // The clock of this thread, on which both nodes run.
+    // Advance the clock of this thread, on which both nodes run.
     skew::AHEAD.set(31 * DAY);
     assert_eq!(soon(to_b.ask(Greet::Name)).await, Ok("b".into()));
     b.shutdown().await;
@@ -383,7 +383,7 @@ async fn a_node_whose_certificate_has_ended_is_refused_until_it_has_a_new_one() 
 }
 
 #[tokio::test]
-async fn membership_is_spoken_with_on_the_port_of_links() {
+async fn gossip_streams_share_the_port_of_links() {
     let node = start("a", &[]).await;
     let mut stream = TcpStream::connect(node.local_addr()).await.unwrap();
     stream

@@ -1,4 +1,5 @@
-//! Settings of a node from a file: the same as in code, and complaints that name file, field and bound.
+//! Tests that a node's configuration file is equivalent to the builder, and that errors name the
+//! file, the field and its allowed values.
 
 use std::{
     fs,
@@ -18,7 +19,7 @@ use treewarden_cluster::{
 };
 use treewarden_test_support::{TempDir, temp_dir};
 
-/// A folder with the key and the certificates of the nodes a and b, that goes away with it.
+/// A temporary directory with the key and the certificates of the nodes `a` and `b`.
 struct Folder(
     PathBuf,
     #[expect(dead_code, reason = "it is removed on drop")] TempDir,
@@ -45,7 +46,7 @@ impl Folder {
     }
 }
 
-/// The example in the documents.
+/// Returns the example file from the documentation.
 fn example() -> String {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/node.toml");
     fs::read_to_string(example).unwrap()
@@ -96,7 +97,7 @@ fn the_example_in_the_documents_shows_every_field() {
 }
 
 #[test]
-fn the_example_in_the_documents_tells_the_defaults() {
+fn documented_example_shows_the_actual_defaults() {
     let folder = Folder::new("defaults");
     let example = example();
     let told: String = example
@@ -113,13 +114,13 @@ fn the_example_in_the_documents_tells_the_defaults() {
     assert!(told.contains("\nprobe_interval"), "{told}");
     let [silent, told] =
         [example, told].map(|text| NodeConfig::from_file(folder.file(&text)).unwrap());
-    // Whether the default is said or left to the node.
+    // An explicit default for `rejoin` is equivalent to an unset one.
     let silent = format!("{silent:?}").replace("rejoin: None", "rejoin: Some(Automatically)");
     assert_eq!(format!("{told:?}"), silent);
 }
 
 #[test]
-fn a_file_says_what_the_builder_says() {
+fn file_is_equivalent_to_the_builder() {
     let folder = Folder::new("same");
     let key = fs::read_to_string(folder.0.join("certs/gossip.key")).unwrap();
     let head = "cluster = \"prod\"\nnode = \"a\"\n";
@@ -236,14 +237,14 @@ fn a_file_says_what_the_builder_says() {
 }
 
 #[test]
-fn what_is_wrong_is_named_with_file_field_and_bound() {
+fn error_names_the_file_field_and_allowed_values() {
     let folder = Folder::new("wrong");
     fs::write(folder.0.join("short.key"), "abc").unwrap();
     let head = "cluster = \"prod\"\nnode = \"a\"\n";
     let long = format!("[metadata]\nzone = \"{}\"", "z".repeat(256));
     let large = format!("[metadata]\nroles = [\"{0}\", \"{0}\"]", "r".repeat(250));
     for (text, field, bound) in [
-        // Not TOML at all, and not what a field is.
+        // Invalid TOML, and values of the wrong type.
         ("= 3", "", "line 3"),
         ("node = \"b\"", "", "line 3"),
         ("preset =\u{a0}\"lan\"", "", "the line has U+00A0"),
@@ -281,7 +282,7 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
             "metadata.values",
             "a table of strings",
         ),
-        // Fields that there are not.
+        // Unknown fields.
         (
             "listens = \"10.0.0.1:1\"",
             "listens",
@@ -440,7 +441,7 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
             "plaintext_links_on_loopback",
             "together with certs",
         ),
-        // Files that are not there, or have something else in them.
+        // Referenced files that are missing or invalid.
         ("key_file = \"no.key\"", "key_file", "no.key"),
         ("key_file = \"short.key\"", "key_file", "short.key"),
         ("certs = \"nowhere\"", "certs", "ca.pem"),
@@ -493,7 +494,7 @@ fn a_file_that_is_not_there_is_named() {
 }
 
 #[test]
-fn a_file_and_the_key_that_it_names_are_the_same_however_an_editor_saves_them() {
+fn config_and_key_files_accept_common_encodings() {
     let folder = Folder::new("saved");
     let key_file = folder.0.join("certs/gossip.key");
     let key = fs::read_to_string(&key_file).unwrap();

@@ -1,4 +1,4 @@
-//! What an operator can do with a node that runs: cordon, drain, and drills with a gate. Real sockets on loopback.
+//! Tests of cordoning, retiring and failure drills with a gate, on real loopback sockets.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ use treewarden_cluster::{
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_test_support::soon;
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// A timeout against hangs. Nothing here should take nearly this long.
 const SAFETY_NET: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Desk {
-    /// Answered when the desk opens.
+    /// A request whose reply is held back until `Open` arrives.
     Ask(Reply<u32>),
     Open,
 }
@@ -51,7 +51,7 @@ impl Actor for Clerk {
     }
 }
 
-/// A node with a desk, behind a gate, that has found `seeds`.
+/// Starts a node with a gate and an exposed `Clerk`, and waits until it has found `seeds`.
 async fn start(name: &str, seeds: &[&Node]) -> (Node, Gate) {
     let system = System::new(name);
     let gate = Gate::new();
@@ -71,7 +71,7 @@ async fn start(name: &str, seeds: &[&Node]) -> (Node, Gate) {
     (node, gate)
 }
 
-/// Waits until `node` sees the other one so.
+/// Waits until the state of `other` in the view of `node` satisfies `so`.
 async fn sees(node: &Node, other: &Node, so: impl Fn(State) -> bool) {
     let mut events = node.events();
     let name = other.id().name.to_string();
@@ -125,7 +125,7 @@ async fn sees_cordon(node: &Node, name: &str, is_cordoned: bool) {
 }
 
 #[tokio::test]
-async fn others_see_that_a_cordoned_node_wants_no_work_and_when_it_does_again() {
+async fn cordon_and_uncordon_are_visible_to_other_nodes() {
     let (a, _) = start("a", &[]).await;
     let (b, _) = start("b", &[&a]).await;
     b.uncordon().await.unwrap();
@@ -178,7 +178,7 @@ async fn a_node_that_drains_waits_no_longer_than_it_was_told_to() {
     assert!(soon(asking).await.unwrap().is_err());
 }
 
-/// The others wait for the oldest until it has left, so that nobody would do the work meanwhile.
+/// Other members wait until the oldest has left, so stopping earlier would leave no holder.
 #[tokio::test]
 async fn a_node_that_drains_does_the_work_of_its_singletons_until_it_leaves() {
     let (a, _) = start("a", &[]).await;
@@ -206,7 +206,7 @@ async fn a_node_that_drains_does_the_work_of_its_singletons_until_it_leaves() {
 }
 
 #[tokio::test]
-async fn a_node_that_was_about_to_leave_and_stays_does_the_work_of_its_singletons_again() {
+async fn cancelled_leave_restarts_the_singletons() {
     let (a, _) = start("a", &[]).await;
     let mut election = a.singleton("work", at_once());
     assert!(matches!(
@@ -227,7 +227,7 @@ async fn a_node_that_was_about_to_leave_and_stays_does_the_work_of_its_singleton
     ));
 }
 
-/// A singleton that begins without settling, and that no pause of a busy machine stops.
+/// Returns a configuration without a settling period, which tolerates pauses on a busy machine.
 fn at_once() -> SingletonConfig {
     SingletonConfig {
         settling: Duration::ZERO,
@@ -255,6 +255,6 @@ async fn nodes_that_are_cut_from_each_other_are_unreachable_until_the_cut_is_hea
     gate_b.heal_all();
     sees(&a, &b, |state| state.is_reachable()).await;
     sees(&b, &a, |state| state.is_reachable()).await;
-    // A link that was given up is dialed again.
+    // A link that was closed during the cut is dialed again.
     soon(async { while to_b.ask(Desk::Ask).await != Ok(42) {} }).await;
 }

@@ -1,4 +1,4 @@
-//! Two nodes that are cut from each other, on real sockets of the loopback interface: a lease decides which one goes on.
+//! Tests that a lease decides which of two partitioned nodes survives, on real loopback sockets.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,7 +53,7 @@ fn cut([(a, gate_a), (b, gate_b)]: &[(Node, Gate); 2]) {
     gate_b.cut(a.local_addr());
 }
 
-/// Goes on alone: it is alive, and the other is down for it.
+/// Returns whether `node` has survived: it is not down, and it sees `other` as down.
 fn goes_on(node: &Node, other: &str) -> bool {
     let other = node.member(other);
     let is_rid = other.is_none_or(|other| other.state.is_down());
@@ -65,7 +65,7 @@ fn yields(node: &Node) -> bool {
 }
 
 #[tokio::test]
-async fn of_two_nodes_that_are_cut_from_each_other_exactly_one_goes_on() {
+async fn exactly_one_of_two_partitioned_nodes_survives() {
     let server = Server::new();
     let nodes = two(&server).await;
     cut(&nodes);
@@ -81,7 +81,7 @@ async fn of_two_nodes_that_are_cut_from_each_other_exactly_one_goes_on() {
 }
 
 #[tokio::test]
-async fn when_nobody_can_be_asked_neither_goes_on() {
+async fn neither_node_survives_if_the_provider_is_unavailable() {
     let server = Server::new();
     let nodes = two(&server).await;
     server.set(Some(Fault::Unavailable));
@@ -91,7 +91,7 @@ async fn when_nobody_can_be_asked_neither_goes_on() {
 }
 
 #[tokio::test]
-async fn the_node_that_is_left_goes_on_when_the_other_dies() {
+async fn remaining_node_survives_when_the_other_dies() {
     let server = Server::new();
     let [(a, _), (b, _)] = two(&server).await;
     a.agent().shutdown().await;

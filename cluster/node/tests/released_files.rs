@@ -1,4 +1,4 @@
-//! What users stored with an earlier release opens for ever, and has the same meaning.
+//! Tests that files from an earlier release stay readable, and keep their meaning.
 
 use std::{
     collections::BTreeSet,
@@ -30,7 +30,7 @@ fn released() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/780f076/files")
 }
 
-/// What `node.toml` says.
+/// Builds the configuration that `node.toml` describes.
 fn node_a(dir: &Path) -> NodeConfig {
     let mut membership = Config::wan();
     membership.probe_interval = Duration::from_secs(2);
@@ -98,7 +98,7 @@ fn node_a(dir: &Path) -> NodeConfig {
         .policy(majority.role("orders"))
 }
 
-/// Has no network, and notes whom the node would speak with.
+/// A transport without a network, which records the destinations of datagrams.
 #[derive(Clone, Default)]
 struct Nowhere(Arc<Mutex<BTreeSet<SocketAddr>>>);
 
@@ -125,7 +125,7 @@ impl DatagramTransport for Nowhere {
     }
 }
 
-/// Names whose addresses end with their length.
+/// A resolver that maps each name to an address whose last byte is the name's length.
 #[derive(Debug)]
 struct Names;
 
@@ -136,7 +136,7 @@ impl Resolver for Names {
     }
 }
 
-/// Whom a node with the settings of `node.toml` tries to find its cluster through.
+/// Checks that a node with this configuration contacts exactly the `expected` seed addresses.
 async fn tried(config: NodeConfig, expected: &BTreeSet<SocketAddr>) {
     let mut config = config.into_membership_alone().unwrap();
     config.resolver = Arc::new(Names);
@@ -202,7 +202,7 @@ async fn files_of_release_780f076_are_read_with_the_same_meaning() {
     let seeds = seeds.map(|ip| SocketAddr::new(ip.parse().unwrap(), 7946));
     tried(read("node.toml"), &seeds.into()).await;
 
-    // Its folder of certificates gets a further node from the authority that it has.
+    // The release's CA can issue a certificate for an additional node.
     let directory = treewarden_test_support::temp_dir();
     let scratch = directory.path().to_owned();
     for file in fs::read_dir(dir.join("certs")).unwrap() {

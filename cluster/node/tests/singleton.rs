@@ -12,14 +12,14 @@ use treewarden_runtime::System;
 const LIMIT: Duration = Duration::from_secs(30);
 const MARGIN: Duration = Duration::from_secs(2);
 
-/// Who began and stopped when.
+/// A log of when each node started and stopped the work.
 #[derive(Clone, Default)]
 struct Log(Arc<Mutex<Vec<Entry>>>);
 
 #[derive(Clone, Debug, PartialEq)]
 struct Entry {
     node: String,
-    /// `None`: it stopped.
+    /// The epoch of a start, or `None` for a stop.
     epoch: Option<u64>,
     at: Instant,
 }
@@ -37,7 +37,7 @@ impl Log {
         self.0.lock().unwrap().clone()
     }
 
-    /// How often the work was begun.
+    /// Returns how often the work was started.
     fn begun(&self) -> usize {
         let all = self.all();
         all.iter().filter(|entry| entry.epoch.is_some()).count()
@@ -60,7 +60,7 @@ impl Log {
     }
 }
 
-/// A node that does its part. The work takes a moment to stop.
+/// Starts a node that takes part in the election. Its work takes a moment to stop.
 async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
     let system = System::new(name);
     let config = NodeConfig::new("test", name)
@@ -73,7 +73,7 @@ async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
         })
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Node::start(&system, config).await.unwrap();
-    // Nothing is cut off here, and a pause of a busy machine is no reason to stop the work.
+    // These tests have no partitions, and a pause on a busy machine must not stop the work.
     let config = SingletonConfig {
         contact: LIMIT / 3,
         ..SingletonConfig::new(MARGIN)
@@ -134,18 +134,19 @@ async fn the_work_of_a_node_that_dies_begins_elsewhere_after_it_was_declared_dow
     let a = start("a", "worker", &[], &log).await;
     let by_a = log.until_begun("a").await;
     let b = start("b", "worker", &[&a], &log).await;
-    // Boots are of the millisecond: who starts in the same one may be taken for the older.
+    // Boots are derived from the clock, so pause to make `b` clearly older than `c`.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let c = start("c", "worker", &[&a, &b], &log).await;
     let lived_at = Instant::now();
-    // Without a word: for the others it is dead, and it hears nothing of being declared down.
+    // Simulate a crash: the node does not leave, and never learns that it was declared down.
     a.agent().shutdown().await;
     let is_down = async {
         let down = |node: &Node| {
             let member = node.member("a");
             member.is_some_and(|member| member.state.is_down())
         };
-        // The last look at which the heir did not know it: the next one may come much later than the verdict.
+        // Track the last check at which the successor did not see the verdict, because the next
+        // check may run much later than the verdict.
         let mut not_down_at = lived_at;
         while !down(&b) {
             not_down_at = Instant::now();

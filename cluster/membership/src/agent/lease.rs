@@ -36,7 +36,8 @@ impl LeaseDesk {
             });
             let answer = asked.await.unwrap_or(LeaseAnswer::Refused);
             if let Some(commands) = commands.upgrade() {
-                let _ = commands.send(Command::Lease(number, answer)).await; // The agent may be gone.
+                // The agent may have stopped.
+                let _ = commands.send(Command::Lease(number, answer)).await;
             }
         });
     }

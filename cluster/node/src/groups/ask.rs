@@ -1,4 +1,4 @@
-//! [`ClusterAsk`]: an ask of an actor that may be on any node.
+//! [`ClusterAsk`], a request to an actor that may be on any node.
 
 use std::{
     fmt,

@@ -1,4 +1,4 @@
-//! What is told of the directory.
+//! The change events of the directory of names and groups.
 
 use super::entry::Address;
 use crate::membership::NodeId;

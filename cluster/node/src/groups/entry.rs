@@ -1,4 +1,4 @@
-//! What stands in the directory: addresses of actors, and under what they are found. Bounds and errors.
+//! The entries of the directory: actor addresses, their keys, limits and errors.
 
 use std::fmt;
 
@@ -53,7 +53,7 @@ impl Found {
     }
 }
 
-/// What is believed of a node, as far as it matters here.
+/// The parts of a node's membership state that affect lookups.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Standing {
     pub(crate) is_reachable: bool,
@@ -73,23 +73,24 @@ impl Standing {
     }
 }
 
-/// What an entry is, unique among the entries of its node.
+/// The key of an entry, which is unique among the entries of its node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Key {
-    /// A place in a group.
+    /// A membership in a group.
     Group { group: String, target: String },
     /// A name that belongs to one actor of the cluster.
     Name { name: String },
 }
 
-/// What is said under a key.
+/// The value that is stored under a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
-    /// The version of its node's entries with which it came.
+    /// The version of its node's entries at which this entry was set.
     pub(crate) sequence: u64,
-    /// For names: who has it.
+    /// For a name, the actor that holds it.
     pub(crate) target: String,
-    /// For names: when it was claimed, in milliseconds of the claiming node's wall clock. The oldest claim holds.
+    /// For a name, the time of the claim in milliseconds on the claiming node's wall clock. The
+    /// oldest claim wins.
     pub(crate) claimed_ms: u64,
 }
 
@@ -123,7 +124,7 @@ pub enum GroupError {
     Expose(#[source] ExposeError),
 }
 
-/// Refuses names of a bad length.
+/// Checks the length of a group name or cluster-wide name.
 pub(crate) fn check_topic(topic: &str) -> Result<(), GroupError> {
     match topic.len() {
         1..=TOPIC_BYTES_MAX => Ok(()),

@@ -1,7 +1,7 @@
-//! What the fuzz target `groups` does: a copy of the directory to which others tell anything.
+//! The body of the fuzz target `groups`, which sends arbitrary input to a directory replica.
 //!
-//! It lives here because what copies tell each other is nobody else's business. Feature `fuzzing`, and no part of the interface: it may change at
-//! any time.
+//! It is in this crate because the messages between replicas are private. It requires the feature
+//! `fuzzing`, is not part of the public API, and can change at any time.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,14 +13,17 @@ use super::versioned_entries::{CHANGES_PER_DELTA, Delta};
 use crate::membership::{BootUid, NodeId, NodeName};
 use crate::remote::{RemoteMessage, TARGET_BYTES_MAX, from_postcard};
 
-/// How much one input may do.
+/// The maximum number of steps for one input.
 const STEPS_MAX: usize = 128;
 
-/// How many messages one copy may send at once: the answer to a digest and a digest, or one to each other member and a comparison.
+/// The maximum number of messages that a replica may send at once: either the response to a digest
+/// and its own digest, or one message to each other member and a digest.
 const TRANSMITS_MAX: usize = 34;
 
-/// Tells a copy what `data` says, and panics if a promise does not hold: nothing that is told makes it panic, changes what its own actors entered,
-/// brings back who is no member, or makes it say what another copy would refuse.
+/// Drives a replica with `data`, and panics if an invariant is violated.
+///
+/// No input may make the replica panic, change the entries of its own actors, restore the entries
+/// of a non-member, or make it send a message that another replica would reject.
 pub fn groups(data: &[u8]) {
     let mut fuzz = FuzzRun::new(Choices::new(data));
     for _ in 0..STEPS_MAX {
@@ -33,17 +36,17 @@ pub fn groups(data: &[u8]) {
     fuzz.relay();
 }
 
-/// Takes bytes from the front of an input; zeros when it is used up.
+/// A reader that consumes bytes from the fuzz input, and returns zeros once it is exhausted.
 #[derive(Debug)]
 pub struct Choices<'d>(&'d [u8]);
 
 impl<'d> Choices<'d> {
-    /// Of this input.
+    /// Creates a reader for this input.
     pub fn new(data: &'d [u8]) -> Self {
         Self(data)
     }
 
-    /// The next byte.
+    /// Returns the next byte.
     pub fn byte(&mut self) -> u8 {
         let Some((byte, rest)) = self.0.split_first() else {
             return 0;
@@ -52,7 +55,7 @@ impl<'d> Choices<'d> {
         *byte
     }
 
-    /// As many bytes as the next one says, or as there are.
+    /// Reads a length byte, and returns that many bytes, or all remaining ones if there are fewer.
     pub fn chunk(&mut self) -> Vec<u8> {
         let length = usize::from(self.byte()).min(self.0.len());
         let (chunk, rest) = self.0.split_at(length);
@@ -60,20 +63,20 @@ impl<'d> Choices<'d> {
         chunk.to_vec()
     }
 
-    /// Whether it is used up.
+    /// Returns whether the input is exhausted.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 }
 
-/// What is drawn from an input.
+/// Generators of values from the input.
 impl Choices<'_> {
-    /// One of four nodes, of which the last is no member.
+    /// Returns one of four nodes. The last is not a member.
     fn node(&mut self) -> NodeId {
         node(self.byte() % 4)
     }
 
-    /// Mostly small, and sometimes as large as can be.
+    /// Returns a number that is usually small, and sometimes at or near the maximum.
     fn number(&mut self) -> u64 {
         match self.byte() {
             255 => u64::MAX,
@@ -82,7 +85,7 @@ impl Choices<'_> {
         }
     }
 
-    /// Mostly one of few, and sometimes longer than is allowed.
+    /// Returns one of a few short words, or sometimes a word that exceeds the length limit.
     fn word(&mut self) -> String {
         match self.byte() {
             small @ 0..=250 => format!("w{}", small % 8),
@@ -90,7 +93,7 @@ impl Choices<'_> {
         }
     }
 
-    /// What an actor can be exposed as.
+    /// Returns a valid name for an exposed actor.
     fn target(&mut self) -> String {
         let mut word = self.word();
         word.truncate(TARGET_BYTES_MAX);
@@ -170,14 +173,14 @@ fn encoded(gossip: &Gossip) -> Vec<u8> {
 
 struct FuzzRun<'d> {
     choices: Choices<'d>,
-    /// Node 0, to which all is told.
+    /// Node 0, the replica under test.
     copy: Replica,
-    /// Node 1, which keeps the rules.
+    /// Node 1, which follows the protocol.
     honest: Replica,
-    /// What its own actors entered, as groups and targets.
+    /// The entries of node 0's own actors, as pairs of group and target.
     own: BTreeSet<(String, String)>,
     members: BTreeSet<NodeId>,
-    /// What the honest one has said.
+    /// The messages that the honest replica has sent.
     said: Vec<Vec<u8>>,
     now: Duration,
 }
@@ -200,7 +203,7 @@ impl<'d> FuzzRun<'d> {
         fuzz
     }
 
-    /// Of the nodes 1 and 2, who is a member, and who can be reached.
+    /// Sets which of the nodes 1 and 2 are members and which are reachable, from two bit masks.
     fn observe(&mut self, members: u8, reachable: u8) {
         let bit = |bits: u8, number: u8| bits >> (number - 1) & 1 == 1;
         let there = (1..=2).filter(|number| bit(members, *number));
@@ -236,7 +239,7 @@ impl<'d> FuzzRun<'d> {
             }
             5 => {
                 let (group, target) = (self.choices.word(), self.choices.target());
-                // Refusals are among what may happen.
+                // Errors are expected here.
                 let _ = match self.choices.byte() % 4 {
                     0 => self.honest.join(&group, &target).is_ok(),
                     1 => self.honest.register(&group, &target, 1).is_ok(),
@@ -254,7 +257,7 @@ impl<'d> FuzzRun<'d> {
             6 => {
                 let name = self.choices.word();
                 let clock = self.choices.number();
-                // It may be another's, and may be lost to an older claim later.
+                // The name may be taken, or may later be lost to an older claim.
                 let _ = self.copy.register(&name, "mine", clock);
             }
             7 => {
@@ -266,7 +269,7 @@ impl<'d> FuzzRun<'d> {
         self.copy.handle_timeout(self.now);
     }
 
-    /// What can be read says the same after it was written anew.
+    /// Delivers a message if it can be decoded, and checks that it survives a round trip.
     fn tell(&mut self, bytes: &[u8]) {
         let Ok(gossip) = Gossip::decode(bytes) else {
             return;
@@ -293,7 +296,7 @@ impl<'d> FuzzRun<'d> {
                 self.honest.receive(gossip);
             }
         }
-        // A step of the honest one can be many messages.
+        // One step of the honest replica can cause many messages.
         assert!(transmits <= 4 * TRANSMITS_MAX, "{transmits} messages");
         let groups = (0..8).map(|number| format!("w{number}"));
         for group in groups {
@@ -309,7 +312,7 @@ impl<'d> FuzzRun<'d> {
         }
     }
 
-    /// One that knows nothing takes all that this one has.
+    /// Checks that an empty replica accepts everything that this replica has.
     fn relay(&mut self) {
         self.observe(0b11, 0b11);
         let mut fresh = Replica::new(node(2), Duration::from_secs(1), 2);

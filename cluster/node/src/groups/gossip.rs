@@ -1,21 +1,23 @@
-//! What copies of the directory tell each other.
+//! The wire messages between directory replicas.
 
 use serde::{Deserialize, Serialize};
 
 use super::versioned_entries::Delta;
 use crate::{membership::NodeId, remote::RemoteMessage};
 
-/// What copies tell each other.
+/// A message between two replicas.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Gossip {
-    /// What the sender has of whom. It is answered with what it lacks, and, unless it is an answer itself, with a digest if
-    /// it has what the receiver lacks.
+    /// The sender's version of each node's entries.
+    ///
+    /// The receiver responds with the deltas that the sender lacks. It also sends its own digest if
+    /// the sender has newer versions, unless this digest is itself a response.
     Digest {
         from: NodeId,
         versions: Vec<(NodeId, u64)>,
         is_answer: bool,
     },
-    /// What has changed.
+    /// Changes of entries.
     Deltas { from: NodeId, deltas: Vec<Delta> },
 }
 

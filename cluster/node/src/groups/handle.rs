@@ -1,4 +1,4 @@
-//! [`ClusterGroups`]: the directory as applications use it.
+//! [`ClusterGroups`], the application's handle to the directory of names and groups.
 
 use std::{
     any::Any,
@@ -22,24 +22,24 @@ use super::{
 use crate::remote::{LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
 
-/// How many changes a subscriber may be behind.
+/// The number of changes that are buffered for a slow subscriber.
 const CHANGES_KEPT: usize = 1024;
 
-/// What the handles and the task of a node share.
+/// The state that the handles and the directory task of a node share.
 pub(crate) struct Directory {
     state: Mutex<State>,
-    /// Wakes the task: there is something to send.
+    /// Wakes the task when there are updates to send.
     pub(super) wake: Notify,
-    /// Rises with each change of what can be found.
+    /// Increases whenever the result of a lookup may have changed.
     generation: AtomicU64,
     links: Weak<LinksShared>,
 }
 
 pub(super) struct State {
     pub(super) replica: Replica,
-    /// The actors of this node that have, or had, entries, by target: each an `ActorRef<M>`.
+    /// The local actors that have or had entries, by target. Each value is an `ActorRef<M>`.
     locals: HashMap<String, Arc<dyn Any + Send + Sync>>,
-    /// `None`: the node has ended.
+    /// `None` after the node has stopped.
     changes: Option<broadcast::Sender<Change>>,
 }
 
@@ -57,16 +57,16 @@ impl Directory {
         })
     }
 
-    /// Reads or changes the directory, then tells what has changed.
+    /// Runs `act` on the locked state, and then publishes the resulting changes.
     pub(super) fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
         let mut state = self.locked();
         let result = act(&mut state);
-        // Under the lock, so that they are told in their order. Sending never waits.
+        // Changes are published under the lock to preserve their order. Sending never waits.
         let mut has_changed = false;
         while let Some(change) = state.replica.poll_change() {
             has_changed = true;
             if let Some(changes) = &state.changes {
-                let _ = changes.send(change); // nobody may be listening
+                let _ = changes.send(change); // There may be no subscribers.
             }
         }
         if has_changed {
@@ -75,17 +75,17 @@ impl Directory {
         result
     }
 
-    /// All groups, each with the node of each actor in it.
+    /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         self.locked().replica.nodes_of_groups()
     }
 
-    /// The node has ended: so do all subscriptions.
+    /// Ends all subscriptions, because the node has stopped.
     pub(super) fn close(&self) {
         self.locked().changes = None;
     }
 
-    /// What is found looks different now.
+    /// Records that the results of lookups may have changed.
     pub(super) fn touch(&self) {
         self.generation.fetch_add(1, Ordering::Release);
     }
@@ -226,7 +226,7 @@ impl ClusterGroups {
     pub fn changes(&self) -> Changes {
         let receiver = match &self.directory.locked().changes {
             Some(changes) => changes.subscribe(),
-            None => broadcast::channel(1).1, // ended already: so is this one
+            None => broadcast::channel(1).1, // The node has stopped: return a closed receiver.
         };
         Changes {
             receiver,
@@ -246,7 +246,7 @@ impl ClusterGroups {
         self.directory.generation.load(Ordering::Acquire)
     }
 
-    /// The failure domain of this node.
+    /// Returns the failure domain of this node.
     pub(super) fn zone(&self) -> String {
         self.directory.locked().replica.zone().to_owned()
     }
@@ -267,7 +267,7 @@ impl ClusterGroups {
         ))
     }
 
-    /// Makes an entry for an actor, which becomes reachable with its first one and stays so until it is gone.
+    /// Adds an entry for an actor. The first entry exposes the actor until it is gone.
     fn enter<M: RemoteMessage>(
         &self,
         actor: &ActorRef<M>,
@@ -294,10 +294,10 @@ impl ClusterGroups {
         was_there
     }
 
-    /// Takes everything back that an actor has when it is gone for ever.
+    /// Removes all entries of an actor when it is permanently gone.
     fn watch<M: RemoteMessage>(&self, links: &LinksShared, target: &str, actor: &ActorRef<M>) {
         let (directory, target) = (Arc::downgrade(&self.directory), target.to_owned());
-        // By its monitor alone, so that the reference held here is not what keeps the address.
+        // The task holds only the monitor, so that it does not keep the address alive.
         let mut monitor = actor.monitor();
         links.runtime().spawn(async move {
             while let Some(event) = monitor.next().await {
@@ -352,12 +352,12 @@ impl Changes {
     }
 }
 
-/// Under which name an actor with entries is exposed.
+/// Returns the name under which an actor with entries is exposed.
 fn target_of<M: Send + 'static>(actor: &ActorRef<M>) -> String {
     format!("~{}", actor.id().get())
 }
 
-/// The wall clock, for the age of claims alone.
+/// Returns the wall-clock time in milliseconds. It is used only to order claims.
 fn clock_ms() -> u64 {
     u64::try_from(wall_clock().as_millis()).unwrap_or(u64::MAX)
 }

@@ -1,4 +1,4 @@
-//! [`ClusterRef`]: a reference to an actor of the cluster, wherever it is.
+//! [`ClusterRef`], a reference to an actor on any node of the cluster.
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -89,7 +89,7 @@ impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for ClusterRef<M>
     }
 }
 
-/// The error of the runtime that says the same.
+/// Converts the error to the equivalent error of the local runtime.
 fn plain<M>(error: ClusterTellError<M>) -> TellError<()> {
     match error {
         ClusterTellError::Local(error) => error.map(drop),

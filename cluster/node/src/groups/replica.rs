@@ -1,8 +1,9 @@
-//! One node's copy of the directory: a machine without clock, task or network.
+//! One node's replica of the directory, as a sans-I/O state machine.
 //!
-//! The owner calls [`Replica::observe`] whenever membership has changed, [`Replica::receive`] for each message, [`Replica::handle_timeout`] at
-//! [`Replica::poll_timeout`] and after changes of its own, and then sends what [`Replica::poll_transmit`] gives, and tells what
-//! [`Replica::poll_change`] gives. What is sent may be lost.
+//! The driver calls [`Replica::observe`] after each membership change, and [`Replica::receive`] for
+//! each message. It calls [`Replica::handle_timeout`] at [`Replica::poll_timeout`] and after local
+//! changes. It then sends the messages from [`Replica::poll_transmit`], and publishes the changes
+//! from [`Replica::poll_change`]. Messages may be lost.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -13,23 +14,23 @@ use super::gossip::Gossip;
 use super::versioned_entries::{Applied, Delta, VersionedEntries};
 use crate::membership::{NodeId, Rng};
 
-/// How many portions answer one digest. What is left is told after the next one.
+/// The maximum number of deltas in the response to one digest. The rest follow the next digest.
 const DELTAS_PER_ANSWER: usize = 32;
 
 #[derive(Debug)]
 pub(crate) struct Replica {
     me: NodeId,
     mine: VersionedEntries,
-    /// What each actor of this node has on it, by target.
+    /// The keys of each local actor, by target.
     held: BTreeMap<String, BTreeSet<Key>>,
-    /// Of others that are not down.
+    /// The entries of the other nodes that are not down.
     others: BTreeMap<NodeId, VersionedEntries>,
-    /// The others that are not down.
+    /// The other members that are not down.
     members: BTreeMap<NodeId, Standing>,
     my_standing: Standing,
-    /// Who was last said to have each name.
+    /// The last published holder of each name.
     holders: BTreeMap<String, Address>,
-    /// Up to which version of its own it has told the others.
+    /// The version of this node's entries up to which changes have been sent.
     told: u64,
     interval: Duration,
     sync_at: Option<Duration>,
@@ -40,7 +41,7 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    /// An empty copy. Each `interval` it compares itself with another one, drawn by lot.
+    /// Creates an empty replica, which syncs with a random member about once per `interval`.
     pub(crate) fn new(me: NodeId, interval: Duration, seed: u64) -> Self {
         Self {
             me,
@@ -60,7 +61,7 @@ impl Replica {
         }
     }
 
-    /// How many deltas broke a bound and were not taken.
+    /// Returns the number of deltas that were rejected because they exceeded a limit.
     pub(crate) fn refused(&self) -> u64 {
         self.refused
     }
@@ -125,7 +126,7 @@ impl Replica {
         })
     }
 
-    /// Takes back everything that an actor of this node has.
+    /// Removes all entries of a local actor.
     pub(crate) fn withdraw(&mut self, target: &str) {
         for key in self.held.get(target).cloned().unwrap_or_default() {
             self.remove_mine(&key);
@@ -137,7 +138,7 @@ impl Replica {
         held.insert(key.clone());
     }
 
-    /// Takes back an entry of this node. False: it was not there.
+    /// Removes an entry of this node, and returns whether it existed.
     fn take_mine(&mut self, key: &Key) -> bool {
         let Some(entry) = self.mine.entry(key) else {
             return false;
@@ -170,9 +171,9 @@ impl Replica {
         was_there
     }
 
-    // What is found.
+    // Lookups.
 
-    /// Who is in a group, by node.
+    /// Returns the members of a group, sorted by address.
     pub(crate) fn group(&self, group: &str) -> Vec<Found> {
         let mut all = Vec::new();
         for (node, entries) in self.all() {
@@ -186,7 +187,7 @@ impl Replica {
         all
     }
 
-    /// All groups, each with the node of each actor in it.
+    /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (node, entries) in self.all() {
@@ -200,13 +201,13 @@ impl Replica {
         groups
     }
 
-    /// Who has a name.
+    /// Returns the holder of a name.
     pub(crate) fn name(&self, name: &str) -> Option<Found> {
         let holder = self.holder(name)?;
         Some(self.found(&holder.node, &holder.target))
     }
 
-    /// The oldest claim to a name of all that are known; of equally old ones that of the oldest node.
+    /// Returns the oldest known claim to a name. On a tie, the oldest node wins.
     fn holder(&self, name: &str) -> Option<Address> {
         let key = Key::Name {
             name: name.to_owned(),
@@ -226,7 +227,7 @@ impl Replica {
         std::iter::once((&self.me, &self.mine)).chain(&self.others)
     }
 
-    /// The address of an actor of this node.
+    /// Returns the address of a local actor.
     pub(crate) fn at(&self, target: &str) -> Address {
         Address {
             node: self.me.clone(),
@@ -254,14 +255,15 @@ impl Replica {
         }
     }
 
-    /// The failure domain of this node.
+    /// Returns the failure domain of this node.
     pub(crate) fn zone(&self) -> &str {
         &self.my_standing.zone
     }
 
-    // What membership says.
+    // Membership changes.
 
-    /// All other members that are not down, and this one. True: something that is found looks different now.
+    /// Updates the state of this node and of all other members that are not down. Returns whether
+    /// the result of a lookup may have changed.
     pub(crate) fn observe(
         &mut self,
         me: Standing,
@@ -296,7 +298,8 @@ impl Replica {
         members.filter_map(|(node, standing)| standing.is_reachable.then_some(node))
     }
 
-    /// This node goes on as another boot, and knows nobody any more. Its own entries stay its own.
+    /// Switches to a new boot. All other members are forgotten, and this node keeps its own
+    /// entries.
     pub(crate) fn begin_boot(&mut self, me: NodeId) {
         if me == self.me {
             return;
@@ -351,7 +354,8 @@ impl Replica {
         }
     }
 
-    /// Tells who has a name if that has changed, and withdraws a claim of this node's that is not the oldest.
+    /// Emits a change if the name has a new holder, and withdraws this node's claim if it is not
+    /// the oldest.
     fn settle_name(&mut self, name: &str) {
         let holder = self.holder(name);
         let key = Key::Name {
@@ -380,7 +384,7 @@ impl Replica {
         }
     }
 
-    // What others say.
+    // Incoming messages.
 
     pub(crate) fn receive(&mut self, gossip: Gossip) {
         match gossip {
@@ -400,7 +404,7 @@ impl Replica {
 
     fn receive_digest(&mut self, from: NodeId, versions: Vec<(NodeId, u64)>, is_answer: bool) {
         if !self.members.contains_key(&from) {
-            // Membership has not told of it yet, or has told of its end.
+            // The sender is down, or is not yet known to membership.
             return;
         }
         let mut answer = Vec::new();
@@ -432,15 +436,16 @@ impl Replica {
         }
     }
 
-    /// False: something before it is missing.
+    /// Applies a delta. Returns `false` if an earlier delta is missing.
     fn receive_delta(&mut self, delta: Delta) -> bool {
         let node = delta.node.clone();
-        // Who is down, or not known yet, has no entries: a delta that was long on its way must not bring it back.
+        // A node that is down or unknown has no entries. A delayed delta must not restore them.
         if node == self.me || !self.members.contains_key(&node) {
             return true;
         }
         let entries = self.others.entry(node.clone()).or_default();
-        // All of them only if they are replaced: most deltas are short, and a node may have many entries.
+        // Copy all keys only for a full replacement. Most deltas are small, and a node may have
+        // many entries.
         let before: BTreeSet<Key> = match delta.since {
             None => entries.keys().cloned().collect(),
             Some(_) => {
@@ -486,9 +491,9 @@ impl Replica {
         true
     }
 
-    // What is sent.
+    // Outgoing messages.
 
-    /// Tells the others what is new here, and compares itself with one of them when it is time.
+    /// Sends local changes to all reachable members, and starts anti-entropy when it is due.
     pub(crate) fn handle_timeout(&mut self, now: Duration) {
         if self.mine.version() > self.told {
             let deltas = self.mine.deltas(&self.me, self.told);
@@ -502,7 +507,7 @@ impl Replica {
             }
         }
         if self.sync_at.is_none_or(|at| now >= at) {
-            // Not all at the same moment.
+            // Jitter keeps the nodes from syncing at the same time.
             let pause = self.interval / 2 + self.rng.duration_below(self.interval);
             self.sync_at = Some(now + pause);
             let mut reachable: Vec<NodeId> = self.reachable().cloned().collect();

@@ -1,4 +1,4 @@
-//! Why a router over a group did not pass something on.
+//! The errors of a group router.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! The shell: carries what copies of the directory tell each other, over links, and what membership says.
+//! The driver of the directory. It exchanges messages with other replicas over links, and passes
+//! membership changes to the local replica.
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
@@ -12,13 +13,13 @@ use crate::{
     remote::Lane,
 };
 
-/// Under which name a node takes what others tell of the directory.
+/// The name under which a node exposes its directory actor.
 pub(crate) const TARGET: &str = "~groups";
 
-/// How often, about, a copy compares itself with another one.
+/// The average interval between two anti-entropy exchanges of a replica.
 pub(crate) const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Takes what other nodes tell.
+/// Receives the directory messages of other nodes.
 pub(crate) struct DirectoryActor(pub(crate) Arc<Directory>);
 
 impl Actor for DirectoryActor {
@@ -32,9 +33,9 @@ impl Actor for DirectoryActor {
     }
 }
 
-/// What membership believes, asked anew each time. `None`: the node has ended.
+/// A source of the current membership view. It returns `None` after the node has stopped.
 pub(crate) trait Look: Send + 'static {
-    /// This boot and its metadata, and the other members.
+    /// Returns this node's ID and metadata, and the other members.
     fn look(&self) -> Option<(NodeId, Metadata, Vec<MemberInfo>)>;
 }
 
@@ -67,7 +68,7 @@ pub(crate) async fn run(
         if let Some(links) = directory.links() {
             for (to, gossip) in transmits {
                 let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
-                // What cannot be sent now is made good by the next comparison.
+                // The next anti-entropy exchange repairs a failed send.
                 if let Err(error) = there.try_tell(gossip) {
                     tracing::debug!(%to, %error, "failed to send an update of names and groups");
                 }

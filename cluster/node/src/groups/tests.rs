@@ -1,4 +1,4 @@
-//! Copies of the directory over a network that loses, delays and splits, from seeds.
+//! Seeded simulations of directory replicas on a network with loss, delays and partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,7 +23,7 @@ fn standing(is_reachable: bool) -> Standing {
     Standing::new(is_reachable, &Metadata::default())
 }
 
-/// Nodes in one process, and what is on its way between them.
+/// Simulated nodes, and the messages in flight between them.
 struct World {
     nodes: Vec<Replica>,
     alive: Vec<bool>,
@@ -33,7 +33,7 @@ struct World {
     loss: f64,
     rng: Rng,
     now: Duration,
-    /// What the changes told so far add up to, for each node.
+    /// Each node's group members, reconstructed from its change events.
     told: Vec<BTreeSet<(String, Address)>>,
     names_told: Vec<BTreeMap<String, Address>>,
     lost_names: usize,
@@ -56,7 +56,7 @@ impl World {
         }
     }
 
-    /// Membership is given: who is dead is down, who is on another side is unreachable.
+    /// Simulates ideal membership: dead nodes are down, and nodes on another side are unreachable.
     fn observe(&mut self) {
         for me in 0..self.nodes.len() {
             let others = (0..self.nodes.len()).filter(|&other| other != me && self.alive[other]);
@@ -121,7 +121,7 @@ impl World {
         }
     }
 
-    /// Somebody enters something, or takes it back.
+    /// Adds or removes a random entry on a random node.
     fn act(&mut self) {
         let me = self.rng.below(self.nodes.len());
         if !self.alive[me] {
@@ -162,7 +162,7 @@ impl World {
 }
 
 #[test]
-fn after_any_loss_and_partition_all_copies_are_the_same_and_so_is_what_was_told() {
+fn replicas_and_events_converge_after_loss_and_partitions() {
     let mut lost_names = 0;
     for seed in 0..80 {
         let mut world = World::new(6, seed);
@@ -229,7 +229,7 @@ fn without_loss_a_change_is_everywhere_after_one_message() {
 }
 
 #[test]
-fn who_is_unreachable_stays_and_is_marked_and_who_is_down_goes() {
+fn entries_are_marked_when_unreachable_and_removed_when_down() {
     let mut world = World::new(3, 2);
     world.observe();
     world.nodes[2].join("g", "~1").unwrap();
@@ -253,7 +253,7 @@ fn who_is_unreachable_stays_and_is_marked_and_who_is_down_goes() {
 }
 
 #[test]
-fn of_two_claims_to_a_name_the_older_holds_and_the_other_is_told() {
+fn older_name_claim_wins_and_the_loser_is_notified() {
     let mut world = World::new(3, 3);
     world.side = vec![0, 1, 0];
     world.observe();
@@ -280,7 +280,7 @@ fn of_two_claims_to_a_name_the_older_holds_and_the_other_is_told() {
 }
 
 #[test]
-fn a_node_that_comes_back_under_a_new_boot_enters_what_it_has_anew() {
+fn rejoined_node_publishes_its_entries_again() {
     let mut world = World::new(2, 4);
     world.observe();
     world.nodes[1].join("t0", "~1").unwrap();
@@ -303,7 +303,7 @@ fn a_node_that_comes_back_under_a_new_boot_enters_what_it_has_anew() {
 }
 
 #[test]
-fn what_exceeds_a_bound_is_refused_with_the_bound() {
+fn exceeded_limit_returns_the_matching_error() {
     let mut node = Replica::new(id(0), INTERVAL, 0);
     for (topic, bytes) in [(String::new(), 0), ("x".repeat(201), 201)] {
         assert_eq!(
@@ -324,7 +324,7 @@ fn what_exceeds_a_bound_is_refused_with_the_bound() {
 }
 
 #[test]
-fn what_an_actor_has_is_taken_back_when_it_is_gone_and_nothing_else() {
+fn withdraw_removes_only_that_actors_entries() {
     let mut replica = Replica::new(id(0), INTERVAL, 0);
     for target in ["a", "b"] {
         for group in ["g", "h", "left"] {

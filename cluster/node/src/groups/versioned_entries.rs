@@ -1,9 +1,11 @@
-//! The entries that one boot of one node owns, as versions of one list. Pure.
+//! The versioned set of entries that one boot of a node owns. This module does no I/O.
 //!
-//! Only the owner changes it, and each change raises the version by one; so of two copies the one with the greater version is
-//! the newer, and copies never have to be merged. An entry remembers the version with which it came, and removals are remembered
-//! for a while, so that any copy, not only the owner's, can tell what has changed since a version: a [`Delta`]. From before its horizon
-//! it can tell only the whole.
+//! Only the owner changes the set, and each change increases the version by one. The replica with
+//! the greater version is therefore the newer one, and replicas never have to be merged.
+//!
+//! Each entry records the version at which it was set, and recent removals are remembered. Any
+//! replica can therefore compute the changes since a version, as a [`Delta`]. For a version before
+//! its horizon, it can only send the whole set.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -17,32 +19,33 @@ use crate::remote::TARGET_BYTES_MAX;
 /// How many removals are remembered.
 const REMOVED_MAX: usize = 1024;
 
-/// How many changes travel in one delta.
+/// The maximum number of changes in one delta.
 pub(super) const CHANGES_PER_DELTA: usize = 256;
 
-/// What has changed in a node's entries between two versions.
+/// The changes of a node's entries between two versions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Delta {
-    /// Whose.
+    /// The node that owns the entries.
     pub(crate) node: NodeId,
-    /// What the receiver has to have for it to make sense; `None`: it is the whole, up to `version`.
+    /// The version that the receiver must already have, or `None` if the delta has the whole set up
+    /// to `version`.
     pub(crate) since: Option<u64>,
-    /// What the receiver has afterwards.
+    /// The receiver's version after applying the delta.
     pub(crate) version: u64,
     pub(crate) set: Vec<(Key, Entry)>,
     pub(crate) removed: Vec<(u64, Key)>,
 }
 
-/// What became of a delta.
+/// The result of applying a delta.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Applied {
     /// These keys may have changed.
     Changed(Vec<Key>),
-    /// Nothing new.
+    /// The delta has nothing new.
     Known,
-    /// Something before it is missing.
+    /// An earlier delta is missing.
     Gap,
-    /// It breaks a bound; nothing was taken.
+    /// The delta exceeds a limit, and was not applied.
     Refused,
 }
 
@@ -72,7 +75,7 @@ impl VersionedEntries {
         self.entries.keys()
     }
 
-    /// The members of a group.
+    /// Iterates over the members of a group.
     pub(super) fn targets<'a>(&'a self, group: &'a str) -> impl Iterator<Item = &'a str> {
         let first = Key::Group {
             group: group.to_owned(),
@@ -90,7 +93,7 @@ impl VersionedEntries {
         })
     }
 
-    /// The owner puts something on it.
+    /// Sets an entry. Only the owner calls this.
     pub(super) fn set(&mut self, key: Key, target: String, claimed_ms: u64) {
         self.version += 1;
         let entry = Entry {
@@ -101,7 +104,7 @@ impl VersionedEntries {
         self.entries.insert(key, entry);
     }
 
-    /// The owner takes something away. False: it was not there.
+    /// Removes an entry, and returns whether it existed. Only the owner calls this.
     pub(super) fn remove(&mut self, key: &Key) -> bool {
         if self.entries.remove(key).is_none() {
             return false;
@@ -120,7 +123,7 @@ impl VersionedEntries {
         }
     }
 
-    /// What a copy with version `since` lacks, in portions. They have to be applied in their order.
+    /// Returns the deltas that a replica at version `since` lacks. They must be applied in order.
     pub(super) fn deltas(&self, node: &NodeId, since: u64) -> Vec<Delta> {
         if since >= self.version {
             return Vec::new();
@@ -135,7 +138,8 @@ impl VersionedEntries {
         let mut deltas = Vec::new();
         let mut from = since;
         if since < self.horizon {
-            // What was removed until then is not known any more: so all that is left of that time.
+            // Removals up to the horizon are forgotten, so send all remaining entries from before
+            // it.
             let mut whole = delta(None, self.horizon);
             let entries = self.entries.iter();
             let left = entries.filter(|(_, entry)| entry.sequence <= self.horizon);
@@ -176,7 +180,7 @@ impl VersionedEntries {
         deltas
     }
 
-    /// Takes over what another copy tells.
+    /// Applies a delta from another replica.
     pub(super) fn apply(&mut self, delta: Delta) -> Applied {
         if delta.version <= self.version {
             return Applied::Known;
@@ -236,7 +240,7 @@ impl VersionedEntries {
     }
 }
 
-/// Whether somebody who keeps the rules may have entered it.
+/// Returns whether the key and the holder are within the length limits.
 fn is_bounded(key: &Key, holder: &str) -> bool {
     let (topic, target) = match key {
         Key::Group { group, target } => (group, target.as_str()),
@@ -303,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_twice_late_or_with_something_missing_before_it_changes_nothing() {
+    fn duplicate_late_or_out_of_order_delta_changes_nothing() {
         let mut original = VersionedEntries::default();
         original.set(key(1), String::new(), 0);
         let first = original.deltas(&owner(), 0).remove(0);
@@ -323,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn what_breaks_a_bound_is_refused() {
+    fn delta_that_exceeds_a_limit_is_refused() {
         let mut original = VersionedEntries::default();
         original.set(key(1), String::new(), 0);
         let delta = original.deltas(&owner(), 0).remove(0);
@@ -339,7 +343,7 @@ mod tests {
         };
         refused(&|delta| delta.set[0].0 = too_long.clone());
         refused(&|delta| delta.removed.push((1, too_long.clone())));
-        // From a version that is not reached yet.
+        // These sequence numbers exceed the delta's version.
         refused(&|delta| delta.set[0].1.sequence = 2);
         refused(&|delta| delta.removed.push((2, key(2))));
     }

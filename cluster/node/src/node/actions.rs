@@ -1,4 +1,5 @@
-//! What people can do to a node and to the members that it sees: the same as a program can, told beforehand in words.
+//! The operator actions on a node and its members. Each does what a program can do through the API,
+//! and describes its effect beforehand.
 
 use std::{
     future::Future,
@@ -11,10 +12,10 @@ use treewarden_runtime::{Action, ActionOrder, Failure};
 use super::{Inner, state_kind};
 use crate::membership::{MemberInfo, State};
 
-/// How long asks of other nodes may take to be answered when somebody lets a node go.
+/// How long the `retire` action waits for the pending asks of other nodes.
 const RETIRE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Offers them for as long as the node exists.
+/// Registers the actions for as long as the node exists.
 pub(super) fn offer(node: &Arc<Inner>) {
     let weak = Arc::downgrade(node);
     node.system.actions().add(move || {
@@ -35,7 +36,7 @@ pub(super) fn offer(node: &Arc<Inner>) {
     });
 }
 
-/// In a task of its own, so that it is done as a whole.
+/// Runs an action in a separate task, so that it completes even if the caller is cancelled.
 async fn whole<F>(node: Weak<Inner>, act: impl FnOnce(Arc<Inner>) -> F) -> Result<String, Failure>
 where
     F: Future<Output = Result<String, Failure>> + Send + 'static,
@@ -83,7 +84,8 @@ fn retire(weak: &Weak<Inner>) -> Action {
     })
 }
 
-/// Reads its file again. What that will change is said beforehand: the file is small, and looked at only when somebody asks what can be done.
+/// Creates the action that reloads the node's file. Its description previews the changes. That is
+/// cheap, because the file is small and is read only when the actions are listed.
 #[cfg(feature = "file")]
 fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
     let path = file.path().display();
@@ -122,7 +124,7 @@ fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
     })
 }
 
-/// `None`: it is down already.
+/// Creates the action that declares a member down, or returns `None` if it is already down.
 fn down(weak: &Weak<Inner>, member: &MemberInfo) -> Option<Action> {
     let state = match member.state {
         State::Down(_) => return None,

@@ -1,13 +1,13 @@
-//! What the links are told by membership: where others are, and what becomes of them.
+//! Passes the addresses and states of members from membership to the links.
 //!
-//! | membership | links |
-//! |---|---|
-//! | a member is unreachable | monitors of its actors are told; links decide for themselves whether they still work |
-//! | a member is down, or has a newer boot | its links end, references to that boot err for ever, it is refused if it calls |
-//! | this node is down, and comes back under a new boot | all its links end; new ones are of the new boot |
+//! - When a member becomes unreachable, the monitors of its actors are notified. Each link detects
+//!   for itself whether it still works.
+//! - When a member is down or has a newer boot, its links are closed. References to that boot fail
+//!   permanently, and its connections are rejected.
+//! - When this node is down and rejoins, all its links are closed. New links use the new boot.
 //!
-//! Links hear of events and believe the present view. Whoever missed events compares with it, and an event that comes late changes nothing
-//! that is newer.
+//! Events notify the links, but the current view is authoritative. After missed events, the links
+//! are reconciled with that view, and a late event never overrides newer state.
 
 use std::{net::SocketAddr, sync::Weak};
 
@@ -31,14 +31,14 @@ impl Directory for Members {
             return Location::At(self.local_addr);
         }
         if node.name == me.name {
-            // Another boot of this very node.
+            // Another boot of this node.
             return Location::Down;
         }
         let Some(member) = self.agent.member(node.name.as_str()) else {
             return Location::Unknown;
         };
         match member.id.boot.cmp(&node.boot) {
-            // What is asked about is news here.
+            // The requested boot is newer than the one that this node knows.
             std::cmp::Ordering::Less => Location::Unknown,
             std::cmp::Ordering::Greater => Location::Down,
             std::cmp::Ordering::Equal if member.state.is_down() => Location::Down,
@@ -50,7 +50,7 @@ impl Directory for Members {
     }
 }
 
-/// Tells the links what membership finds out, until either ends.
+/// Forwards membership events to the links, until the node or the agent stops.
 pub(super) async fn tell_links(node: Weak<Inner>, mut events: Events) {
     let mut missed = 0;
     while let Some(event) = events.next().await {
@@ -63,7 +63,7 @@ pub(super) async fn tell_links(node: Weak<Inner>, mut events: Events) {
     }
 }
 
-/// Tells the links of one event, and before it what those would have told that were missed.
+/// Forwards one event to the links. If events were missed, the links are reconciled first.
 fn tell(links: &Links, agent: &AgentHandle, event: Event, has_missed_some: bool) {
     if has_missed_some {
         compare(links, agent);
@@ -74,13 +74,14 @@ fn tell(links: &Links, agent: &AgentHandle, event: Event, has_missed_some: bool)
         Event::MemberReachable { id } => links.node_reachable(&id),
         Event::MemberDown { id, .. } => links.node_down(&id),
         Event::SelfDown { .. } => links.break_all(),
-        // By now it may go on under a later one.
+        // The node may have rejoined again since this event, so use its current boot.
         Event::Rejoined { .. } => links.begin_boot(agent.id()),
         _ => {}
     }
 }
 
-/// Looks at the hosts of members that come under suspicion, so that nobody waits for a process that has ended. Until either ends.
+/// Checks whether the hosts of suspected members refuse connections, which detects an exited
+/// process early. Runs until the node or the agent stops.
 pub(super) async fn look_at_suspects(node: Weak<Inner>, mut events: Events) {
     while let Some(event) = events.next().await {
         let Some(node) = node.upgrade() else {
@@ -93,7 +94,7 @@ pub(super) async fn look_at_suspects(node: Weak<Inner>, mut events: Events) {
     }
 }
 
-/// Tells the links what events would have told that were missed.
+/// Reconciles the links with the current view, after events were missed.
 fn compare(links: &Links, agent: &AgentHandle) {
     links.begin_boot(agent.id());
     if agent.state().is_down() {
@@ -117,7 +118,7 @@ mod tests {
     use crate::{Node, NodeConfig, membership::BootUid, node::Key};
 
     #[tokio::test]
-    async fn after_missed_events_the_links_are_of_the_present_boot() {
+    async fn links_use_the_current_boot_after_missed_events() {
         let config = NodeConfig::new("test", "a")
             .key(Key::from_bytes([7; 32]))
             .plaintext_links_on_loopback();
@@ -129,7 +130,7 @@ mod tests {
         };
         let late = Event::Rejoined { id: earlier(2) };
         for left in [Event::RejoinPossible, late] {
-            // As they are when the event of the last rejoin is among those that were missed.
+            // Simulate links that have missed the event of the last rejoin.
             node.inner.links.begin_boot(earlier(1));
             tell(&node.inner.links, &node.inner.agent, left, true);
             assert_eq!(links.id(), node.id());

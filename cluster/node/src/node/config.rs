@@ -1,4 +1,4 @@
-//! How a node is set up.
+//! The configuration of a node, and the errors of its start.
 
 use std::{fmt, io, net::SocketAddr, sync::Arc};
 
@@ -16,8 +16,8 @@ use crate::{
     transport::{Credentials, Gate, Identity},
 };
 
-/// For how many times as long as a view has to be stable the side that got the lease keeps it from the others. They find out about the loss later, but
-/// decide after four times that in any case.
+/// The TTL of the partition lease, as a multiple of the stability window. The other sides may
+/// detect the partition later, but always decide within four windows.
 const SIDE_LEASE_FACTOR: u32 = 8;
 
 /// The configuration of a [`Node`](super::Node).
@@ -47,7 +47,7 @@ pub struct NodeConfig {
     pub(super) gate: Option<Gate>,
     pub(super) is_secondary: bool,
     pub(super) consensus: Option<ConsensusSettings>,
-    /// The file that it comes from.
+    /// The file that this configuration was read from.
     #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
 }
@@ -261,7 +261,7 @@ impl NodeConfig {
         self.consensus.as_ref()
     }
 
-    /// How links are protected, if that fits with who and where this node is.
+    /// Returns the link security, after checking it against this node's identity and addresses.
     pub(super) fn checked_security(&self) -> Result<LinkSecurity, NodeError> {
         match &self.security {
             None => Err(NodeError::LinkSecurityNeeded),
@@ -307,14 +307,14 @@ impl NodeConfig {
         (self.file.0.take(), self)
     }
 
-    /// What has to be right before a node listens.
+    /// Validates the parts of the configuration that must be correct before the node listens.
     pub(super) fn checked(&self) -> Result<(Keyring, LinkSecurity), NodeError> {
         let keyring = self.keyring.clone().ok_or(NodeError::KeyNeeded)?;
         self.links.validate().map_err(NodeError::Links)?;
         Ok((keyring, self.checked_security()?))
     }
 
-    /// What others see of a node that listens there.
+    /// Returns the metadata to publish for a node that listens at `local`.
     pub(super) fn metadata_at(&self, local: SocketAddr) -> Metadata {
         let stream_addr = canonical(match self.advertise {
             Some(addr) if addr.port() == 0 => SocketAddr::new(addr.ip(), local.port()),
@@ -339,7 +339,7 @@ impl NodeConfig {
         Ok(self.into_agent(keyring.sealing().clone(), keyring, metadata))
     }
 
-    /// The part of it that membership is started with.
+    /// Converts this into the configuration of the membership agent.
     pub(super) fn into_agent(
         mut self,
         key: Key,

@@ -1,5 +1,7 @@
-//! What a node's settings say of a replicated store: [`ConsensusSettings`]. The store is the crate `treewarden-consensus`; a node only keeps the
-//! settings for it, and says so if nobody wants them.
+//! [`ConsensusSettings`], the configuration of the cluster's Raft store.
+//!
+//! The crate `treewarden-consensus` implements the store. A node only holds its configuration, and
+//! logs a warning if the program never uses it.
 
 use std::{
     path::{Path, PathBuf},
@@ -13,7 +15,7 @@ use std::{
 use super::Inner;
 use crate::membership::NodeName;
 
-/// A program that uses consensus has asked for its settings by then.
+/// The time within which a program that uses consensus is expected to request its configuration.
 const HINT_AFTER: Duration = Duration::from_secs(10);
 
 /// The voters of the Raft store, and the directory for this node's Raft data. All nodes must list
@@ -91,7 +93,7 @@ pub enum VotersError {
 }
 
 impl VotersError {
-    /// What was said, without what it should be.
+    /// Describes the invalid list, without the expected form.
     #[cfg(feature = "file")]
     pub(super) fn found(&self) -> String {
         match self {
@@ -102,11 +104,11 @@ impl VotersError {
     }
 }
 
-/// What a list of voters is.
+/// The description of a valid list of voters in error messages.
 pub(super) const VOTERS_BOUND: &str =
     "a list of 3 or 5 different names of nodes (or of 1, which tolerates no failure)";
 
-/// The settings as a node keeps them.
+/// The configuration, and whether the program has requested it.
 #[derive(Debug)]
 pub(super) struct Kept {
     pub(super) settings: ConsensusSettings,
@@ -122,7 +124,8 @@ impl Kept {
     }
 }
 
-/// Says it when a program leaves the settings unused: its operator believes that there is a store.
+/// Logs a warning if the program does not use the configuration, because its operator expects a
+/// Raft store to run.
 pub(super) async fn hint(node: Weak<Inner>) {
     tokio::time::sleep(HINT_AFTER).await;
     let Some(node) = node.upgrade() else { return };

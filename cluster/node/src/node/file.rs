@@ -185,7 +185,7 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
         &mut metadata.health_percent,
         section.integer("health_percent", 0..=100)?,
     );
-    // With the longest addresses that a node can have.
+    // Check the size with the longest addresses that a node can have.
     let addr = SocketAddr::from(([0xffff; 8], u16::MAX));
     let record = Record {
         version: u64::MAX,
@@ -434,7 +434,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         Policy::DownAll | Policy::DownAfter => None,
         _ => section.string("role")?,
     };
-    // Whatever follows the `match` has the role, if there is one.
+    // Applies the role, if there is one, to each policy in the `match` below.
     macro_rules! with_role {
         ($policy:expr) => {
             match role {

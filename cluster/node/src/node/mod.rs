@@ -59,16 +59,16 @@ pub use consensus::{ConsensusSettings, VotersError};
 pub use file::{NodeFileError, Wrong};
 pub use operations::Drained;
 
-/// How often a port that the system chose for TCP may turn out to be taken for UDP.
+/// The maximum number of attempts to find a port that is free for both TCP and UDP.
 const PORT_ATTEMPTS_MAX: usize = 16;
 
-/// Conversations of membership that wait to be answered; more are closed.
+/// The capacity of the queue of incoming gossip streams. Further streams are closed.
 const CONVERSATIONS_WAITING_MAX: usize = 16;
 
-/// Longest time that the work of singletons may take to stop before a leave.
+/// How long a leave waits for the singletons to stop.
 const HAND_OVER_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Longest time to say goodbye to the cluster. The word is spread within the preset's `leave_linger`.
+/// The timeout of a leave. The leave is gossiped within the preset's `leave_linger`.
 const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// A member of a cluster, whose actors other nodes can reach.
@@ -117,20 +117,20 @@ struct Inner {
     links: Links,
     agent: AgentHandle,
     local_addr: SocketAddr,
-    /// It has no seeds: others find it.
+    /// Whether the node has no seeds, and so waits for other nodes to contact it.
     founds: bool,
     /// See [`NodeConfig::secondary`].
     is_secondary: bool,
     seeds: setup::Seeds,
-    /// How many are about to make this node leave: while there are any, it does no work of singletons.
+    /// The number of leaves in progress. While it is above zero, the node runs no singletons.
     leaving: watch::Sender<usize>,
     active_work: Arc<ActiveWork>,
     elections_made: AtomicU64,
     directory: Arc<Directory>,
     consensus: Option<consensus::Kept>,
-    /// `None`: its links are not encrypted.
+    /// `None` if the links are not encrypted.
     credentials: Option<Credentials>,
-    /// The file with its settings.
+    /// The configuration file, if the node was started from one.
     #[cfg(feature = "file")]
     file: Option<file::Kept>,
 }
@@ -272,7 +272,7 @@ impl Node {
         })
     }
 
-    // Who is there.
+    // Membership.
 
     /// Returns the name and boot of this node. The boot changes when the node rejoins after being
     /// declared down.
@@ -301,7 +301,8 @@ impl Node {
         self.inner.agent.member(name)
     }
 
-    /// Where the others listen, by name, for as long as this node exists. For those who cut it off on purpose.
+    /// Returns a function that lists the listening addresses of the other members by name, for as
+    /// long as this node exists. Fault injection uses it to cut this node off.
     #[doc(hidden)]
     pub fn whereabouts(&self) -> impl Fn() -> Vec<(String, Vec<SocketAddr>)> + Send + Sync + use<> {
         let inner = Arc::downgrade(&self.inner);
@@ -395,7 +396,7 @@ impl Node {
         ClusterGroups::new(self.inner.directory.clone())
     }
 
-    // Work for the cluster.
+    // Singletons and consensus.
 
     /// Joins the election for the singleton `name`, which runs on the oldest member with the
     /// configured role.
@@ -430,7 +431,7 @@ impl Node {
         Some(&kept.settings)
     }
 
-    // The end.
+    // Shutdown.
 
     /// Stops this node's singletons, leaves the cluster, and waits until the leave has been
     /// gossiped.
@@ -447,11 +448,11 @@ impl Node {
     /// If the future is dropped before the singletons have stopped, the node stays in the cluster
     /// and restarts them.
     pub async fn leave(&self) -> Result<(), CallError> {
-        // From here on it leaves, also if nobody waits for that.
+        // From here on, the node leaves even if this future is dropped.
         self.inner.hand_over().await.for_good();
         let left = self.inner.agent.leave().await;
         if matches!(left, Err(CallError::Refused(_))) {
-            // It was declared down before, and may come back.
+            // The node was already declared down, and may rejoin.
             drop(HandedOver(&self.inner.leaving));
         }
         left
@@ -482,7 +483,8 @@ impl Drop for Inner {
     }
 }
 
-/// While it exists, this node does no work of singletons. A node that stays after all takes it up again: the others wait for it.
+/// A guard that keeps this node from running singletons. If the node does not leave after all,
+/// dropping the guard lets it resume them, because other members would not take over.
 struct HandedOver<'n>(&'n watch::Sender<usize>);
 
 impl HandedOver<'_> {
@@ -504,12 +506,13 @@ impl Inner {
         self.agent.abort();
     }
 
-    /// When its certificate ends, as time since 1970.
+    /// Returns when this node's certificate expires, as time since the Unix epoch.
     fn certificate_ends(&self) -> Option<Duration> {
         self.credentials.as_ref()?.ends_at()
     }
 
-    /// Gives up the work of singletons, so that others can begin it as soon as they hear of the leave.
+    /// Stops the singletons, so that other members can start them as soon as they learn of the
+    /// leave.
     async fn hand_over(&self) -> HandedOver<'_> {
         self.leaving.send_modify(|leaving| *leaving += 1);
         let handed_over = HandedOver(&self.leaving);
@@ -527,7 +530,7 @@ impl Inner {
         self.links.shutdown().await;
         match timeout(LEAVE_TIME_MAX, self.agent.leave()).await {
             Ok(Ok(())) => {}
-            // It has left before, or was declared down.
+            // The node has already left, or was declared down.
             Ok(Err(error)) => tracing::debug!(%error, "the node had already left or was down"),
             Err(_) => tracing::warn!(
                 "leaving the cluster timed out; other members will find this node unreachable"
@@ -577,7 +580,7 @@ impl Inspect for Inner {
     }
 }
 
-/// One word for a member's state.
+/// Returns a one-word label for a member's state.
 fn state_kind(state: State) -> &'static str {
     match state {
         State::Alive => "alive",
@@ -587,7 +590,7 @@ fn state_kind(state: State) -> &'static str {
     }
 }
 
-/// What the task of names and groups asks.
+/// Provides the membership view to the directory task.
 struct Membership(Weak<Inner>);
 
 impl groups::Look for Membership {
@@ -613,7 +616,7 @@ fn start_links(
     }
 }
 
-/// One port for both protocols.
+/// Binds a TCP listener and a UDP socket to the same port.
 async fn listen(addr: SocketAddr) -> Result<(TcpListener, UdpSocket), NodeError> {
     let addr = canonical(addr);
     let attempts_max = if addr.port() == 0 {

@@ -1,4 +1,4 @@
-//! What others see of a node: its figures, and what happens to members.
+//! The metrics, health check and system events of a node.
 
 use std::{
     sync::{Arc, Mutex, Weak},
@@ -16,10 +16,10 @@ use crate::{
     remote::{LinkCount, LinkCounters, Refusal, Refused},
 };
 
-/// Longest time for the counters of membership: its task may be busy.
+/// The timeout for reading the agent's counters, because its task may be busy.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// Shows the figures of a node for as long as it exists.
+/// Registers the node's metrics for as long as the node exists.
 pub(super) fn show_figures(node: Weak<Inner>) {
     let Some(system) = node.upgrade().map(|node| node.system.clone()) else {
         return;
@@ -56,7 +56,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         families.push(members(&node));
         families.extend(node.certificate_ends().map(certificate));
         families.extend(gossip(&stats.locked()));
-        // They are asked for in a task, so these counts are those of the scrape before.
+        // The counters are fetched in a task, so each scrape reports those from the previous one.
         let (agent, stats) = (node.agent.clone(), stats.clone());
         runtime.spawn(async move {
             if let Ok(Ok(now)) = tokio::time::timeout(ANSWER_TIME_MAX, agent.stats()).await {
@@ -180,7 +180,7 @@ fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
     [gossip, refused]
 }
 
-/// What happened on a link. `None`: it is counted, and that is enough.
+/// Converts a link counter to an event, or returns `None` if the counter alone is enough.
 fn of_link(what: LinkCount, count: u64) -> Option<SystemEvent> {
     let (kind, severity, text) = match what {
         LinkCount::LinksDialed | LinkCount::LinksAccepted => (
@@ -208,7 +208,8 @@ fn of_link(what: LinkCount, count: u64) -> Option<SystemEvent> {
     Some(occurrence.severity(severity).reason(what.kind()))
 }
 
-/// A link to another member did not come about. `None`: it will a moment later, or nobody needs it.
+/// Converts a refused link to an event. Returns `None` if the refusal is transient, or the link is
+/// not needed.
 fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<SystemEvent> {
     let (Refused::ByUs(why) | Refused::ByThem(why)) = refused;
     let text = match (why, refused) {
@@ -229,7 +230,7 @@ fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<SystemEv
     Some(occurrence.severity(Severity::Error).reason(why.kind()))
 }
 
-/// Tells the system what happens to members, until either ends.
+/// Emits membership events as system events, until the node or the agent stops.
 pub(super) async fn tell_events(node: Weak<Inner>, mut events: Events) {
     while let Some(event) = events.next().await {
         let Some(node) = node.upgrade() else {
@@ -243,7 +244,7 @@ pub(super) async fn tell_events(node: Weak<Inner>, mut events: Events) {
     }
 }
 
-/// `None`: nobody needs to know.
+/// Converts a membership event to a system event, or returns `None` if it is not worth reporting.
 fn occurrence(event: &Event) -> Option<SystemEvent> {
     let member = |name: &dyn std::fmt::Display, kind, text: String| {
         SystemEvent::new(format!("member/{name}"), kind, text)

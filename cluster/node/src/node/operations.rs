@@ -1,4 +1,4 @@
-//! What an operator does with a node that runs: taking it out of service and back, and letting it go without losing anything.
+//! Operations on a running node: cordoning, uncordoning and graceful retirement.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::{
     membership::{CORDON, Metadata},
 };
 
-/// How often it is looked whether asks are answered.
+/// The interval at which a retiring node checks for pending asks.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of [retiring](Node::retire) a node.
@@ -111,7 +111,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Cordoned, or drained.
+    /// Returns whether the node is cordoned or draining.
     pub(super) fn is_out_of_service(&self) -> bool {
         let metadata = self.agent.metadata();
         metadata.is_cordoned() || metadata.is_draining()
@@ -134,9 +134,9 @@ impl Inner {
                 sleep(LOOK_INTERVAL).await;
             }
         };
-        // What is left is told below.
+        // After a timeout, the remaining asks are reported in `asks_left`.
         let _ = tokio::time::timeout(timeout, all_answered).await;
-        // Only now: the others begin the work when this node has left, and not before.
+        // Stop the singletons only now, because other members start them only after the leave.
         let _handed_over = self.hand_over().await;
         let asks_left = self.links.counters().asks_in_hand();
         self.end().await;

@@ -1,12 +1,12 @@
-//! How a node and its cluster are set up, as this node sees it, for those who look for weak places.
+//! Describes the setup of a node and its cluster, as this node sees it, for the audit.
 //!
-//! | part | settings |
-//! |---|---|
-//! | `node`, and `member` for each other one that is not down | `name`, `zone`, `host`, `roles` |
-//! | `node` | `seeds`: how many addresses it knows for certain, unless it `looks_up` others |
-//! | all of them | `certificate_ends`, of others as soon as there was a link |
-//! | `voters` | `names` |
-//! | `group` | `nodes`: one for each actor in it |
+//! - `node`, and a `member` for each other member that is not down, have `name`, `zone`, `host`,
+//!   `roles` and `certificate_ends`. The certificate of another member is known once there was a
+//!   link to it.
+//! - `node` also has `seeds`, the number of fixed seed addresses, and `looks_up`, which is whether
+//!   it resolves further ones.
+//! - `voters` has `names`.
+//! - Each `group` has `nodes`, with one entry for each of its actors.
 
 use std::time::UNIX_EPOCH;
 
@@ -15,11 +15,11 @@ use treewarden_runtime::Setup;
 use super::Inner;
 use crate::{agent::Seed, membership::Metadata};
 
-/// What is known of the seeds in the settings of a node.
+/// A summary of a node's configured seeds.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Seeds {
     fixed: usize,
-    /// Some are names or files, which may stand for any number.
+    /// Whether some seeds are names or files, which can resolve to any number of addresses.
     looks_up: bool,
 }
 

@@ -1,12 +1,13 @@
-//! [`Claim`]: the lease of an exclusive singleton, from the first request until the work has stopped.
+//! [`Claim`], which manages the lease of an exclusive singleton from the first request until the
+//! work has stopped.
 //!
-//! | the machine says | nothing is held | a lease is asked for | it is held |
-//! |---|---|---|---|
-//! | begin | it is asked for; the work begins with it | | |
-//! | stop | | nobody is told | the work stops; then it is released |
+//! On `Begin` from the state machine, the lease is requested, and the work starts once it is
+//! granted. On `Stop`, a pending request is cancelled without notifying the application. If the
+//! lease is held, the work stops first, and the lease is then released.
 //!
-//! When it ends by itself, the machine is told, and says stop. A member that is not the oldest asks [once in a while](super::reserve), too, and stands in for
-//! the oldest if it gets the lease.
+//! If the lease is lost, the state machine is notified and commands a stop. A member that is not
+//! the oldest also requests the lease [occasionally](super::reserve), and stands in for the oldest
+//! if it is granted.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ use super::reserve::Reserve;
 use crate::agent::AgentHandle;
 use crate::membership::NodeId;
 
-/// How often a member looks whether enough others answer, before it asks out of turn.
+/// How often a member retries the quorum check before it gives up a request out of turn.
 const LOOKS: u32 = 6;
 
 /// The lease of one election.
@@ -32,7 +33,8 @@ const LOOKS: u32 = 6;
 pub(super) struct Claim {
     right: Right,
     name: String,
-    /// Which election of this process it is, and how often it has asked: whoever asks again is somebody else, because what ran before may still do so.
+    /// The number of this election in the process. Together with `asked`, the count of requests, it
+    /// makes each request a distinct owner, because earlier work may still be running.
     number: u64,
     asked: u64,
     reserve: Reserve,
@@ -42,12 +44,13 @@ pub(super) struct Claim {
 #[derive(Debug)]
 enum State {
     Free,
-    /// In a task, because it goes on while nobody looks. Who asks once may get nothing.
+    /// A request is in flight. It runs in a task, so that it continues while the election is not
+    /// polled. A request out of turn may end without the lease.
     Asks(JoinSet<Option<Held>>),
-    /// It has just been granted, and the work has not begun.
+    /// The lease was granted, and the work has not started.
     Granted(Held),
     Works(Held),
-    /// It is over, and the work has been told to stop.
+    /// The lease is ending, and the work has been told to stop.
     Stops(Held),
 }
 
@@ -69,7 +72,7 @@ impl Claim {
         }
     }
 
-    /// It is this member's turn: the lease is asked for until it is there.
+    /// Requests the lease until it is granted, because it is this member's turn.
     pub(super) fn ask(&mut self, me: &NodeId) {
         let before = std::mem::replace(&mut self.state, State::Free);
         if let State::Granted(_) = before {
@@ -80,7 +83,7 @@ impl Claim {
         let ttl = self.right.ttl;
         let mut asking = JoinSet::new();
         asking.spawn(async move {
-            // It asked out of turn just now, and may have got it.
+            // An earlier request out of turn may have acquired the lease.
             if let State::Asks(mut tried) = before
                 && let Some(Ok(Some(held))) = tried.join_next().await
             {
@@ -91,7 +94,8 @@ impl Claim {
         self.state = State::Asks(asking);
     }
 
-    /// It is another one's turn, which may not be able to ask: if that has lasted for long enough, the lease is asked for, once.
+    /// Requests the lease once if it has been another member's turn for long enough, because that
+    /// member may be unable to reach the provider.
     pub(super) fn ask_out_of_turn(
         &mut self,
         now: Duration,
@@ -107,7 +111,7 @@ impl Claim {
         let (owner, ttl, agent) = (self.owner(&agent.id()), self.right.ttl, agent.clone());
         let mut asking = JoinSet::new();
         asking.spawn(async move {
-            // Whoever was cut off leaves it to the others.
+            // A member that is cut off from the majority must not stand in.
             let mut looks = 0..LOOKS;
             while !agent.is_in_touch(contact).await {
                 looks.next()?;
@@ -129,19 +133,19 @@ impl Claim {
         format!("{me}/{}.{}", self.number, self.asked)
     }
 
-    /// When to look again whether to ask out of turn.
+    /// Returns when to check again for a request out of turn.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         self.reserve.poll_timeout()
     }
 
-    /// Resolves when there is something new: the lease was granted, or is over. Cancel safe.
+    /// Resolves when the lease is granted or ends, or a request has finished. Cancel safe.
     pub(super) async fn changed(&mut self) {
         match &mut self.state {
             State::Free => pending().await,
             State::Asks(asking) => match asking.join_next().await {
                 Some(Ok(Some(held))) => self.state = State::Granted(held),
                 Some(Ok(None)) => self.state = State::Free,
-                // The provider has panicked, or the runtime ends.
+                // The provider has panicked, or the runtime is shutting down.
                 Some(Err(error)) => {
                     tracing::error!(lease = self.name, %error, "the lease provider failed; this node will not request the lease again");
                     self.state = State::Asks(JoinSet::new());
@@ -154,7 +158,7 @@ impl Claim {
         }
     }
 
-    /// The token, once, when the work is to begin.
+    /// Returns the fencing token once, when the work should start.
     pub(super) fn begin(
         &mut self,
         machine: &mut Machine,
@@ -171,7 +175,7 @@ impl Claim {
         match (machine.is_working(), held.is_held()) {
             (true, true) => {}
             (true, false) => {
-                // Nobody looked for so long.
+                // The lease ended before the election was polled, so request it again.
                 drop(held);
                 self.ask(me);
                 return None;
@@ -188,12 +192,12 @@ impl Claim {
         Some(token)
     }
 
-    /// Whether somebody was told to begin, and has not said yet that the work has stopped.
+    /// Returns whether the application was told to start, and has not yet reported a stop.
     pub(super) fn works(&self) -> bool {
         matches!(self.state, State::Works(_) | State::Stops(_))
     }
 
-    /// Whether the work has to stop because the lease is over. True once.
+    /// Returns `true` once, when the work must stop because the lease is ending.
     pub(super) fn ends(&mut self) -> bool {
         match std::mem::replace(&mut self.state, State::Free) {
             State::Works(held) if !held.is_held() => {
@@ -207,7 +211,7 @@ impl Claim {
         }
     }
 
-    /// Resolves when the lease can be somebody else's.
+    /// Resolves when the lease may have been granted to another owner.
     pub(super) async fn lapsed(&self) {
         match &self.state {
             State::Works(held) | State::Stops(held) => held.lapsed().await,
@@ -215,7 +219,8 @@ impl Claim {
         }
     }
 
-    /// The work has ended, or never began. Gives the lease back, which counts as work that a leave waits for.
+    /// Releases the lease, after the work has stopped or if it never started. A leave waits for the
+    /// release.
     pub(super) fn release(&mut self, active_work: &Arc<ActiveWork>) {
         let held = match std::mem::replace(&mut self.state, State::Free) {
             State::Free => None,
@@ -227,7 +232,8 @@ impl Claim {
         };
         let (active_work, number) = (active_work.clone(), u64::MAX - self.number);
         active_work.set(number, true);
-        // In a task of its own, because it must not be lost with a future that is dropped. Whether it succeeded is in the log.
+        // A separate task completes the release even if the caller is cancelled. A failure is
+        // logged.
         tokio::spawn(async move {
             let _ = held.release().await;
             active_work.set(number, false);

@@ -1,4 +1,4 @@
-//! [`SingletonElection`]: tells an application when to begin and when to stop the work of a singleton.
+//! [`SingletonElection`], which tells an application when to start and stop a singleton.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -16,7 +16,8 @@ use crate::agent::{AgentHandle, Events, wall_clock};
 use crate::membership::{MemberInfo, NodeId, State};
 use treewarden_base::sync::MutexExt;
 
-/// Who is not among the first two in line looks no more often than this, however many come and go.
+/// The minimum interval at which a member handles membership events unless it is one of the two
+/// oldest candidates.
 const BYSTANDERS_PAUSE: Duration = Duration::from_millis(50);
 
 /// One node's participation in a singleton election, created by
@@ -43,26 +44,26 @@ pub struct SingletonElection {
     name: Arc<str>,
     agent: AgentHandle,
     events: Events,
-    /// Its own role is among the metadata.
+    /// Signals changes of this node's metadata, which includes its roles.
     metadata: watch::Receiver<()>,
     machine: Machine,
-    /// The latest boot of this node that has found others.
+    /// The latest boot of this node that has found other members.
     joined_as: Option<NodeId>,
     contact: QuorumContact,
-    /// Until when it need not look, as one that is not among the first in line.
+    /// Until when membership events are deferred, if this node is not one of the oldest candidates.
     rests_until: Option<Instant>,
     founds: bool,
     started: Instant,
-    /// How many are about to make the node leave.
+    /// The number of leaves of the node that are in progress.
     leaving: watch::Receiver<usize>,
     has_ended: bool,
     active_work: Arc<ActiveWork>,
     number: u64,
-    /// The lease that the host needs, if the singleton is exclusive.
+    /// The lease that the holder needs, if the singleton is exclusive.
     claim: Option<Claim>,
 }
 
-/// The singletons of a node that have something to stop before it may leave.
+/// The singletons of a node that must stop before it can leave.
 #[derive(Debug, Default)]
 pub(crate) struct ActiveWork {
     working: Mutex<Vec<u64>>,
@@ -80,7 +81,7 @@ impl ActiveWork {
         self.changed.send_replace(());
     }
 
-    /// Resolves when nothing is at work.
+    /// Resolves when no singleton is running.
     pub(crate) async fn all_stopped(&self) {
         let mut changed = self.changed.subscribe();
         loop {
@@ -159,7 +160,7 @@ impl SingletonElection {
         host
     }
 
-    /// The two oldest members with the role that are not down.
+    /// Returns the two oldest members with the role that are not down.
     fn first_in_line(&self) -> [Option<NodeId>; 2] {
         let me = self.agent.id();
         let mine = (self.agent.state() == State::Alive && self.has_role(None)).then_some(me);
@@ -197,7 +198,7 @@ impl SingletonElection {
             let out_of_turn = self.claim.as_ref().and_then(Claim::poll_timeout);
             let due = [self.machine.poll_timeout(), out_of_turn];
             let due = due.into_iter().flatten().min();
-            // What lies beyond the end of time is never due.
+            // A deadline that overflows the clock is never due.
             let due = due.and_then(|due| self.started.checked_add(due));
             let (events, rests_until) = (&mut self.events, self.rests_until);
             let claim = &mut self.claim;
@@ -223,7 +224,7 @@ impl SingletonElection {
                 () = right => false,
             };
             if has_ended {
-                // Nothing is decided here any more; what works has to stop all the same.
+                // No more decisions are made, but running work must still be stopped.
                 if !self.machine.is_working() {
                     return None;
                 }
@@ -232,7 +233,7 @@ impl SingletonElection {
         }
     }
 
-    /// What the machine says, as far as there is a lease for it.
+    /// Filters the state machine's command, so that exclusive work runs only with the lease.
     fn with_right(&mut self, command: Option<SingletonCommand>) -> Option<SingletonCommand> {
         let Some(claim) = &mut self.claim else {
             return command;
@@ -243,7 +244,7 @@ impl SingletonElection {
                 None
             }
             Some(SingletonCommand::Stop) if !claim.works() => {
-                // Nobody was told to begin.
+                // The application was never told to start.
                 claim.release(&self.active_work);
                 self.machine.stopped();
                 None
@@ -278,7 +279,7 @@ impl SingletonElection {
         self.active_work.set(self.number, false);
     }
 
-    /// Whether this boot has found others since it began, or founds the cluster.
+    /// Returns whether this boot has found other members, or this node has no seeds.
     fn has_joined(&mut self, me: &NodeId) -> bool {
         if self.founds || self.joined_as.as_ref() == Some(me) {
             return true;
@@ -307,7 +308,7 @@ impl SingletonElection {
             true => match self.contact.is_kept() {
                 Some(is_kept) => is_kept,
                 None if self.machine.is_working() => true,
-                // Before the first look nothing is begun.
+                // The work does not start before the first contact check.
                 None => return None,
             },
             false => true,
@@ -329,16 +330,17 @@ impl SingletonElection {
             let contact = self.machine.config().contact;
             claim.ask_out_of_turn(self.started.elapsed(), elders, &self.agent, contact);
         }
-        // Tokens are not spread: they count in another way than clocks.
+        // Fencing tokens are not gossiped, because they are not comparable with clock-based epochs.
         if let (None, Some(SingletonCommand::Begin(Term { epoch }))) = (&self.claim, command) {
-            // In a task of its own, because a command must not be lost with a future that is dropped.
+            // Use a task, because an await here would lose the command on cancellation.
             let agent = self.agent.clone();
             tokio::spawn(async move { agent.note_epoch(epoch).await });
         }
         command
     }
 
-    /// The members with the role that are older than this one: the others decide nothing here, however many they are.
+    /// Returns the members with the role that are older than this one. Younger members do not
+    /// affect the decision.
     fn elders(&self, me: &NodeId) -> Vec<Voter> {
         self.agent.look_by_age(|members| {
             let elders = members.take_while(|member| age(&member.id) < age(me));
@@ -351,7 +353,7 @@ impl SingletonElection {
         })
     }
 
-    /// Whether a member has the role; `None` for this one.
+    /// Returns whether a member has the role. `None` means this node.
     fn has_role(&self, member: Option<&MemberInfo>) -> bool {
         let Some(role) = &self.machine.config().role else {
             return true;
@@ -378,8 +380,10 @@ impl fmt::Debug for SingletonElection {
     }
 }
 
-/// The least epoch of a term that begins now: milliseconds of the wall clock, so that they rise also when the whole cluster was started anew, and
-/// above every epoch that was heard of, so that they rise also when clocks are wrong.
+/// Returns the smallest epoch for a term that starts now.
+///
+/// It is at least the wall-clock time in milliseconds, so that epochs increase across a restart of
+/// the whole cluster. It also exceeds every known epoch, so that they increase with wrong clocks.
 fn epoch_least(epoch_seen: u64) -> u64 {
     let by_clock = u64::try_from(wall_clock().as_millis()).unwrap_or(u64::MAX);
     by_clock.max(epoch_seen.saturating_add(1))
@@ -402,7 +406,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(30);
 
     #[tokio::test]
-    async fn who_missed_the_news_of_having_joined_does_its_part_all_the_same() {
+    async fn singleton_starts_although_the_joined_event_was_missed() {
         let config = |node| {
             let (bind, key) = (([127, 0, 0, 1], 0).into(), Key::from_bytes([1; 32]));
             AgentConfig::new("test", node, bind, key, Preset::Local)
@@ -472,7 +476,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_host_of_a_suspended_machine_stops_the_work_at_its_first_look() {
+    async fn holder_stops_at_its_first_check_after_a_suspend() {
         let (_agent, mut election, _node) = host("a", &[]).await;
         assert!(matches!(
             next(&mut election).await,

@@ -1,7 +1,8 @@
-//! Who does the work of a singleton, decided from one member's view. Pure: `now` comes in.
+//! The sans-I/O state machine that decides from one member's view whether it runs a singleton.
 //!
-//! Order of calls: [`Machine::observe`] whenever the view has changed and at [`Machine::poll_timeout`]; do what it says; [`Machine::stopped`] when the work
-//! has been stopped.
+//! The driver calls [`Machine::observe`] after each change of the view and at
+//! [`Machine::poll_timeout`], and executes the returned command. It calls [`Machine::stopped`] when
+//! the work has stopped.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -62,9 +63,9 @@ impl Default for SingletonConfig {
 /// A member with the role, as this machine sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Voter {
-    /// Which process.
+    /// The name and boot of the member.
     pub id: NodeId,
-    /// What is believed of it.
+    /// The state of the member in this node's view.
     pub state: State,
 }
 
@@ -107,27 +108,28 @@ enum Phase {
     Stopping,
 }
 
-/// One member's part in one singleton.
+/// The election state of one member for one singleton.
 #[derive(Debug)]
 pub struct Machine {
     config: SingletonConfig,
     phase: Phase,
-    /// Since when this boot can hear of others and has the role.
+    /// Since when this boot has been in contact with the cluster and had the role.
     joined_at: Option<Duration>,
     me: Option<NodeId>,
     is_leaving: bool,
-    /// It works although an older one is there, because it has the lease.
+    /// Whether this member has the lease, and so runs the singleton although an older member
+    /// exists.
     stands_in: bool,
-    /// Older members that were there at the last look.
+    /// The older members that were not down at the last observation.
     elders: HashSet<NodeId>,
-    /// Older members that were declared down or are out of sight, and when this one heard of it.
+    /// Older members that were declared down or left the view, and when this member learned that.
     fell_at: HashMap<NodeId, Duration>,
     last_epoch: u64,
     wake_at: Option<Duration>,
 }
 
 impl Machine {
-    /// A member that has not joined yet.
+    /// Creates the state of a member that has not joined yet.
     #[must_use]
     pub fn new(config: SingletonConfig) -> Self {
         Self {
@@ -144,46 +146,47 @@ impl Machine {
         }
     }
 
-    /// Its settings.
+    /// Returns the configuration.
     #[must_use]
     pub fn config(&self) -> &SingletonConfig {
         &self.config
     }
 
-    /// Whether the work is being done here.
+    /// Returns whether the singleton runs on this member.
     #[must_use]
     pub fn is_working(&self) -> bool {
         self.phase == Phase::Working
     }
 
-    /// This member is about to leave: it gives the work up, and does not begin it again unless it [stays](Self::stay).
+    /// Prepares for a leave. The member stops the work, and does not restart it unless it
+    /// [stays](Self::stay).
     pub fn leave(&mut self) {
         self.is_leaving = true;
     }
 
-    /// This member does not leave after all.
+    /// Cancels a leave.
     pub fn stay(&mut self) {
         self.is_leaving = false;
     }
 
-    /// Whether this member could do the work, were it the oldest.
+    /// Returns whether this member could run the singleton if it were the oldest.
     pub(super) fn is_free(&self) -> bool {
         self.phase == Phase::Idle && self.joined_at.is_some() && !self.is_leaving
     }
 
-    /// Whether it does the work in the place of an older one.
+    /// Returns whether this member runs the singleton in place of an older one.
     pub(super) fn stands_in(&self) -> bool {
         self.stands_in && self.phase == Phase::Working
     }
 
-    /// This member has the right to do the work, although an older one is there: it does it until it has to stop for another reason. Only if it
-    /// [could](Self::is_free).
+    /// Starts the work with the lease, although an older member exists. It runs until it must stop
+    /// for another reason. Call this only if the member [is free](Self::is_free).
     pub(super) fn stand_in(&mut self) {
         self.stands_in = true;
         self.phase = Phase::Working;
     }
 
-    /// The right to do the work is over, whoever is the oldest.
+    /// Stops the work because the lease has ended, regardless of which member is the oldest.
     pub fn revoke(&mut self) -> Option<SingletonCommand> {
         (self.phase == Phase::Working).then(|| {
             self.phase = Phase::Stopping;
@@ -191,7 +194,7 @@ impl Machine {
         })
     }
 
-    /// The work has been stopped.
+    /// Records that the work has stopped.
     pub fn stopped(&mut self) {
         if self.phase == Phase::Stopping {
             self.phase = Phase::Idle;
@@ -199,16 +202,21 @@ impl Machine {
         }
     }
 
-    /// When to [`observe`](Self::observe) again though nothing has changed.
+    /// Returns when to call [`observe`](Self::observe) again if the view does not change.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Duration> {
         self.wake_at
     }
 
-    /// Looks at the view. `me` and `my_state` are this member, `has_role` whether it has the role, `in_touch` whether it has joined the cluster (or
-    /// founds it) and has not lost touch with it since; `others` are the other members with the role, those that are down included as long as they
-    /// are remembered; younger ones may be left out. `clock_ms` is the wall clock in milliseconds, for the epoch, or a greater number: one above the
-    /// greatest epoch that was heard of.
+    /// Evaluates the view, and returns a command if the work must start or stop.
+    ///
+    /// - `me` and `my_state` describe this member, and `has_role` is whether it has the role.
+    /// - `in_touch` is whether it has joined or bootstrapped the cluster, and has not lost contact
+    ///   since.
+    /// - `others` are the other members with the role, including those that are down but not yet
+    ///   forgotten. Younger members may be omitted.
+    /// - `clock_ms` is the minimum epoch: the wall-clock time in milliseconds, or one more than the
+    ///   greatest known epoch if that is greater.
     pub fn observe(
         &mut self,
         now: Duration,
@@ -238,21 +246,23 @@ impl Machine {
 
     fn note_boot(&mut self, now: Duration, me: &NodeId, takes_part: bool) {
         if self.me.as_ref() != Some(me) {
-            // Another boot knows nothing yet.
+            // A new boot must settle again.
             self.me = Some(me.clone());
             self.joined_at = None;
         }
         match takes_part {
             true => drop(self.joined_at.get_or_insert(now)),
-            // Meanwhile it may have been declared down, and another have begun.
+            // In the meantime, this member may be declared down and another may start the work.
             false => self.joined_at = None,
         }
     }
 
-    /// Remembers when this member heard that an older one is down. One that left in order has stopped before.
+    /// Records when this member learned that an older member is down. A member that left gracefully
+    /// has already stopped its work.
     fn note_fallen(&mut self, now: Duration, me: &NodeId, others: &[Voter]) {
         let remembered: HashSet<&NodeId> = others.iter().map(|other| &other.id).collect();
-        // It was replaced by a newer boot, or has lost the role, and may work until it has heard of that.
+        // An older member that left the view was replaced by a newer boot, or lost the role. It may
+        // keep working until it learns of that.
         for elder in std::mem::take(&mut self.elders) {
             if !remembered.contains(&elder) {
                 self.fell_at.entry(elder).or_insert(now);
@@ -294,7 +304,7 @@ impl Machine {
     }
 }
 
-/// By age: a smaller boot is an older process.
+/// Returns a key that orders members by age. A smaller boot is an older process.
 pub(super) fn age(id: &NodeId) -> (u64, &str) {
     (id.boot.0, id.name.as_str())
 }
@@ -314,7 +324,7 @@ mod tests {
         }
     }
 
-    /// Member 5, and what it sees of others.
+    /// The state machine of member 5.
     struct Member(Machine);
 
     impl Member {
@@ -355,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_works_when_it_has_heard_of_all_others() {
+    fn oldest_member_starts_after_the_settling_period() {
         let mut member = Member::new();
         assert_eq!(member.sees(0, &[]), None);
         assert_eq!(member.0.poll_timeout(), Some(MARGIN));
@@ -365,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unreachable_elder_is_waited_for_and_one_that_is_down_for_the_margin() {
+    fn takeover_waits_for_down_and_then_for_the_margin() {
         let mut member = Member::new();
         assert_eq!(member.sees(0, &[(1, ALIVE)]), None);
         assert_eq!(member.sees(10, &[(1, LOST)]), None);
@@ -377,25 +387,25 @@ mod tests {
     }
 
     #[test]
-    fn the_margin_counts_from_the_last_that_fell() {
+    fn margin_starts_when_the_last_older_member_is_down() {
         let mut member = Member::new();
         member.sees(0, &[(1, ALIVE), (2, ALIVE)]);
         member.sees(10, &[(1, DOWN), (2, ALIVE)]);
         member.sees(20, &[(1, DOWN), (2, DOWN)]);
         assert_eq!(member.sees(22, &[(1, DOWN), (2, DOWN)]), None);
-        // That the first is forgotten meanwhile changes nothing.
+        // It makes no difference that the first member has been forgotten.
         assert_eq!(member.sees(23, &[(2, DOWN)]), begin(23_000));
     }
 
     #[test]
-    fn an_elder_that_left_in_order_has_stopped_before() {
+    fn takeover_after_a_graceful_leave_skips_the_margin() {
         let mut member = Member::new();
         member.sees(0, &[(1, ALIVE)]);
         assert_eq!(member.sees(10, &[(1, LEFT)]), begin(10_000));
     }
 
     #[test]
-    fn who_is_down_leaves_or_finds_an_elder_stops_and_begins_again_only_when_it_has_stopped() {
+    fn holder_stops_on_down_leave_or_elder_before_any_restart() {
         for end in ["down", "leave", "elder"] {
             let mut member = Member::new();
             member.sees(0, &[]);
@@ -421,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn who_loses_touch_stops_at_once_and_settles_before_it_begins_again() {
+    fn holder_stops_on_lost_contact_and_settles_before_restart() {
         let mut member = Member::new();
         member.sees(0, &[]);
         assert_eq!(member.sees(3, &[(7, ALIVE)]), begin(3000));
@@ -445,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn who_stands_in_for_an_elder_works_until_it_has_to_stop_for_another_reason() {
+    fn stand_in_keeps_running_despite_an_older_member() {
         let mut member = Member::new();
         assert_eq!(member.sees(0, &[(1, ALIVE)]), None);
         assert!(member.0.is_free());
@@ -464,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn an_elder_that_is_out_of_sight_or_has_lost_the_role_may_work_on_for_the_margin() {
+    fn margin_applies_when_an_older_member_leaves_the_view() {
         let mut member = Member::new();
         for lost_at in [10, 20] {
             assert_eq!(member.sees(lost_at - 1, &[(1, ALIVE)]), None);
@@ -475,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn who_gets_the_role_settles_so_that_the_others_have_heard_of_it() {
+    fn member_settles_after_it_gets_the_role() {
         let mut member = Machine::new(SingletonConfig::new(MARGIN));
         let mut sees = |at_s: u32, has_role| {
             let me = (&id(5), ALIVE);
@@ -492,7 +502,7 @@ mod tests {
     }
 
     #[test]
-    fn with_an_endless_margin_the_work_of_the_dead_is_never_taken_over() {
+    fn infinite_margin_prevents_takeover() {
         let mut member = Member(Machine::new(SingletonConfig {
             settling: Duration::ZERO,
             ..SingletonConfig::new(Duration::MAX)
@@ -504,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn another_boot_settles_anew_and_epochs_rise_even_if_the_clock_does_not() {
+    fn new_boot_settles_again_and_epochs_increase_without_the_clock() {
         let mut member = Member::new();
         member.sees(0, &[]);
         assert_eq!(member.sees(3, &[]), begin(3000));

@@ -67,7 +67,7 @@ pub(crate) use election::ActiveWork;
 pub use election::SingletonElection;
 pub use machine::{SingletonCommand, SingletonConfig, Term};
 pub use options::SingletonOptions;
-// Plumbing, for the simulation.
+// Internal API for the simulation.
 #[doc(hidden)]
 pub use machine::{Machine, Voter};
 
@@ -75,7 +75,8 @@ pub use machine::{Machine, Voter};
 #[deprecated(since = "0.1.0", note = "renamed to `SingletonElection`")]
 pub type Duty = SingletonElection;
 
-// The earlier name. Not a deprecated type alias: through one, programs could not import the variants.
+// The old name. It is a re-export, because variants cannot be imported through a deprecated type
+// alias.
 #[doc(hidden)]
 pub use machine::SingletonCommand as Verdict;
 

@@ -1,4 +1,4 @@
-//! [`SingletonOptions`]: how a singleton is kept, and by which right its host works.
+//! [`SingletonOptions`], which combines a singleton's configuration with an optional lease.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,8 @@ use treewarden_base::lease::Lease;
 
 use super::machine::SingletonConfig;
 
-/// A host that was killed is replaced within 5 s: what is left of this, and a moment for the next one to ask.
+/// The default TTL. A killed holder is replaced within 5 s: the rest of the TTL, plus the time of
+/// the successor's request.
 const TTL_DEFAULT: Duration = Duration::from_secs(4);
 
 /// A [`SingletonConfig`], optionally made [exclusive](SingletonConfig::exclusive).
@@ -17,7 +18,7 @@ pub struct SingletonOptions {
     pub(super) right: Option<Right>,
 }
 
-/// The lease that a host needs.
+/// The lease that a holder needs.
 #[derive(Clone, Debug)]
 pub(super) struct Right {
     pub(super) lease: Arc<dyn Lease>,
@@ -82,7 +83,7 @@ impl SingletonOptions {
 }
 
 impl From<SingletonConfig> for SingletonOptions {
-    /// Without a lease.
+    /// Creates options without a lease.
     fn from(config: SingletonConfig) -> Self {
         Self {
             config,

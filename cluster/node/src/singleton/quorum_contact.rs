@@ -1,6 +1,8 @@
-//! [`QuorumContact`]: a task that keeps an eye on whether this member is in touch with the others, while it is the one to do the work. It goes on while the
-//! application is busy beginning or stopping that work, and what it has seen meanwhile is not forgotten. The member that is next in line keeps
-//! an eye on the host instead: if that does not answer, it looks whether the process is gone.
+//! [`QuorumContact`], a task that checks whether a singleton's holder is in contact with a quorum.
+//!
+//! The task keeps running while the application starts or stops the work, and remembers any loss of
+//! contact in the meantime. On the successor, it monitors the holder instead. If the holder does
+//! not respond, the task checks whether its process is gone.
 
 use std::time::Duration;
 
@@ -10,26 +12,27 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::agent::{AgentHandle, Moment};
 use crate::membership::NodeId;
 
-/// What there is to look at.
+/// This member's role in the election, which determines what the task monitors.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Part {
-    /// It is not this member's turn, nor will it be next.
+    /// This member is neither the holder nor its successor.
     Bystander,
-    /// This member is next when that one goes.
+    /// This member is the successor of the given holder.
     Heir(NodeId),
-    /// This member is to do the work.
+    /// This member is the holder.
     Host,
 }
 
-/// How often it looks within the time in which the member has to be in touch.
+/// The number of checks in each contact period.
 const LOOKS: u32 = 6;
-/// And how often when touch is not kept: then every moment counts, and answers may be on their way.
+/// The number of checks per period while contact is lost, so that a recovery is detected quickly.
 const LOOKS_WITHOUT: u32 = 30;
 
-/// Nobody answers sooner all the time, and to look all the time would be of no use.
+/// The minimum contact period. Members do not reliably respond faster, and constant checking would
+/// be useless.
 const CONTACT_LEAST: Duration = Duration::from_millis(100);
 
-/// What it has seen, for the election. The task ends when it is dropped.
+/// The election's handle to the task. Dropping it stops the task.
 #[derive(Debug)]
 pub(super) struct QuorumContact {
     part: watch::Sender<Part>,
@@ -39,7 +42,7 @@ pub(super) struct QuorumContact {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
-    /// `None`: it has not looked yet since this member is the host.
+    /// `None` until the first check after this member became the holder.
     is_kept: Option<bool>,
     losses: u64,
 }
@@ -56,7 +59,7 @@ impl QuorumContact {
         }
     }
 
-    /// What to look at.
+    /// Sets this member's role in the election.
     pub(super) fn take(&self, part: Part) {
         self.part.send_if_modified(|was| {
             let is_new = *was != part;
@@ -65,17 +68,18 @@ impl QuorumContact {
         });
     }
 
-    /// Whether touch is kept, and was not lost since the last call; `None`: not known yet.
+    /// Returns whether this member is in contact and has not lost contact since the last call, or
+    /// `None` if that is not known yet.
     pub(super) fn is_kept(&mut self) -> Option<bool> {
         let seen = *self.seen.borrow_and_update();
         let was_lost = std::mem::replace(&mut self.losses, seen.losses) != seen.losses;
         Some(seen.is_kept? && !was_lost)
     }
 
-    /// Resolves when [`is_kept`](Self::is_kept) may say something else. Cancel safe.
+    /// Resolves when the result of [`is_kept`](Self::is_kept) may have changed. Cancel safe.
     pub(super) async fn changed(&mut self) {
         if self.seen.changed().await.is_err() {
-            std::future::pending().await // the task has ended with the runtime
+            std::future::pending().await // The task has stopped with the runtime.
         }
     }
 }
@@ -101,7 +105,7 @@ async fn watch_over(
     }
 }
 
-/// Looks again and again. Never ends.
+/// Runs the checks for this role. Never returns.
 async fn play(part: &Part, agent: &AgentHandle, contact: Duration, seeing: &watch::Sender<Seen>) {
     match part {
         Part::Bystander => std::future::pending().await,

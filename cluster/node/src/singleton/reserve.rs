@@ -1,17 +1,20 @@
-//! [`Reserve`]: when a member asks for the lease of an exclusive singleton although older ones are there. Pure: `now` comes in.
+//! [`Reserve`], a sans-I/O timer that decides when a member requests the lease of an exclusive
+//! singleton although older members exist.
 //!
-//! The oldest member asks for it all the time, and nearly always has it. If it can't reach whoever grants leases while others can, the lease is free, and one
-//! of those gets it. They find out by asking, each once in a while: nobody has to say, or to notice, that it can't. As long as the lease is held,
-//! asking for it changes nothing. The more there are before a member, the rarer it asks, so that all of a large cluster together ask little.
+//! The oldest member requests the lease continuously, and nearly always holds it. If it cannot
+//! reach the lease provider while other members can, the lease becomes free, and one of them
+//! acquires it. Each member simply requests the lease occasionally, so the failure does not have to
+//! be reported or detected. A request has no effect while the lease is held. The interval grows
+//! with the number of older members, so that even a large cluster sends few requests.
 
 use std::time::Duration;
 
 use super::machine::SingletonConfig;
 
-/// When one member asks out of turn.
+/// The schedule of one member's requests out of turn.
 #[derive(Debug)]
 pub(super) struct Reserve {
-    /// The oldest member begins within this time, if it can, whatever happened to the one before.
+    /// The time within which the oldest member starts if it can, however the previous holder ended.
     patience: Duration,
     waits_since: Option<Duration>,
     due: Option<Duration>,
@@ -27,7 +30,8 @@ impl Reserve {
         }
     }
 
-    /// Whether to ask now, once. `elders` is how many older members could do the work; `None`: this one can't, or does it.
+    /// Returns whether to send one request now. `elders` is the number of older candidates, or
+    /// `None` if this member cannot run the singleton or already runs it.
     pub(super) fn observe(&mut self, now: Duration, elders: Option<usize>) -> bool {
         let Some(elders) = elders.filter(|elders| *elders > 0) else {
             (self.waits_since, self.due) = (None, None);
@@ -44,7 +48,7 @@ impl Reserve {
         is_due
     }
 
-    /// When to [`observe`](Self::observe) again though nothing has changed.
+    /// Returns when to call [`observe`](Self::observe) again if nothing changes.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         self.due
     }
@@ -57,12 +61,12 @@ mod tests {
     const S: Duration = Duration::from_secs(1);
 
     fn reserve(margin: Duration) -> Reserve {
-        // Ten seconds for each that is older.
+        // This gives ten seconds for each older member.
         Reserve::new(&SingletonConfig::new(margin), S * 4)
     }
 
     #[test]
-    fn a_member_asks_out_of_turn_the_rarer_the_more_are_before_it() {
+    fn request_interval_grows_with_the_number_of_older_members() {
         for elders in [1, 3] {
             let mut reserve = reserve(S);
             let asked: Vec<u32> = (0..=60)
@@ -77,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn it_asks_sooner_when_an_elder_is_gone_and_begins_to_wait_anew_after_its_turn() {
+    fn wait_shrinks_with_fewer_elders_and_resets_after_own_turn() {
         let mut reserve = reserve(S);
         assert!(!reserve.observe(S, Some(2)));
         assert_eq!(reserve.poll_timeout(), Some(S * 21));
@@ -92,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn with_an_endless_margin_nobody_asks_out_of_turn() {
+    fn infinite_margin_disables_requests_out_of_turn() {
         let mut reserve = reserve(Duration::MAX);
         assert!(!reserve.observe(S, Some(1)));
         assert!(!reserve.observe(Duration::MAX - S, Some(1)));

@@ -103,7 +103,8 @@ impl<T: DatagramTransport> Shell<T> {
             Command::Seeds(found) => {
                 self.stats.seeds_failed += found.failed;
                 let addrs: Vec<_> = found.addrs.into_iter().map(canonical).collect();
-                let _ = self.machine.join_resolved(now, &addrs); // While down, this fails but still stores the addresses.
+                // While this member is down, the call fails but still stores the addresses.
+                let _ = self.machine.join_resolved(now, &addrs);
             }
         }
     }

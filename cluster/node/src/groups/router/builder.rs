@@ -1,4 +1,4 @@
-//! How a [`GroupRouter`] is made.
+//! The builder and constructors of a [`GroupRouter`].
 
 use std::sync::{Arc, Mutex};
 

@@ -1,4 +1,4 @@
-//! A member of a group as the target of a router: its reference, and what is believed of its node.
+//! A group member as a routing target: its reference, and the known state of its node.
 
 use std::{future::Future, sync::Arc};
 
@@ -16,20 +16,20 @@ use crate::{
     remote::{RemoteAskError, RemoteMessage, RemoteTellError},
 };
 
-/// A member, as it is now.
+/// A snapshot of one group member.
 pub struct Member<M> {
     pub(super) address: Address,
     reference: ClusterRef<M>,
     identity: u64,
-    /// Its node can be reached, and neither drains nor is cordoned.
+    /// Whether its node is reachable, and neither draining nor cordoned.
     is_open: bool,
-    /// It is in this node's zone.
+    /// Whether it is in this node's zone.
     is_near: bool,
     pub(super) measured: Arc<Measured>,
 }
 
 impl<M> Member<M> {
-    /// `measured`: what is known of it from before.
+    /// Creates a member. `measured` carries over its earlier statistics, if there are any.
     pub(super) fn new(
         found: Found,
         reference: ClusterRef<M>,
@@ -65,7 +65,7 @@ impl<M: RemoteMessage> Target for Member<M> {
         &self.measured
     }
 
-    /// On an open node, and running as far as is known.
+    /// Returns whether its node accepts work, and the actor is not known to have stopped running.
     fn is_available(&self) -> bool {
         self.is_open
             && match &self.reference {
@@ -131,7 +131,7 @@ fn refusal<M>(error: ClusterTellError<M>) -> Refusal<M, ClusterTellError<M>> {
         | ClusterTellError::Remote(
             RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. },
         ) => Refusal::Final(error),
-        // The directory may still show it as one that can be reached.
+        // The directory may still list the member as reachable.
         ClusterTellError::Remote(error) => Refusal::Unreachable(error.into_message()),
     }
 }
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn overload_and_what_the_request_itself_is_to_blame_for_is_no_failure_of_the_member() {
+    fn overload_and_request_errors_are_not_member_failures() {
         let to_blame = [
             RemoteAskError::Ask(AskError::Timeout),
             RemoteAskError::Ask(AskError::CrashedBeforeHandling),

@@ -1,14 +1,11 @@
-//! [`GroupRouter`]: one address for the members of a group, wherever they are.
+//! [`GroupRouter`], a single address for the members of a group on any nodes.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | [`GroupRouter`]: who the members are |
-//! | `builder` | [`GroupRouterBuilder`] |
-//! | `member` | a member as a target: what it is sent, and what is believed of it |
+//! This file has the [`GroupRouter`] and its list of members. `builder` has the
+//! [`GroupRouterBuilder`], and `member` adapts a group member to a routing target.
 //!
-//! How it is chosen among them, who is left out, asks, gathering and broadcasts are those of
-//! [local routers](treewarden_runtime::Router). What is known of a member is what this node knows: asks of its own that are not answered, how
-//! long answers took, how they ended, and, for members of this node, what is queued.
+//! Selection, ejection, asks, gathers and broadcasts are shared with [local
+//! routers](treewarden_runtime::Router). They use only what this node can measure: its own pending
+//! asks, their latencies and outcomes, and the queue depth of local members.
 
 mod builder;
 mod member;
@@ -83,7 +80,7 @@ struct Inner<M> {
     groups: ClusterGroups,
     group: String,
     balancer: Balancer,
-    /// As of which generation of the directory they are.
+    /// The cached members, with the directory generation at which they were read.
     members: Mutex<(Option<u64>, Targets<Member<M>>)>,
 }
 
@@ -313,7 +310,7 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
         &self.inner.balancer
     }
 
-    /// The members as the directory has them now.
+    /// Returns the current members, and refreshes the cache if the directory has changed.
     fn targets(&self) -> Targets<Member<M>> {
         let inner = &*self.inner;
         let generation = inner.groups.generation();

@@ -19,20 +19,21 @@ use treewarden_base::{
 use super::{NodeConfig, NodeFileError, Wrong, parse, read};
 use crate::membership::Metadata;
 
-/// The section that changes at once.
+/// The prefix of the fields that apply without a restart.
 const LIVE: &str = "metadata.";
 
 /// The values of a file by their full names, as text.
 type Table = BTreeMap<String, String>;
 
-/// The file that a node was started with, and what of it holds.
+/// The file that a node was started with, and the values from it that are in effect.
 #[derive(Debug)]
 pub(in crate::node) struct Kept {
     path: PathBuf,
     holds: Mutex<(Table, Metadata)>,
 }
 
-/// Where settings come from, if they come from a file. Settings are the same wherever they come from, and look the same.
+/// The file that a configuration was read from, if any. Its `Debug` output is constant, so that
+/// equal configurations print the same regardless of their source.
 #[derive(Default)]
 pub(in crate::node) struct Origin(pub(in crate::node) Option<Kept>);
 
@@ -42,16 +43,16 @@ impl fmt::Debug for Origin {
     }
 }
 
-/// Another version of the file, which could be used.
+/// A new version of the file, which has been validated.
 pub(in crate::node) struct Version {
     table: Table,
     metadata: Metadata,
-    /// Fields with what they were and what they will be.
+    /// The changes that apply immediately, each with the old and the new value.
     pub(in crate::node) at_once: Vec<String>,
     pub(in crate::node) with_next_start: Vec<String>,
 }
 
-/// The settings of a file, and the file as it is.
+/// Reads a file, and returns its configuration and its raw values.
 pub(super) fn load(path: &Path) -> Result<(NodeConfig, Table), NodeFileError> {
     let text = text::read(path).map_err(|source| {
         let path = path.to_owned();
@@ -75,7 +76,7 @@ impl Kept {
         &self.path
     }
 
-    /// What the file says now, checked as at a start.
+    /// Reads the file again, and validates it as at startup.
     pub(in crate::node) fn look(&self) -> Result<Version, NodeFileError> {
         let (config, table) = load(&self.path)?;
         let (at_once, with_next_start) = differences(&self.holds.locked().0, &table)
@@ -89,8 +90,8 @@ impl Kept {
         })
     }
 
-    /// From now on this version holds, as far as it can. Returns what changes the node's metadata accordingly: what the program has put there itself
-    /// stays.
+    /// Adopts the fields of this version that apply without a restart. Returns a function that
+    /// updates the node's metadata accordingly, and preserves the values that the program has set.
     pub(in crate::node) fn adopt(&self, version: Version) -> impl FnOnce(&mut Metadata) + use<> {
         let mut holds = self.holds.locked();
         holds.0.retain(|name, _| !name.starts_with(LIVE));
@@ -126,7 +127,7 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
     }
 }
 
-/// `links.asks_max: 100 becomes 200`, by field.
+/// Returns a line for each changed field, such as `links.asks_max: 100 becomes 200`.
 fn differences(old: &Table, new: &Table) -> Vec<String> {
     let names: std::collections::BTreeSet<_> = old.keys().chain(new.keys()).collect();
     let changed = names
@@ -141,7 +142,7 @@ fn differences(old: &Table, new: &Table) -> Vec<String> {
     changed.map(line).collect()
 }
 
-/// As it stands in a file.
+/// Formats a value as it is written in a file.
 fn shown(value: &Value) -> String {
     match value {
         Value::String(text) => format!("{text:?}"),
@@ -153,7 +154,7 @@ fn shown(value: &Value) -> String {
             let values: Vec<_> = values.iter().map(|item| shown(&item.value)).collect();
             format!("[{}]", values.join(", "))
         }
-        // Only in a list, where no field has one.
+        // A table can occur here only inside a list, which no field allows.
         Value::Table(_) => "{..}".into(),
     }
 }
@@ -180,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn each_field_that_differs_is_told_with_both_values() {
+    fn changed_fields_are_listed_with_old_and_new_values() {
         let before = table("node = 'a'\n[metadata]\nroles = ['x']\n[links]\nasks_max = 1");
         let after = table("node = 'a'\n[metadata]\nroles = ['x', 'y']\nzone = 'r'\n");
         assert_eq!(
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_program_has_put_into_the_metadata_stays() {
+    fn reload_keeps_metadata_set_by_the_program() {
         let with = |values: &[(&str, &str)]| Metadata {
             values: values
                 .iter()
