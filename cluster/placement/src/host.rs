@@ -1,4 +1,5 @@
-//! The host: starts children of the [kinds](super::Kinds) of this node when another one asks for it, and supervises them.
+//! The host, which starts and supervises children of this node's [kinds](super::Kinds) at the
+//! request of other nodes.
 
 use std::{
     collections::HashMap,
@@ -24,23 +25,24 @@ use super::{
     terms::Terms,
 };
 
-/// Under which name a host takes orders.
+/// The name under which a host is exposed.
 pub(super) const TARGET: &str = "~host";
 /// The group of all hosts.
 pub(super) const HOSTS: &str = "~hosts";
-/// The group of everything that runs at a host.
+/// The group of all placed children.
 pub(super) const PLACED: &str = "~placed";
 
-/// What a host is asked for.
+/// A request to a host.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Order {
     Start {
         start: Start,
         reply: Reply<Result<Address, Refusal>>,
     },
-    /// By hand. Answered with whether it was there.
+    /// Stops a child manually. The reply is whether the child was running.
     Stop { id: String, reply: Reply<bool> },
-    /// By a keeper. Hosts of earlier versions cannot decode it, and are told [`Stop`](Self::Stop).
+    /// Stops a child for a controller. Hosts of earlier versions cannot decode this, and are sent
+    /// [`Stop`](Self::Stop) instead.
     StopInTerm {
         id: String,
         term: (String, u64),
@@ -59,7 +61,7 @@ pub(super) struct Start {
     pub(super) id: String,
     pub(super) group: String,
     pub(super) arguments: Vec<u8>,
-    /// Whose order it is, and of which term of office.
+    /// The name and epoch of the requesting controller, or `None` for a manual request.
     pub(super) term: Option<(String, u64)>,
 }
 
@@ -132,7 +134,7 @@ async fn serve(
     last_tree: LastTree,
 ) -> Result<(), Failure> {
     last_tree.ended().await;
-    // A child that crashes again and again waits longer each time, and costs its neighbours nothing.
+    // A child that keeps crashing gets a growing backoff, and does not affect its siblings.
     let tree = Supervisor::dynamic(name)
         .intensity(u32::MAX, Duration::from_secs(1))
         .start(cx.system())
@@ -179,7 +181,7 @@ impl Drop for Registration<'_> {
     }
 }
 
-/// Kills the actor if nobody is left to stop it.
+/// Kills the actor when dropped, in case it was not stopped gracefully.
 struct ActorGuard(ActorRef<Order>);
 
 impl Drop for ActorGuard {
@@ -188,11 +190,12 @@ impl Drop for ActorGuard {
     }
 }
 
-/// Takes orders also while one is carried out, so that who has to wait for long is told.
+/// The host's actor. It accepts requests while another one runs, so that it can reject those that
+/// would wait too long.
 struct HostActor {
-    /// Whose turn it is has them.
+    /// The host's state. The request that is being executed holds the lock.
     books: Arc<Mutex<Books>>,
-    /// The id of what is being started.
+    /// The ID of the child that is being started.
     starting: watch::Sender<Option<String>>,
     orders: JoinSet<()>,
 }
@@ -222,7 +225,7 @@ impl Actor for HostActor {
                 }
                 Order::Stop { id, reply } => {
                     let turn = turn(books, &starting, &id, deadline).await;
-                    // Without an answer it may have been stopped, for all that is known.
+                    // Otherwise no reply is sent, and the caller must treat the outcome as unknown.
                     if let Ok(mut books) = turn
                         && !is_over()
                     {
@@ -245,8 +248,11 @@ impl Actor for HostActor {
     }
 }
 
-/// Waits until an order for `id` can be carried out. It is refused when half of its time has passed, so that something else can be done in the other
-/// half; unless it is for what is being started: then what comes of that is the answer.
+/// Waits until a request for `id` can be executed.
+///
+/// If another child is still starting when half of the request's timeout has passed, the request is
+/// rejected, so that the caller has time to try elsewhere. A request for the child that is starting
+/// keeps waiting, and gets the result of that start.
 async fn turn(
     books: Arc<Mutex<Books>>,
     starting: &watch::Sender<Option<String>>,
@@ -268,7 +274,7 @@ async fn turn(
     Ok(turn.await)
 }
 
-/// What runs at the host, and who may say so.
+/// The children of the host, and the latest term of each controller.
 struct Books {
     tree: Tree,
     node: Weak<Node>,
@@ -278,7 +284,7 @@ struct Books {
 }
 
 impl Books {
-    /// Whether an order of this term is to be carried out. What is ordered by hand always is.
+    /// Returns whether to execute a request from this term. Manual requests are always accepted.
     fn admits(&mut self, term: Option<(String, u64)>) -> bool {
         term.is_none_or(|(who, epoch)| self.terms.admit(who, epoch, Instant::now()))
     }
@@ -329,7 +335,7 @@ impl Books {
                 Ok(address)
             }
             Err(reason) => {
-                // Nobody could find it.
+                // Without its groups, the child could not be found.
                 let stopped = self.tree.terminate_child(handle.key()).await;
                 tracing::debug!(
                     ?stopped,
@@ -344,11 +350,11 @@ impl Books {
         let Some((key, _)) = self.children.remove(id) else {
             return false;
         };
-        // An error says that it has ended by itself.
+        // An error means that the child has already exited.
         self.tree.terminate_child(key).await.is_ok()
     }
 
-    /// Children can end by themselves, as their restart policy says.
+    /// Forgets the children that have exited and were not restarted.
     async fn forget_ended(&mut self) {
         if let Ok(children) = self.tree.which_children().await {
             let is_there = |key: ChildKey| children.iter().any(|child| child.key == key);

@@ -1,4 +1,5 @@
-//! Hosts that are slow or of an earlier version, and keepers that are late. One node that gives orders to itself, over loopback.
+//! Tests of slow hosts, hosts of an earlier version, and outdated controllers. A single node sends
+//! requests to itself over loopback.
 
 use std::{
     convert::Infallible,
@@ -25,7 +26,7 @@ use super::{
     order::{StartError, order, order_until_known, stop, stop_in_term},
 };
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// A timeout against hangs. Nothing here should take nearly this long.
 const LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Serialize, Deserialize)]
@@ -54,7 +55,7 @@ async fn node() -> Arc<Node> {
     Arc::new(Node::start(&System::new("a"), config).await.unwrap())
 }
 
-/// A host of one kind, whose children say that they begin and start when they are let.
+/// Starts a host with one kind. Each child signals `begun`, and then waits for `let_in`.
 async fn hosting(node: &Arc<Node>, begun: &Arc<Semaphore>, let_in: &Arc<Semaphore>) -> Tree {
     let (begun, let_in) = (begun.clone(), let_in.clone());
     let kinds = Kinds::new().actor::<Nothing, ()>("idle", move |id, ()| {
@@ -97,7 +98,7 @@ async fn a_slow_start_is_waited_for_and_other_orders_are_refused_meanwhile() {
     let refusal = loop {
         match order(&node, &here, start("other", 1), Duration::from_secs(1)).await {
             Err(StartError::Refused(refusal)) => break refusal.to_string(),
-            // A busy machine.
+            // A timeout on a busy machine. Retry.
             Err(StartError::NoAnswer(_)) => {}
             other => panic!("{other:?}"),
         }
@@ -110,7 +111,7 @@ async fn a_slow_start_is_waited_for_and_other_orders_are_refused_meanwhile() {
 }
 
 #[tokio::test]
-async fn who_is_not_in_office_any_more_stops_nothing_that_its_successor_has_placed() {
+async fn outdated_controller_cannot_stop_its_successors_children() {
     let node = node().await;
     let (begun, let_in) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(1)));
     let _tree = hosting(&node, &begun, &let_in).await;
@@ -126,7 +127,7 @@ async fn who_is_not_in_office_any_more_stops_nothing_that_its_successor_has_plac
     assert_eq!(stopped(2).await, Ok(Ok(false)));
 }
 
-/// What a host took before keepers said in which term they stop something.
+/// The message format of hosts from before `StopInTerm` existed.
 #[derive(Serialize, Deserialize)]
 enum EarlierOrder {
     Start {
@@ -164,7 +165,7 @@ impl Actor for EarlierHost {
 }
 
 #[tokio::test]
-async fn a_host_of_an_earlier_version_stops_what_a_keeper_of_this_one_tells_it_to() {
+async fn stop_in_term_falls_back_to_stop_on_an_older_host() {
     let node = node().await;
     let host = node.system().spawn(EarlierHost);
     node.expose(TARGET, &host).unwrap();

@@ -1,4 +1,5 @@
-//! The keeper: one member decides where things run, and has them started and stopped there.
+//! The placement controller. One member decides where items run, and asks the hosts to start and
+//! stop them.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -21,7 +22,7 @@ use super::{
     terms::{ORDER_TIME_MAX, term_of_office},
 };
 
-/// How often to look at least.
+/// The maximum interval between two planning passes.
 const LOOK_AT_LEAST: Duration = Duration::from_secs(1);
 
 /// An actor that should run on one or more nodes.
@@ -155,7 +156,7 @@ async fn serve(
 ) -> Result<(), Failure> {
     let mut names = BTreeSet::new();
     if let Some(item) = items.iter().find(|item| !names.insert(&item.name)) {
-        // Each would undo what is done for the other.
+        // The decisions for each item would undo those for the other.
         return Err(Failure::msg(format!(
             "there are two items with the name {}; each needs a unique name",
             item.name
@@ -178,7 +179,8 @@ async fn serve(
                 Some(SingletonCommand::Begin(begun)) => {
                     term = Some(term_of_office(&name, begun, is_exclusive));
                 }
-                // What decides has been dropped with `office`; orders under way are told apart by their term.
+                // Dropping `office` has stopped the planning. Hosts recognize requests that are
+                // still in flight by their term.
                 Some(SingletonCommand::Stop) => {
                     term = None;
                     election.stopped();
@@ -188,13 +190,13 @@ async fn serve(
             () = cx.cancelled() => return Ok(()),
         }
     }
-    // The node has ended. The tree around may have more to do.
+    // The node has stopped, but the enclosing tree may have other work, so do not exit.
     drop(election);
     cx.cancelled().await;
     Ok(())
 }
 
-/// Decides for one term of office, until the node ends.
+/// Runs the controller for one term, until the node stops.
 async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String, u64)) {
     tracing::info!(
         keeper = term.0,
@@ -239,7 +241,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     }
 }
 
-/// The nodes that have a host.
+/// Returns the nodes that have a host.
 fn sites(groups: &ClusterGroups) -> Vec<Site> {
     let hosts = groups.addresses(HOSTS).into_iter();
     hosts

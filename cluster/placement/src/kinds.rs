@@ -1,4 +1,4 @@
-//! [`Kinds`]: what a node can run when another one asks for it.
+//! [`Kinds`], the types of actors that a node can start at the request of another.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -10,9 +10,10 @@ use treewarden_cluster::{
 use treewarden_runtime::wire::codec;
 use treewarden_supervisor::{Child, ChildHandle};
 
-/// Makes a child of a kind from its id and the encoded arguments; `None`: they are not the arguments of this kind.
+/// Creates a child from its ID and encoded arguments. Returns `None` if the arguments cannot be
+/// decoded for this kind.
 type Make = dyn Fn(&str, &[u8]) -> Option<Child> + Send + Sync;
-/// Enters the actor of a child that has started in groups.
+/// Adds the actor of a started child to groups.
 type Enter = fn(&ClusterGroups, &ChildHandle, &[&str]) -> Result<Address, String>;
 
 #[derive(Clone)]
@@ -120,7 +121,7 @@ fn enter<M: RemoteMessage>(
     Ok(groups.address(&actor))
 }
 
-/// Arguments as they travel.
+/// Encodes arguments for the wire.
 pub(super) fn encode(arguments: &impl Serialize) -> Result<Vec<u8>, String> {
     codec::to_vec(arguments).map_err(|error| error.to_string())
 }

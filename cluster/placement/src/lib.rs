@@ -58,7 +58,7 @@ pub use keeper::{Item, KeeperConfig, KeeperOptions, keeper};
 pub use kinds::Kinds;
 pub use order::{StartError, start, stop};
 pub use plan::Pace;
-// Plumbing, for simulations.
+// Internal API for simulations.
 #[doc(hidden)]
 pub use plan::{Assignment, Command, Planner, Site, Standing, Wanted};
 

@@ -16,7 +16,7 @@ use super::{
     kinds::encode,
 };
 
-/// How long to wait before a host that gave no answer is asked again.
+/// The delay before a request is repeated to a host that did not reply.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 /// The reason why a child was not started on another node.
@@ -117,8 +117,9 @@ pub(super) async fn order(
     }
 }
 
-/// [`order`] that is given again, each with its own `limit`, for as long as the host may be starting it: at most until `within` has passed.
-/// So a slow start is not taken for none.
+/// Repeats [`order`] while the host may still be starting the child, so that a slow start is not
+/// mistaken for a failed one. Each attempt has the timeout `limit`, and no attempt starts after
+/// `within` has passed.
 pub(super) async fn order_until_known(
     node: &Node,
     there: &NodeId,
@@ -146,7 +147,7 @@ pub(super) async fn order_until_known(
     }
 }
 
-/// [`stop`] by a keeper: a host that knows a later term refuses.
+/// Like [`stop`], for a controller. A host that has seen a later term rejects the request.
 pub(super) async fn stop_in_term(
     node: &Node,
     there: &NodeId,
@@ -161,7 +162,7 @@ pub(super) async fn stop_in_term(
         reply,
     };
     match host.ask(in_term).timeout(limit).await {
-        // A host of an earlier version.
+        // A host of an earlier version does not know `StopInTerm`.
         Err(RemoteAskError::Undecodable) => stop(node, there, id, limit).await.map(Ok),
         answer => answer,
     }

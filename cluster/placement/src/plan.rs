@@ -1,11 +1,15 @@
-//! Where things run: a machine without clock or network.
+//! The placement planner, as a sans-I/O state machine.
 //!
-//! It sees the sites and what runs where, and says what to start and stop. What is held stays where it is as long as its site lasts (nothing
-//! moves because something better turned up elsewhere, except to spread over zones, one at a time). A new place is the one in the zone that has the fewest
-//! replicas of the item, and there the one whose hash with the item is the highest (rendezvous hashing, Thaler and Ravishankar, 1998), so that
-//! whoever decides decides the same.
+//! It takes the sites and the current placements, and returns commands to start and stop replicas.
+//! A replica stays where it is for as long as its site lasts. It does not move to a better site,
+//! except to spread the replicas over zones, one at a time.
 //!
-//! Calls: [`Planner::observe`] whenever something has changed and at [`Planner::poll_timeout`]; [`Planner::ended`] for each command when it has an outcome.
+//! A new replica goes to the zone with the fewest replicas of the item. Within that zone, it goes
+//! to the site with the highest hash for the item (rendezvous hashing, Thaler and Ravishankar,
+//! 1998), so that every controller makes the same decision.
+//!
+//! The driver calls [`Planner::observe`] after each change and at [`Planner::poll_timeout`]. It
+//! calls [`Planner::ended`] with the outcome of each command.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -13,54 +17,55 @@ use std::time::Duration;
 use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::routing::{hash_of, mix};
 
-/// What is to run.
+/// An item, and its desired number of replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// Its name.
+    /// The name of the item.
     pub name: String,
-    /// On how many sites.
+    /// The number of sites on which it should run.
     pub replicas: usize,
 }
 
-/// Where something can run.
+/// A node on which items can run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Site {
-    /// Which process of which node.
+    /// The name and boot of the node.
     pub node: NodeId,
-    /// Failure domain; empty when unknown, which is a domain of its own.
+    /// The failure domain. An empty string means unknown, and counts as a separate domain.
     pub zone: String,
-    /// What may be done there.
+    /// The availability of the site.
     pub standing: Standing,
 }
 
-/// What may be done at a site.
+/// The availability of a site for placement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It takes what it is given.
+    /// The site accepts new replicas.
     Open,
-    /// It keeps what it has and takes nothing new.
+    /// The site keeps its replicas, and accepts no new ones.
     Cordoned,
-    /// It is to be emptied: what runs there moves away, once it runs elsewhere.
+    /// The site is being emptied. Each replica is stopped once its replacement runs elsewhere.
     Draining,
-    /// It cannot be reached. It may run what it ran: that is not placed again before it is down, when it is no site any more.
+    /// The site is unreachable, and may still run its replicas. They are replaced only when the
+    /// node is down, and so no longer a site.
     Unreachable,
 }
 
-/// What to do.
+/// A decision of the planner.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Command {
-    /// Start the item there.
+    /// Start the item on the node.
     Start {
-        /// Its name.
+        /// The name of the item.
         item: String,
-        /// Where.
+        /// The node on which to start it.
         node: NodeId,
     },
-    /// Stop the item there.
+    /// Stop the item on the node.
     Stop {
-        /// Its name.
+        /// The name of the item.
         item: String,
-        /// Where.
+        /// The node on which to stop it.
         node: NodeId,
     },
 }
@@ -72,7 +77,7 @@ impl Command {
     }
 }
 
-/// An item at a site.
+/// A pair of an item's name and the node that runs it.
 pub type Assignment = (String, NodeId);
 
 /// The timing of a placement controller.
@@ -114,15 +119,15 @@ pub struct Planner {
     items: Vec<Wanted>,
     pace: Pace,
     began: Option<Duration>,
-    /// Commands whose effect is not seen yet, and until when they count.
+    /// The starts whose effect is not visible yet, with the time until which they count.
     starting: BTreeMap<Assignment, Duration>,
     stopping: BTreeMap<Assignment, Duration>,
-    /// Failures in a row, and when to try again.
+    /// The number of consecutive failures, and when to retry.
     failed: BTreeMap<Assignment, (u32, Duration)>,
 }
 
 impl Planner {
-    /// Knows nothing of what runs; the first observation tells.
+    /// Creates a planner, which learns the current placements from its first observation.
     #[must_use]
     pub fn new(items: Vec<Wanted>, pace: Pace) -> Self {
         Self {
@@ -135,7 +140,8 @@ impl Planner {
         }
     }
 
-    /// A command has an outcome. One that succeeded counts as done from now on, though its effect may be seen later.
+    /// Records the outcome of a command. A successful command counts as done from now on, even
+    /// before its effect is visible.
     pub fn ended(&mut self, now: Duration, command: &Command, succeeded: bool) {
         let place = command.place();
         let until = now.saturating_add(self.pace.visible_within);
@@ -156,14 +162,14 @@ impl Planner {
             }
             (Command::Stop { .. }, true) => drop(self.stopping.insert(place, until)),
             (Command::Stop { .. }, false) => {
-                // Tried again after a while.
+                // The stop is retried after a delay.
                 let until = now.saturating_add(self.pace.retry_after);
                 self.stopping.insert(place, until);
             }
         }
     }
 
-    /// When to observe again though nothing has changed. It may be past.
+    /// Returns when to observe again if nothing changes. The time may be in the past.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Duration> {
         let settled = self
@@ -174,7 +180,7 @@ impl Planner {
         pending.chain(retries).copied().chain(settled).min()
     }
 
-    /// Looks at all sites that are not down, and at what runs where.
+    /// Returns the commands for the current placements. `sites` has all sites that are not down.
     pub fn observe(
         &mut self,
         now: Duration,
@@ -189,7 +195,7 @@ impl Planner {
         self.stopping
             .retain(|place, until| lives(place, until) && placed.contains(place));
         self.failed.retain(|place, (_, at)| {
-            // Forgotten long after it may be tried again, so that the next failure counts as one in a row.
+            // Keep a failure long after its backoff, so that the next one counts as consecutive.
             let forgotten_at = at.saturating_add(self.pace.retry_after.saturating_mul(64));
             is_site(&place.1) && forgotten_at > now
         });
@@ -232,7 +238,7 @@ impl Planner {
             .iter()
             .filter(|site| holds(site) && lasts(site))
             .collect();
-        // Those that are known to do their work.
+        // The number of replicas that are known to be running.
         let sure = holders
             .iter()
             .filter(|site| runs(site) && site.standing != Standing::Unreachable)
@@ -260,7 +266,7 @@ impl Planner {
             is_allowed
         };
 
-        // Too few: the best of those that are free.
+        // Too few replicas: start them on the best free sites.
         let mut has_started = false;
         while holders.len() < item.replicas {
             let zones = count_by_zone(&holders);
@@ -282,7 +288,7 @@ impl Planner {
             return;
         }
 
-        // Enough that are sure: those that are to be emptied are needed no longer.
+        // Enough replicas are known to be running, so those on draining sites can stop.
         let mut stop = |site: &Site| {
             commands.push(Command::Stop {
                 item: item.name.clone(),
@@ -297,7 +303,8 @@ impl Planner {
         let zones = count_by_zone(&holders);
         let crowd = |site: &Site| zones.get(&*site.zone).copied().unwrap_or(0);
         if sure > item.replicas {
-            // Too many: the worst of the most crowded zone. One at a time, so that the next is judged by what is left.
+            // Too many replicas: stop the lowest-ranked one in the most crowded zone. Only one is
+            // stopped at a time, so that the next decision sees the result.
             let sure = holders
                 .iter()
                 .filter(|site| runs(site) && site.standing != Standing::Unreachable);
@@ -311,7 +318,8 @@ impl Planner {
         if has_stopped || !is_settled {
             return;
         }
-        // As many as wanted, but crowded while another zone has room: one more there, and the crowd loses one when that one runs.
+        // The count is right, but the zones are unbalanced. Start a replica in an emptier zone.
+        // Once it runs, the rule above stops one in the crowded zone.
         let most = zones.values().copied().max().unwrap_or(0);
         let roomy = free.iter().filter(|site| crowd(site) + 2 <= most);
         let best =
@@ -330,9 +338,9 @@ fn count_by_zone<'a>(sites: &[&'a Site]) -> HashMap<&'a str, usize> {
     zones
 }
 
-/// The higher, the rather there.
+/// Returns the rendezvous rank of a site for an item. Higher ranks are preferred.
 fn rank(item: &str, site: &Site) -> (u64, NodeId) {
-    // By name, so that a node that was restarted gets what it had.
+    // Hash the name without the boot, so that a restarted node gets the same items.
     let hash = mix(hash_of(item) ^ mix(hash_of(site.node.name.as_str())));
     (hash, site.node.clone())
 }

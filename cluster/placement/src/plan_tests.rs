@@ -1,4 +1,4 @@
-//! Decisions held against a table, and against worlds from seeds.
+//! Table tests and seeded simulations of the planner.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn id(name: &str) -> NodeId {
     }
 }
 
-/// `a1` is a node of zone `a`; a mark says how it stands.
+/// Parses a site. `a1` is a node in zone `a`, and a suffix gives its standing.
 fn site(text: &str) -> Site {
     let (name, standing) = match text.split_at(2) {
         (name, "") => (name, Standing::Open),
@@ -39,7 +39,7 @@ fn pace() -> Pace {
     }
 }
 
-/// What is decided, in short: `+a1` and `-b2`.
+/// Returns the planner's commands in short form, such as `+a1` for a start and `-b2` for a stop.
 fn decide(replicas: usize, sites: &str, placed: &str) -> String {
     let sites: Vec<Site> = sites.split_whitespace().map(site).collect();
     let placed = placed
@@ -60,30 +60,30 @@ fn decide(replicas: usize, sites: &str, placed: &str) -> String {
 
 #[test]
 fn decisions() {
-    // Replicas, sites, where it runs, what is decided.
+    // Columns: replicas, sites, current placements, expected commands.
     let table = [
-        // As many as wanted, one in each zone.
+        // The desired number of replicas is started, one in each zone.
         (1, "a1", "", "+a1"),
         (3, "a1 b1 c1", "", "+c1 +a1 +b1"),
         (2, "a1 a2 b1", "a1", "+b1"),
         (2, "a1 a2 b1", "b1", "+a1"),
-        // Not more than there are sites, and the second in a zone only when all have one.
+        // A site gets at most one replica, and a zone gets a second only when all zones have one.
         (3, "a1 a2", "", "+a1 +a2"),
         (3, "a1 a2 b1", "a1 b1", "+a2"),
-        // What runs stays where it is.
+        // Running replicas do not move.
         (1, "a1 b1 c1", "a1", ""),
         (2, "a1 a2 b1", "a2 b1", ""),
         // Unreachable is not down.
         (1, "a1u b1", "a1", ""),
         (2, "a1u b1 c1", "a1 b1", ""),
-        // Gone: again elsewhere, in the zone that lost it if that has room.
+        // A lost replica is replaced, in the same zone if it has a free site.
         (2, "a2 b1 b2", "b1", "+a2"),
         (2, "b1 b2", "b1", "+b2"),
         // A cordoned site keeps what it has and gets nothing.
         (1, "a1c b1", "a1", ""),
         (1, "a1c b1", "", "+b1"),
         (2, "a1c b1", "b1", ""),
-        // A draining one is emptied when enough run elsewhere, not before.
+        // A draining site is emptied only when enough replicas run elsewhere.
         (1, "a1d b1", "a1", "+b1"),
         (1, "a1d b1", "a1 b1", "-a1"),
         (1, "a1d", "a1", ""),
@@ -91,11 +91,11 @@ fn decisions() {
         // Too many: the most crowded zone loses one.
         (2, "a1 a2 b1", "a1 a2 b1", "-a2"),
         (1, "a1 b1u", "a1 b1", ""),
-        // A zone that has room gets one of a crowded zone, first there and then not here.
+        // To rebalance, a replica is first started in the emptier zone.
         (2, "a1 a2 b1", "a1 a2", "+b1"),
         (3, "a1 a2 a3 b1 b2", "a1 a2 a3", "+b2"),
         (3, "a1 a2 b1 b2", "a1 a2 b1", ""),
-        // Nothing wanted any more.
+        // Zero replicas are wanted.
         (0, "a1 b1", "a1", "-a1"),
     ];
     for (replicas, sites, placed, expected) in table {
@@ -105,7 +105,7 @@ fn decisions() {
 }
 
 #[test]
-fn with_an_endless_pace_a_site_gets_one_try() {
+fn failed_start_is_never_retried_with_an_infinite_backoff() {
     let wanted = Wanted {
         name: "x".into(),
         replicas: 1,
@@ -124,7 +124,7 @@ fn with_an_endless_pace_a_site_gets_one_try() {
 }
 
 #[test]
-fn what_was_ordered_is_not_ordered_again_until_it_should_have_been_seen() {
+fn start_is_not_repeated_until_it_should_be_visible() {
     let sites = [site("a1"), site("b1")];
     let wanted = Wanted {
         name: "x".into(),
@@ -141,7 +141,7 @@ fn what_was_ordered_is_not_ordered_again_until_it_should_have_been_seen() {
 }
 
 #[test]
-fn what_a_site_may_still_be_starting_is_started_nowhere_else() {
+fn pending_start_is_not_duplicated_on_another_site() {
     let sites = [site("a1"), site("b1")];
     let wanted = Wanted {
         name: "x".into(),
@@ -161,7 +161,7 @@ fn what_a_site_may_still_be_starting_is_started_nowhere_else() {
 }
 
 #[test]
-fn a_site_where_it_fails_to_start_is_left_out_for_a_time_that_grows() {
+fn site_is_skipped_with_backoff_after_a_failed_start() {
     let sites = [site("a1"), site("b1")];
     let wanted = Wanted {
         name: "x".into(),
@@ -187,7 +187,7 @@ fn a_site_where_it_fails_to_start_is_left_out_for_a_time_that_grows() {
 }
 
 #[test]
-fn nothing_is_done_before_it_has_looked_for_a_while() {
+fn no_command_is_issued_during_the_settling_period() {
     let wanted = Wanted {
         name: "x".into(),
         replicas: 1,
@@ -202,13 +202,13 @@ fn nothing_is_done_before_it_has_looked_for_a_while() {
     );
 }
 
-/// Nodes that start and stop what they are told, slowly and not always, and a planner that sees it late.
+/// Simulated nodes that execute commands slowly and unreliably, and a planner with a delayed view.
 struct World {
     rng: Rng,
     now: Duration,
     sites: Vec<Site>,
     runs: BTreeSet<Assignment>,
-    /// What the planner sees, as of a little earlier.
+    /// The planner's view, which is a slightly stale copy of `runs`.
     seen: BTreeSet<Assignment>,
     planner: Planner,
     under_way: Vec<(Duration, Command)>,
@@ -265,7 +265,7 @@ impl World {
                 .iter()
                 .any(|site| site.node == *node && site.standing != Standing::Unreachable);
             let succeeds = is_there && !self.rng.chance(self.failing);
-            // An answer may be lost though the order was obeyed.
+            // The reply may be lost although the command was executed.
             if succeeds || (is_there && self.rng.chance(0.5)) {
                 match command {
                     Command::Start { .. } => drop(self.runs.insert(place)),
@@ -284,7 +284,7 @@ impl World {
         }
     }
 
-    /// Something happens to a node, or to the one who decides.
+    /// Injects a random fault into a node or the planner.
     fn disturb(&mut self) {
         match self.rng.below(5) {
             0 if self.sites.len() > 3 => {
@@ -293,7 +293,7 @@ impl World {
             }
             1 => self.planner = Planner::new(Self::wanted(), pace()),
             2 => {
-                // Comes back as another boot, or is new.
+                // A node restarts with another boot, or a new node joins.
                 let zone = ["a", "b", "c"][self.rng.below(3)];
                 let mut new = site(&format!("{zone}{}", 1 + self.rng.below(6)));
                 new.node.boot = BootUid(self.now.as_millis() as u64);
@@ -319,7 +319,7 @@ impl World {
 }
 
 #[test]
-fn after_any_trouble_each_item_runs_as_often_as_wanted_spread_over_zones_and_nothing_moves_any_more()
+fn placement_converges_and_spreads_over_zones_after_faults()
  {
     for seed in 0..40 {
         let mut world = World::new(seed);
@@ -329,7 +329,7 @@ fn after_any_trouble_each_item_runs_as_often_as_wanted_spread_over_zones_and_not
             }
             world.step();
         }
-        // The trouble is over; one node is drained.
+        // The faults stop, and one node is drained.
         for site in &mut world.sites {
             site.standing = Standing::Open;
         }
@@ -399,7 +399,8 @@ fn the_death_of_a_node_costs_no_more_starts_than_it_had_replicas() {
         for _ in 0..500 {
             world.step();
         }
-        // Each loss is one start; when the zone that lost it was full elsewhere, spreading costs no further move.
+        // Each lost replica costs one start. Spreading over zones causes no further move, even if
+        // its zone has no free site.
         let cost = world.commands - before;
         assert!(
             cost <= lost,

@@ -53,18 +53,18 @@ pub fn child(
     })
 }
 
-/// A tree that a task runs: killed if nobody is left to shut it down.
+/// A guard for a tree that a task runs. Dropping it kills the tree, unless it was shut down.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct TreeGuard(Option<Tree>);
 
 impl TreeGuard {
-    /// Guards this tree.
+    /// Creates a guard for this tree.
     pub fn new(tree: Tree) -> Self {
         Self(Some(tree))
     }
 
-    /// Shuts it down in order. `None`: it has ended.
+    /// Shuts the tree down gracefully. Returns `None` if the guard no longer has a tree.
     pub async fn close(&mut self) -> Option<ShutdownReport> {
         let report = match &self.0 {
             Some(tree) => Some(tree.shutdown().await),
@@ -74,7 +74,7 @@ impl TreeGuard {
         report
     }
 
-    /// Kills it, and waits until it has ended.
+    /// Kills the tree, and waits until it has exited.
     async fn kill(&mut self) {
         if let Some(tree) = self.0.take() {
             tree.kill();
@@ -82,7 +82,7 @@ impl TreeGuard {
         }
     }
 
-    /// Resolves when the tree has ended by itself.
+    /// Resolves when the tree has exited.
     pub async fn ended(&self) -> ExitReason {
         match &self.0 {
             Some(tree) => tree.wait().await,
@@ -140,7 +140,7 @@ async fn serve(
                     system.emit_event(|| {
                         SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
                     });
-                    // Nothing is waited for here: it may have to stop before all of it has started.
+                    // Do not wait for the start, because a stop may arrive before it completes.
                     last_tree.set(tree.0.insert(make(term).launch(&system)?));
                     held.set(true);
                 }
@@ -153,7 +153,8 @@ async fn serve(
                     });
                     election.stopped();
                 }
-                // The node has ended, and with it everything that it was to decide. The tree around may have more to do.
+                // The node has stopped, and with it the election. The enclosing tree may have other
+                // work, so do not exit.
                 None => {
                     cx.cancelled().await;
                     break;
@@ -172,7 +173,8 @@ async fn serve(
     Ok(())
 }
 
-/// Whether this node does the work, among the figures of its system, and who may, among the setups. Gone when it is dropped.
+/// Publishes whether this node runs the singleton as a metric, and the required role as a setup.
+/// Dropping it removes both.
 struct Held(Arc<AtomicBool>);
 
 impl Held {
@@ -201,7 +203,7 @@ impl Held {
     }
 }
 
-/// In order, as long as nobody else may begin.
+/// Shuts the tree down gracefully, but kills it once another member may start the singleton.
 async fn stop(tree: &mut TreeGuard, election: &SingletonElection) {
     let report = tokio::select! {
         report = tree.close() => report,

@@ -1,29 +1,32 @@
-//! [`Terms`]: whose orders a host takes. Pure: `now` comes in.
+//! [`Terms`], the sans-I/O logic by which a host rejects requests from outdated controllers.
 //!
-//! Epochs are those of [singletons](treewarden_cluster::singleton): above every one that its host has heard of, but not guaranteed to rise. A
-//! successor that has not heard of the last one, and whose clock is behind, has a smaller one, and must not have to wait until its clock has caught
-//! up: an earlier term is refused only for as long as an order of it can still be on its way.
+//! Epochs come from [singletons](treewarden_cluster::singleton). An epoch exceeds all that its
+//! holder knows, but is not guaranteed to increase. A successor that missed the last epoch and
+//! whose clock is behind has a smaller one, and must not have to wait until its clock catches up.
+//! An earlier term is therefore rejected only for as long as its requests can still be in flight.
 //!
-//! Tokens of leases never fall. Who gives orders by one says so with its name, and an earlier term of his is refused for as long as the host runs.
+//! The fencing tokens of leases never decrease. A controller that uses them marks its name, and its
+//! earlier terms are rejected for as long as the host runs.
 
 use std::{collections::HashMap, time::Duration};
 
 use tokio::time::Instant;
 use treewarden_cluster::singleton::Term;
 
-/// Longest time that an order counts.
+/// The timeout of a controller's request.
 pub(super) const ORDER_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The names of those end with this who give orders by the token of a lease. In the name, because hosts of earlier versions take it as any other.
+/// The name suffix of a controller whose epochs are fencing tokens. It is part of the name, so that
+/// hosts of earlier versions accept it like any other name.
 const BY_TOKEN: &str = "#token";
 
-/// What an order says about who gives it.
+/// Returns the controller name and epoch that a request carries.
 pub(super) fn term_of_office(keeper: &str, term: Term, is_exclusive: bool) -> (String, u64) {
     let mark = if is_exclusive { BY_TOKEN } else { "" };
     (format!("{keeper}{mark}"), term.epoch)
 }
 
-/// The latest term of each who gives orders.
+/// The latest term of each controller.
 #[derive(Debug, Default)]
 pub(super) struct Terms(HashMap<String, Latest>);
 
@@ -34,7 +37,7 @@ struct Latest {
 }
 
 impl Terms {
-    /// Whether an order of this term is to be carried out.
+    /// Returns whether to execute a request from this term, and records the term if so.
     pub(super) fn admit(&mut self, who: String, epoch: u64, now: Instant) -> bool {
         let latest = self.0.get(&who);
         let is_outdated = latest.is_some_and(|latest| {
@@ -55,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn orders_of_an_earlier_term_are_refused_for_as_long_as_they_can_be_on_their_way() {
+    fn earlier_term_is_rejected_until_its_requests_expire() {
         let began = Instant::now();
         let mut terms = Terms::default();
         let mut admits = |who: &str, epoch, at_s| {
@@ -68,13 +71,13 @@ mod tests {
         assert!(admits("another", 1, 2));
         assert!(admits("keeper", 101, 3), "a later one");
         assert!(!admits("keeper", 100, 12));
-        // By now everything has expired that was ordered before: this is a successor whose clock is behind.
+        // All earlier requests have expired by now, so this is a successor with a slow clock.
         assert!(admits("keeper", 50, 13));
         assert!(admits("keeper", 50, 14));
     }
 
     #[test]
-    fn orders_by_a_lease_that_is_over_are_refused_for_ever() {
+    fn stale_fencing_token_is_rejected_permanently() {
         let (began, mut terms) = (Instant::now(), Terms::default());
         let mut admits = |epoch, at_s| {
             let (who, epoch) = term_of_office("keeper", Term { epoch }, true);

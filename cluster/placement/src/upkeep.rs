@@ -1,4 +1,4 @@
-//! Taking a node out of service for a while, or for good: cordon and drain.
+//! Cordoning and draining, which take a node out of service temporarily or before it leaves.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
             .count()
     };
     let emptied = async { while left() > 0 && changes.next().await.is_some() {} };
-    // Whether in time or not, what counts is what is left.
+    // A timeout is not an error. The result is the number of remaining children.
     let _ = tokio::time::timeout(limit, emptied).await;
     Ok(left())
 }

@@ -1,4 +1,4 @@
-//! Trees and keepers that need a lease, on a running node of the loopback interface.
+//! Tests of exclusive singleton trees and placement controllers, on a real node on loopback.
 #![allow(missing_docs)]
 
 use treewarden_test_support::lease_server as server;
@@ -34,7 +34,7 @@ async fn start() -> (System, Arc<Node>) {
     (system, Arc::new(node))
 }
 
-/// Nothing is cut off here, and a busy machine is no reason to stop the work.
+/// Returns a configuration without a settling period, which tolerates pauses on a busy machine.
 fn at_once() -> SingletonConfig {
     SingletonConfig {
         settling: Duration::ZERO,
@@ -44,14 +44,14 @@ fn at_once() -> SingletonConfig {
 }
 
 #[tokio::test]
-async fn work_that_does_not_stop_is_killed_when_the_lease_can_be_somebody_elses() {
+async fn work_that_ignores_stop_is_killed_when_the_lease_lapses() {
     let (server, (system, node)) = (Server::new(), start().await);
     let exclusive = at_once().exclusive(server.clone()).ttl(TTL);
     let begun = Arc::new(AtomicU64::new(0));
     let counted = begun.clone();
     let work = singleton::child("work", node, exclusive, move |_term| {
         counted.fetch_add(1, Ordering::Relaxed);
-        // It hears that it is to stop, and goes on.
+        // This child ignores the request to stop.
         let stubborn = Child::task("stubborn", |cx| async move {
             cx.ready();
             std::future::pending::<Result<(), Failure>>().await
@@ -64,7 +64,7 @@ async fn work_that_does_not_stop_is_killed_when_the_lease_can_be_somebody_elses(
     until("it begins", runs).await;
     server.set(Some(Fault::Unavailable));
     until("it is killed", || !runs()).await;
-    // Nobody else could have had it until now.
+    // No other owner could have acquired the lease until now.
     server.set(None);
     until("it begins again", runs).await;
     assert_eq!(begun.load(Ordering::Relaxed), 2);
