@@ -66,7 +66,7 @@ pub enum CertsError {
 }
 
 impl CertsError {
-    /// With the file that a part is from.
+    /// Adds the path of the file that contains the invalid part.
     pub(super) fn in_file(self, path_of: impl FnOnce(Part) -> PathBuf) -> Self {
         match self {
             Self::Unusable(CredentialsError::Unusable { part, problem, .. }) => {

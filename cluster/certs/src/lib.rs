@@ -62,7 +62,7 @@ pub struct Authority {
     issued: Issued,
 }
 
-/// How far back certificates are valid, for clocks that are behind.
+/// How far the start of a certificate's validity is backdated, to allow for slow clocks.
 const CLOCK_SKEW: Duration = Duration::hours(1);
 
 impl Authority {
@@ -133,7 +133,7 @@ impl Authority {
         params.subject_alt_names = vec![SanType::URI(uri)];
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        // A node dials and is dialed.
+        // A node acts as both a TLS server and a TLS client.
         params.extended_key_usages = vec![
             ExtendedKeyUsagePurpose::ServerAuth,
             ExtendedKeyUsagePurpose::ClientAuth,
@@ -189,7 +189,7 @@ pub struct Plan {
     pub days: u32,
 }
 
-/// The name of a cluster if none was said.
+/// The default name of a cluster.
 const CLUSTER_DEFAULT: &str = "dev";
 
 /// Creates the files of a [`Plan`] that do not exist yet, and returns their paths.
@@ -283,7 +283,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         let days = spread.next(plan.days);
         let key_file = format!("{node}-key.pem");
         let issued = match read_if_there(&in_dir(&key_file))? {
-            // An earlier run got so far, or its certificate was taken away to be renewed.
+            // The key is left from an interrupted run, or its certificate was removed for renewal.
             Some(key) => {
                 let key =
                     private_key(&key).map_err(|error| error.in_file(|_| in_dir(&key_file)))?;
@@ -322,7 +322,7 @@ enum Access {
     Everybody,
 }
 
-/// Writes a file that must not be there yet.
+/// Creates a file with this content. Fails if the file already exists.
 fn create(path: &Path, text: &str, access: Access) -> io::Result<()> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
@@ -338,7 +338,7 @@ fn create(path: &Path, text: &str, access: Access) -> io::Result<()> {
     let _ = access;
     let written = options.open(path)?.write_all(text.as_bytes());
     if written.is_err() {
-        // Half a file would be taken for a whole one by the next run.
+        // The next run would mistake a partial file for a complete one.
         let _ = fs::remove_file(path);
     }
     written

@@ -1,4 +1,4 @@
-//! On which day a certificate ends: one on which no other of its folder does.
+//! Staggers the expiry dates of the certificates in one directory.
 
 use std::{fs, path::Path, time::Duration};
 
@@ -7,7 +7,7 @@ use treewarden_remote::transport::{ends, pem};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// Ends of certificates, as time since 1970.
+/// The expiry times of certificates, as time since the Unix epoch.
 #[derive(Debug, Default)]
 pub(super) struct Spread {
     taken: Vec<Duration>,
@@ -15,7 +15,7 @@ pub(super) struct Spread {
 }
 
 impl Spread {
-    /// What is in this folder already. What can't be read there takes no day.
+    /// Collects the expiry times of the node certificates in `dir`. Unreadable files are ignored.
     pub(super) fn of(dir: &Path) -> Self {
         let files = fs::read_dir(dir).into_iter().flatten().flatten();
         let taken = files.filter_map(|file| {
@@ -31,7 +31,8 @@ impl Spread {
         }
     }
 
-    /// For how many days the next one is valid: as many as were asked for, or up to a tenth fewer.
+    /// Returns the validity of the next certificate in days. It is up to a tenth less than `days`,
+    /// to avoid a day on which another certificate expires.
     pub(super) fn next(&mut self, days: u32) -> u32 {
         let end = |days: u32| self.now + days * DAY;
         let is_free = |days: &u32| {
@@ -50,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_ends_on_another_day_as_long_as_there_are_some() {
+    fn certificates_expire_on_different_days_where_possible() {
         let mut spread = Spread {
             taken: vec![364 * DAY + DAY / 3],
             now: Duration::ZERO,
