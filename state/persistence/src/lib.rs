@@ -20,29 +20,31 @@
 //!
 //! # Guarantees
 //!
-//! | Event | Result |
-//! |---|---|
-//! | Power failure or `kill -9` | Every acknowledged append survives. Any other append is complete or absent. |
-//! | Corrupt bytes | The read fails with the file and the offset. It never returns wrong events. |
-//! | A failed sync | The store stops writing. The outcome of the appends in flight is [unknown](AppendError::Unknown), and no later append is acknowledged. |
-//! | A full disk | Appends fail with [`Full`](AppendError::Full) until there is space. Reads still work. |
-//! | Two processes open one store | The second is refused. If file locks do not work, the first is [fenced](AppendError::Fenced). |
-//! | Files of a later release | They are left unchanged, and the error names the required format version. |
+//! - After a power failure or `kill -9`, every acknowledged append survives. Any other append is
+//!   complete or absent.
+//! - A read of corrupt bytes fails with the file and the offset. It never returns wrong events.
+//! - After a failed sync, the store stops writing. The outcome of the appends in flight is
+//!   [unknown](AppendError::Unknown), and no later append is acknowledged.
+//! - On a full disk, appends fail with [`Full`](AppendError::Full) until there is space. Reads
+//!   still work.
+//! - If two processes open one store, the second is refused. If file locks do not work, the first
+//!   is [fenced](AppendError::Fenced) instead.
+//! - Files of a later release are left unchanged, and the error names the required format version.
 //!
 //! # Modules
 //!
 //! The first three modules need the feature `actors`, which is enabled by default.
 //!
-//! | Module | Purpose |
-//! |---|---|
-//! | `actor` | Event-sourced and state-stored actors, and a CBOR codec (feature `serde`) |
-//! | `outbox` | A transactional outbox with at-least-once delivery |
-//! | `timers` | Durable timers |
-//! | [`follow`] | Read models and event feeds |
-//! | [`backup`] | Online backups, restores and read-only inspection; backups of a whole service (features `service-backup` and `s3`) |
-//! | [`standby`] | A hot standby replica that can take over from the store |
-//! | [`storage`] | Storage backends: a directory, PostgreSQL (feature `postgres`) and a simulated disk |
-//! | `conformance` | A test suite for storage backends (feature `conformance`) |
+//! - `actor` has event-sourced and state-stored actors, and a CBOR codec (feature `serde`).
+//! - `outbox` has a transactional outbox with at-least-once delivery.
+//! - `timers` has durable timers.
+//! - [`follow`] has read models and event feeds.
+//! - [`backup`] has online backups, restores and read-only inspection, and backups of a whole
+//!   service (features `service-backup` and `s3`).
+//! - [`standby`] has a hot standby replica that can take over from the store.
+//! - [`storage`] has storage backends for a directory, PostgreSQL (feature `postgres`) and a
+//!   simulated disk.
+//! - `conformance` has a test suite for storage backends (feature `conformance`).
 
 #![forbid(unsafe_code)]
 

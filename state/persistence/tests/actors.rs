@@ -1,4 +1,4 @@
-//! Persistent actors: what survives, what others hear, and when.
+//! Persistent actors: recovery after failures, and when their replies and effects become visible.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActorRef, AskError, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
-/// Remembers numbers.
+/// An event-sourced actor that sums numbers.
 #[derive(Clone)]
 struct Numbers;
 
@@ -132,7 +132,7 @@ async fn the_state_outlives_a_restart_and_a_power_cut() {
     let tree = start(vec![numbers(&store)]).await;
     let actor = find(&tree);
     assert_eq!(actor.ask(|reply| Msg::Add(2, reply)).await, Ok(2));
-    // Nothing of a message that fails is written, and its asker hears of the crash.
+    // A failed message writes nothing, and its caller gets the crash as an error.
     let failed = actor.ask(|reply| Msg::Fail(100, reply)).await;
     assert_eq!(failed, Err(AskError::CrashedWhileHandling));
     assert_eq!(actor.ask(Msg::Total).await, Ok(2));
@@ -145,7 +145,7 @@ async fn the_state_outlives_a_restart_and_a_power_cut() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_hears_of_an_event_that_was_not_written() {
+async fn unwritten_event_is_never_visible_to_callers() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let tree = start(vec![numbers(&store)]).await;
@@ -154,7 +154,7 @@ async fn nobody_hears_of_an_event_that_was_not_written() {
     disk.inject(Operation::Append, 0, Fault::IsFull);
     let refused = actor.ask(|reply| Msg::Add(3, reply)).await;
     assert_eq!(refused, Err(AskError::CrashedWhileHandling));
-    // The disk has room again; the next incarnation goes on from what is durable.
+    // The disk has space again, and the next incarnation continues from the durable state.
     assert_eq!(actor.ask(Msg::Total).await, Ok(2));
     assert_eq!(actor.ask(|reply| Msg::Add(4, reply)).await, Ok(6));
     assert_eq!(actor.incarnation(), 2);
@@ -176,7 +176,7 @@ async fn an_event_that_cannot_be_encoded_changes_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn old_versions_are_read_and_unknown_events_stop_the_child_for_good() {
+async fn old_versions_are_read_and_unknown_events_fail_permanently() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let journal = store.journal("numbers");
@@ -189,7 +189,7 @@ async fn old_versions_are_read_and_unknown_events_stop_the_child_for_good() {
     let actor = find(&tree);
     assert_eq!(actor.ask(Msg::Total).await, Ok(70));
 
-    // A later version of the program was here.
+    // An event that a later version of the program has written.
     let new = [NewEvent::new("doubled", 1, &[])];
     journal
         .append(Expected::At(1), &new)
@@ -210,7 +210,7 @@ async fn old_versions_are_read_and_unknown_events_stop_the_child_for_good() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_spares_events_and_a_bad_one_falls_back() {
+async fn snapshot_replaces_events_and_unreadable_one_is_skipped() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let journal = store.journal("numbers");
@@ -262,7 +262,7 @@ async fn one_busy_actor_shares_a_sync_among_many_commands() {
     store.close().await.expect("it closes");
 }
 
-/// Remembers the last number.
+/// A state-stored actor that keeps the last number.
 struct Last;
 
 impl StateStored for Last {
@@ -306,7 +306,7 @@ async fn an_actor_can_write_its_whole_state_instead_of_events() {
     let store = open(&disk).await;
     let tree = start(vec![last(&store)]).await;
     assert_eq!(find(&tree).ask(Msg::Total).await, Ok(7));
-    // Somebody else has written: what this actor knows is stale.
+    // Another writer changes the journal, so the actor's state is stale.
     let other = NewEvent::new("total", 1, &[9, 0, 0, 0, 0, 0, 0, 0]);
     let put = store.journal("numbers").put(Expected::At(2), other);
     put.await.expect("a state");
@@ -316,7 +316,7 @@ async fn an_actor_can_write_its_whole_state_instead_of_events() {
     tree.shutdown().await;
 }
 
-/// Does what it is told, and answers nothing.
+/// An actor that makes the requested writes, and sends no replies.
 struct Scribe(Journal);
 
 enum Note {
@@ -352,8 +352,8 @@ impl EventSourced for Scribe {
     }
 }
 
-/// Has an actor that is never restarted handle these at once, after `before`. Returns the last
-/// sequences of its journal and the other.
+/// Runs `before`, and then sends both notes at once to an actor that is never restarted. Returns
+/// the last sequence numbers of its own journal and of the other one.
 async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2]) -> (u64, u64) {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
@@ -370,7 +370,7 @@ async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_event_is_written_behind_one_that_met_another_writer() {
+async fn no_event_is_written_after_a_conflict() {
     let other_writer = |_: &SimulatedDisk, own: &Journal| {
         drop(own.append(Expected::At(0), &[NewEvent::new("added", 1, &[7])]));
     };
@@ -379,13 +379,13 @@ async fn no_event_is_written_behind_one_that_met_another_writer() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused() {
+async fn refused_event_also_stops_later_writes_to_other_journals() {
     let full = |disk: &SimulatedDisk, _: &Journal| disk.inject(Operation::Append, 0, Fault::IsFull);
     assert_eq!(scribble(full, [Note::Event(1), Note::Beside]).await, (0, 0));
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_tells_of_no_recovered_event_that_no_copy_has_if_answers_wait_for_one() {
+async fn recovered_events_stay_hidden_until_the_standby_has_them() {
     let options = StoreOptions::new().inline().standby(None);
     let store = options
         .open(SimulatedDisk::seeded(1).storage())
@@ -428,8 +428,8 @@ async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
     tree.shutdown().await;
 }
 
-/// The sequence of the newest snapshot after each of five events of eight bytes, which are a second
-/// apart.
+/// Persists five events of eight bytes, one second apart, and returns the sequence number of the
+/// newest snapshot after each.
 async fn snapshots_by(snapshots: Snapshots<Total>) -> Vec<u64> {
     let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
     let options = PersistentOptions::new().snapshots(snapshots);
@@ -445,7 +445,7 @@ async fn snapshots_by(snapshots: Snapshots<Total>) -> Vec<u64> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_is_saved_after_so_many_bytes_or_so_much_time() {
+async fn snapshot_is_saved_after_a_size_or_time_threshold() {
     let by_size = Snapshots::every(1000).or_after_bytes(16);
     assert_eq!(snapshots_by(by_size).await, [0, 2, 2, 4, 4]);
     let by_time = Snapshots::every(1000).or_after(Duration::from_millis(1500));
@@ -453,7 +453,7 @@ async fn a_snapshot_is_saved_after_so_many_bytes_or_so_much_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn after_a_failed_sync_the_supervisor_sees_why() {
+async fn failed_sync_is_reported_to_the_supervisor() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let tree = start(vec![numbers(&store)]).await;
@@ -461,7 +461,7 @@ async fn after_a_failed_sync_the_supervisor_sees_why() {
     disk.inject(Operation::Sync, 0, Fault::Fails);
     let refused = find(&tree).ask(|reply| Msg::Add(3, reply)).await;
     assert_eq!(refused, Err(AskError::CrashedWhileHandling));
-    // The end of the incarnation, and the start of the next one.
+    // The first error ends the incarnation, and the second one fails the start of the next.
     for why in ["failed during this append", "has failed before"] {
         let said = loop {
             let event = tokio::time::timeout(Duration::from_secs(60), events.recv()).await;
@@ -476,7 +476,7 @@ async fn after_a_failed_sync_the_supervisor_sees_why() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_long_recovery_says_how_far_it_is() {
+async fn long_recovery_logs_its_progress() {
     let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
     let events = [NewEvent::new("added", 1, &[1]); 1000];
     for _ in 0..30 {
@@ -484,7 +484,7 @@ async fn a_long_recovery_says_how_far_it_is() {
     }
     let log = treewarden_testkit::LogCapture::start(tracing::Level::INFO);
     let actor = System::new("test").spawn(PersistentOptions::new().actor(Numbers, &journal));
-    // Time passes whenever the recovery lets others have their turn.
+    // Advance the clock whenever the recovery yields.
     for _ in 0..20 {
         tokio::time::advance(Duration::from_secs(5)).await;
     }
@@ -497,7 +497,7 @@ async fn a_long_recovery_says_how_far_it_is() {
 }
 
 #[tokio::test]
-async fn a_deleted_actor_starts_again_and_no_snapshot_brings_its_state_back() {
+async fn snapshot_does_not_revive_the_state_of_a_deleted_actor() {
     let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
     let journal = store.unwrap().journal("numbers");
     let child = || {

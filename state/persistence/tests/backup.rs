@@ -1,6 +1,6 @@
-//! Backups of the real store on simulated disks, and restoring them.
+//! Backups and restores of the real store on simulated disks.
 //!
-//! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
+//! `TREEWARDEN_SEED=17` runs only that seed, and `TREEWARDEN_SEEDS=1000000` runs that many seeds.
 
 mod refusals;
 
@@ -12,10 +12,10 @@ use treewarden_persistence::backup::{Backup, BackupError, Moment, StoreFiles};
 use treewarden_persistence::storage::{SimulatedDisk, SimulatedStorage};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
 
-/// The payloads of each journal, and how many of its events are deleted.
+/// For each journal, the number of deleted events and the payloads of the remaining ones.
 type Contents = BTreeMap<String, (u64, Vec<u64>)>;
 
-/// What was answered, and what there was before each append.
+/// The acknowledged contents, and the contents before each append.
 #[derive(Default)]
 struct Known {
     contents: Contents,
@@ -46,7 +46,7 @@ fn read(store: &Store, like: &Contents) -> Contents {
 }
 
 impl Known {
-    /// Appends to some journals, two at once now and then, and deletes some events.
+    /// Appends to random journals, sometimes to two in one transaction, and deletes some events.
     fn work(&mut self, store: &Store, random: &mut Random, appends: u64) {
         for _ in 0..appends {
             let names: Vec<String> = (0..1 + random.below(2))
@@ -80,7 +80,7 @@ impl Known {
     }
 }
 
-/// Restores a backup to a disk of its own, and opens it.
+/// Restores a backup to a new disk, and opens it.
 fn restore(backup: &SimulatedDisk, moment: Moment) -> Result<Store, BackupError> {
     let disk = SimulatedDisk::seeded(3);
     Backup::on(backup.storage()).restore_to(disk.storage(), moment)?;
@@ -88,7 +88,7 @@ fn restore(backup: &SimulatedDisk, moment: Moment) -> Result<Store, BackupError>
 }
 
 #[test]
-fn a_restored_store_has_what_was_answered_before_the_backup_and_another_identity() {
+fn restored_store_has_acknowledged_writes_and_a_new_identity() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
         let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
@@ -117,7 +117,7 @@ fn a_restored_store_has_what_was_answered_before_the_backup_and_another_identity
         assert_eq!(read(&restored, &saved), saved);
         assert_ne!(restored.id(), store.id());
 
-        // It goes on by itself, and its backup is another one.
+        // The restored store continues independently, and cannot use the original's backup.
         let mut own = Known {
             contents: saved,
             next: 1 << 40,
@@ -131,7 +131,7 @@ fn a_restored_store_has_what_was_answered_before_the_backup_and_another_identity
 }
 
 #[test]
-fn every_transaction_can_be_taken_back_by_its_position() {
+fn any_transaction_can_be_undone_by_restoring_to_its_position() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
         let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
@@ -146,7 +146,7 @@ fn every_transaction_can_be_taken_back_by_its_position() {
         let (position, before) = &known.before[at];
         match restore(&target, Moment::Position(*position)) {
             Ok(restored) => assert_eq!(&read(&restored, before), before),
-            // What it needs had been deleted before the first backup, or between two of them.
+            // A file that it needs was retired before the first backup, or between two backups.
             Err(BackupError::OutOfReach { .. }) => {
                 assert!(disk.contents()[0].0.as_str() > "log-0000000001")
             }
@@ -160,7 +160,7 @@ fn now_ms() -> u64 {
     since.expect("a clock that is set").as_millis() as u64
 }
 
-/// The next millisecond.
+/// Waits for the next millisecond, and returns it.
 fn next_ms() -> u64 {
     let before = now_ms();
     loop {
@@ -200,7 +200,7 @@ fn a_store_is_restored_to_a_time() {
 }
 
 #[test]
-fn a_backup_copies_only_what_is_new() {
+fn backup_copies_only_new_data() {
     let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let store = open(disk.storage());
     let mut known = Known::default();
@@ -224,7 +224,7 @@ fn a_backup_copies_only_what_is_new() {
 }
 
 #[test]
-fn a_power_cut_during_a_backup_leaves_the_last_whole_one() {
+fn power_cut_during_a_backup_keeps_the_last_complete_one() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
         let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
@@ -242,7 +242,7 @@ fn a_power_cut_during_a_backup_leaves_the_last_whole_one() {
             match (restore(&target, Moment::Newest), &last_whole) {
                 (Ok(restored), Some(whole)) => {
                     let found = read(&restored, &known.contents);
-                    // The power may have gone when all was done.
+                    // The backup may have been complete when the power was cut.
                     match found == known.contents {
                         true => last_whole = Some(found),
                         false => assert_eq!(&read(&restored, whole), whole),
@@ -265,7 +265,7 @@ fn a_power_cut_during_a_backup_leaves_the_last_whole_one() {
 }
 
 #[test]
-fn a_store_that_was_restored_in_part_never_opens() {
+fn partly_restored_store_never_opens() {
     let target = SimulatedDisk::seeded(1);
     let store = open(SimulatedDisk::seeded(2).storage());
     let mut known = Known::default();
@@ -293,7 +293,7 @@ fn a_store_that_was_restored_in_part_never_opens() {
 }
 
 #[test]
-fn damage_in_any_file_of_a_backup_fails_the_drill_and_names_the_file() {
+fn damaged_backup_file_fails_the_drill_and_is_named() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(disk.storage());
     let mut known = Known::default();
@@ -329,7 +329,7 @@ fn damage_in_any_file_of_a_backup_fails_the_drill_and_names_the_file() {
                 let damages = checked.expect("it is readable").damages;
                 assert!(damages.iter().any(|damage| damage.file == *file));
             }
-            // One of two copies of a header, the older manifest, or a byte between two frames.
+            // The damage hit one of two copies of a header, the older manifest, or padding.
             Ok(drill) => {
                 assert_eq!(
                     (drill.events, drill.journals),
@@ -344,7 +344,7 @@ fn damage_in_any_file_of_a_backup_fails_the_drill_and_names_the_file() {
 }
 
 #[test]
-fn a_drill_says_what_the_store_has_and_the_backup_has_not() {
+fn drill_reports_how_far_the_backup_is_behind() {
     let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let store = open(disk.storage());
     let mut known = Known::default();
@@ -383,7 +383,7 @@ fn a_drill_says_what_the_store_has_and_the_backup_has_not() {
 }
 
 #[test]
-fn a_store_that_was_given_up_in_part_does_not_go_on_with_its_backup() {
+fn store_truncated_at_damage_cannot_continue_its_backup() {
     let mut refused = 0;
     for seed in 0..100 {
         let mut random = Random::new(seed);
@@ -423,7 +423,7 @@ fn a_store_that_was_given_up_in_part_does_not_go_on_with_its_backup() {
 }
 
 #[test]
-fn a_backup_is_no_store_and_a_store_no_place_for_a_backup() {
+fn backup_and_store_cannot_be_used_as_each_other() {
     let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let store = open(disk.storage());
     Known::default().work(&store, &mut Random::new(1), 20);
@@ -446,7 +446,7 @@ fn a_backup_is_no_store_and_a_store_no_place_for_a_backup() {
 }
 
 #[test]
-fn a_backup_refuses_a_copy_that_has_begun_another_file_of_the_same_number() {
+fn backup_refuses_a_replica_that_reused_a_segment_number() {
     let [disk, other, target] = [1, 2, 3].map(SimulatedDisk::seeded);
     let (mut known, mut random) = (Known::default(), Random::new(1));
     let store = open(disk.storage());
@@ -457,8 +457,8 @@ fn a_backup_refuses_a_copy_that_has_begun_another_file_of_the_same_number() {
     }
     drop(treewarden_persistence::standby::StoreReplica::open(other.storage()).expect("a copy"));
 
-    // The original begins a file, and writes nothing new. The copy takes over without having heard
-    // of that.
+    // The original starts a new file, and writes no new entry. The replica takes over without
+    // knowing about that file.
     let original = open(disk.storage());
     let backup = || Backup::on(target.storage());
     original.backup_blocking(backup()).expect("a backup");

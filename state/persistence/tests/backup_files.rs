@@ -1,4 +1,4 @@
-//! Backups on real files, while the store is written.
+//! Backups on real files, concurrently with writes to the store.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -13,7 +13,7 @@ fn open(directory: &std::path::Path) -> Result<Store, OpenError> {
     StoreOptions::new().open_blocking(files)
 }
 
-/// How many events the journal has, which are numbered from 1.
+/// Checks that the payloads of a journal count up from 1, and returns the number of its events.
 fn count(store: &Store, journal: &str) -> u64 {
     let journal = store.journal(journal);
     let mut replay = journal.replay(..);
@@ -28,14 +28,14 @@ fn count(store: &Store, journal: &str) -> u64 {
 }
 
 #[test]
-fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and_compacted() {
+fn backups_are_consistent_during_writes_and_compaction() {
     let (directory, inside, outside) = (temp_dir(), temp_dir(), temp_dir());
     let store = open(directory.path()).expect("it opens");
     let (is_over, answered) = (AtomicBool::new(false), AtomicU64::new(0));
     let has_first_file = || directory.path().join("log-0000000001").exists();
     std::thread::scope(|scope| {
-        // Two journals with the same number of events in each transaction, and one whose events are
-        // soon deleted.
+        // Each transaction appends to both `a` and `b`. The events of `c` are deleted at once,
+        // which causes compaction.
         scope.spawn(|| {
             let (a, b, c) = (store.journal("a"), store.journal("b"), store.journal("c"));
             for number in 1_u64.. {
@@ -59,7 +59,7 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
         });
         let begun = Instant::now();
         let mut rounds = 0;
-        // A slow disk takes longer until the first file goes.
+        // On a slow disk, it takes longer until the first file is retired.
         let awaits_compaction = || has_first_file() && begun.elapsed() < DEADLINE;
         while rounds < 4 || begun.elapsed() < Duration::from_secs(1) || awaits_compaction() {
             rounds += 1;
@@ -91,7 +91,7 @@ fn close(store: Store) {
 fn copy(from: &std::path::Path, to: &std::path::Path) {
     std::fs::create_dir_all(to).expect("a directory");
     for file in std::fs::read_dir(from).expect("a directory").flatten() {
-        // The next file is made meanwhile, and gets its name.
+        // The preallocated next file can be renamed during the copy.
         if let Err(error) = std::fs::copy(file.path(), to.join(file.file_name())) {
             assert_eq!(error.kind(), std::io::ErrorKind::NotFound);
         }
@@ -100,7 +100,7 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 
 #[cfg(unix)]
 #[test]
-fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
+fn copy_of_a_store_opens_only_if_the_original_is_not_running() {
     let (directory, copied) = (temp_dir(), temp_dir());
     let store = open(directory.path()).expect("it opens");
     let payload = 1_u64.to_le_bytes();
@@ -122,7 +122,8 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
         look.expect("a store").histories().len()
     };
     close(store);
-    // The original is only there, or gone, or this takes its place: somebody knows what they do.
+    // A copy opens if the original is stopped, gone or replaced by it. That is taken to be
+    // deliberate.
     let store = open(copied.path()).expect("it opens");
     assert_eq!(count(&store, "a"), 1);
     close(store);
@@ -134,7 +135,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
     close(store);
     assert_eq!(histories(&directory), 3);
 
-    // Where it is now is its home.
+    // The open has recorded the new location, so the next one starts no new history.
     close(open(directory.path()).expect("it opens"));
     assert_eq!(histories(&directory), 3);
     let moved = temp_dir();
@@ -148,7 +149,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
 }
 
 #[test]
-fn a_store_that_rests_between_its_appends_is_whole() {
+fn store_that_is_sealed_after_each_append_is_intact() {
     let directory = temp_dir();
     let files = Files::at(directory.path()).file_length(64 << 10);
     // An empty frame follows each append, also the last one of each file.
@@ -172,7 +173,7 @@ fn a_store_that_rests_between_its_appends_is_whole() {
 }
 
 #[test]
-fn damage_in_an_old_file_is_found_while_nobody_reads_it() {
+fn scrubber_finds_damage_in_an_unread_file() {
     let directory = temp_dir();
     let store = open(directory.path()).expect("it opens");
     let journal = store.journal("a");

@@ -1,5 +1,5 @@
-//! The storages of this crate pass the suite that it offers for others. PostgreSQL does so in
-//! `postgres/`, beside what needs a server.
+//! The storages of this crate pass its conformance suite. The cases for PostgreSQL are in
+//! `postgres/`, with the other tests that need a server.
 
 use treewarden_persistence::conformance;
 use treewarden_persistence::storage::{Files, SimulatedDisk};
@@ -14,7 +14,7 @@ fn files_conform() {
 }
 
 #[test]
-fn files_without_reserved_room_conform() {
+fn files_without_preallocation_conform() {
     conformance::run(|_case| {
         let directory = temp_dir();
         move || {

@@ -1,7 +1,6 @@
-//! What a crash may do to a store, and what it may not: the real store on more than 10 000
-//! simulated disks.
+//! Crash safety of the real store, tested on more than 10 000 simulated disks.
 //!
-//! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
+//! `TREEWARDEN_SEED=17` runs only that seed, and `TREEWARDEN_SEEDS=1000000` runs that many seeds.
 
 mod losses;
 
@@ -17,24 +16,24 @@ use treewarden_persistence::{
     AppendError, Expected, IndexCache, Journal, NewEvent, OpenError, ReadError, Store, StoreOptions,
 };
 
-/// What follows the number in a payload.
+/// The bytes that follow the number in a payload.
 const FILLING: [u8; 1200] = [0xAB; 1200];
 
-/// What the callers of a store know of it.
+/// A model of the store, built from the outcomes that its callers have seen.
 #[derive(Debug, Default)]
 struct Callers {
     journals: BTreeMap<String, Known>,
     next_payload: u64,
-    /// The payloads of the last append that was answered.
+    /// The payloads of the last acknowledged append.
     last: Vec<u64>,
 }
 
-/// What the callers of one journal know: each group of events with its fate.
+/// The model of one journal.
 #[derive(Debug, Default)]
 struct Known {
-    /// The payloads that were answered, by sequence.
+    /// The acknowledged payloads, in sequence order.
     events: Vec<u64>,
-    /// The group that was being written when the store ended: it may follow, as a whole.
+    /// The append that was in flight when the store failed. It is either complete or absent.
     unknown: Vec<u64>,
 }
 
@@ -68,7 +67,7 @@ fn payloads(journal: &Journal) -> Vec<u64> {
 }
 
 impl Callers {
-    /// Appends to some journals, until the store ends or enough was done.
+    /// Makes `appends` appends to random journals, or fewer if the store fails.
     fn work(&mut self, store: &Store, random: &mut Random, appends: u64) {
         for _ in 0..appends {
             let name = format!("journal {}", random.below(4));
@@ -109,7 +108,8 @@ impl Callers {
         }
     }
 
-    /// What is there is what was answered, and perhaps the whole group whose fate was unknown.
+    /// Asserts that each journal has exactly the acknowledged events, optionally followed by the
+    /// whole append whose outcome was unknown.
     fn check(&mut self, store: &Store) {
         for (name, known) in &mut self.journals {
             let found = payloads(&store.journal(name.clone()));
@@ -142,7 +142,7 @@ fn open_at_last(
 }
 
 #[test]
-fn what_was_answered_survives_power_cuts_at_any_operation() {
+fn acknowledged_appends_survive_power_cuts_at_any_operation() {
     for_seeds(500, |seed| {
         let open = opener(seed);
         let mut random = Random::new(seed);
@@ -166,7 +166,7 @@ fn what_was_answered_survives_power_cuts_at_any_operation() {
 }
 
 #[test]
-fn nothing_is_answered_after_a_failed_sync() {
+fn nothing_is_acknowledged_after_a_failed_sync() {
     for_seeds(200, |seed| {
         // The index can refer to a table that a failed sync has lost. A read then fails the store.
         let open = |storage: SimulatedStorage| {
@@ -198,8 +198,8 @@ fn nothing_is_answered_after_a_failed_sync() {
                 assert!(matches!(late.wait(), Err(AppendError::Failed(_))));
             }
             drop(store);
-            // The next process reads the cache, writes, and then the power goes: what it relied on
-            // must not go with it.
+            // The next process reads from the page cache and writes, and then the power is cut. The
+            // data that it relied on must survive.
             disk.kill();
             let store = open(disk.storage()).expect("it opens");
             callers.check(&store);
@@ -212,7 +212,7 @@ fn nothing_is_answered_after_a_failed_sync() {
 }
 
 #[test]
-fn a_full_disk_refuses_appends_and_goes_on_when_there_is_room() {
+fn full_disk_refuses_appends_until_there_is_space() {
     for_seeds(200, |seed| {
         let open = opener(seed);
         let mut random = Random::new(seed);
@@ -274,7 +274,7 @@ fn any_failing_operation_leaves_a_store_that_opens_again() {
 }
 
 #[test]
-fn whoever_opens_a_store_fences_the_one_before() {
+fn opening_a_store_fences_the_previous_writer() {
     for_seeds(200, |seed| {
         let open = opener(seed);
         let mut random = Random::new(seed);
@@ -284,8 +284,7 @@ fn whoever_opens_a_store_fences_the_one_before() {
         for _ in 0..4 {
             let store = open(disk.storage()).expect("it opens");
             if let Some(before) = before.replace(store.clone()) {
-                // Its bytes reach the disk; nobody is told that they are durable, and nobody reads
-                // them.
+                // The fenced writer's bytes reach the disk, but are never acknowledged or read.
                 let late = before.journal("journal 0");
                 let late = late.append(Expected::Any, &[NewEvent::new("late", 1, &[1; 700])]);
                 assert!(matches!(late.wait(), Err(AppendError::Fenced(_))));
@@ -298,7 +297,7 @@ fn whoever_opens_a_store_fences_the_one_before() {
     });
 }
 
-/// A store with some events in several segments, closed or not.
+/// Returns a disk with a store of several segments. The store was closed if `is_closed` is set.
 fn written(seed: u64, is_closed: bool) -> (SimulatedDisk, Callers) {
     let disk = SimulatedDisk::seeded(seed);
     let store = open(disk.storage()).expect("it opens");
@@ -312,7 +311,7 @@ fn written(seed: u64, is_closed: bool) -> (SimulatedDisk, Callers) {
 }
 
 #[test]
-fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
+fn corrupt_byte_is_dropped_with_the_tail_or_reported() {
     for_seeds(500, |seed| {
         let mut random = Random::new(seed);
         let (disk, callers) = written(seed / 50, seed % 2 == 0);
@@ -342,8 +341,7 @@ fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
 }
 
 impl Known {
-    /// Reads a journal, which has nothing but the first of these events. Returns those behind its
-    /// end.
+    /// Reads a journal, which must have a prefix of these events. Returns the events that it lacks.
     fn unread(&self, journal: &Journal) -> Result<&[u64], ReadError> {
         let (mut replay, mut read) = (journal.replay(..), 0);
         while let Some(events) = replay.next_blocking()? {
@@ -358,7 +356,7 @@ impl Known {
 }
 
 #[test]
-fn a_disk_that_lies_about_syncs_loses_only_what_it_lied_about_or_is_named_as_damaged() {
+fn ignored_syncs_lose_only_their_data_or_are_reported_as_damage() {
     for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
@@ -372,7 +370,7 @@ fn a_disk_that_lies_about_syncs_loses_only_what_it_lied_about_or_is_named_as_dam
         let appends = 1 + random.below(20);
         callers.work(&store, &mut random, appends);
         if random.one_in(5) {
-            // The cache has it all.
+            // The page cache still has everything.
             disk.kill();
             return callers.check(&open(disk.storage()).expect("it opens"));
         }
@@ -393,7 +391,7 @@ fn a_disk_that_lies_about_syncs_loses_only_what_it_lied_about_or_is_named_as_dam
 }
 
 #[test]
-fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
+fn store_on_a_full_disk_does_not_open_but_can_be_read() {
     for_seeds(100, |seed| {
         let (disk, mut callers) = written(seed, seed % 2 == 0);
         disk.set_capacity(disk.used() + seed % 3 * 1000);
@@ -419,7 +417,7 @@ fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
 }
 
 #[test]
-fn old_segments_go_and_nothing_that_is_needed_goes_with_them() {
+fn compaction_retires_old_segments_and_keeps_live_data() {
     for_seeds(100, |seed| {
         let open = opener(seed);
         let mut random = Random::new(seed);
@@ -473,7 +471,7 @@ fn old_segments_go_and_nothing_that_is_needed_goes_with_them() {
 }
 
 #[test]
-fn a_damaged_store_says_what_to_do_and_gives_up_only_what_it_was_told_to() {
+fn damaged_store_gives_up_only_the_requested_data() {
     let mut damaged = 0;
     for seed in 0..300 {
         let mut random = Random::new(seed);
@@ -512,7 +510,7 @@ fn a_damaged_store_says_what_to_do_and_gives_up_only_what_it_was_told_to() {
 }
 
 #[test]
-fn a_reader_of_the_files_is_waited_for_up_to_a_limit() {
+fn hold_retains_files_up_to_its_limit() {
     let disk = SimulatedDisk::seeded(1).file_length(16 << 10);
     let store = open(disk.storage()).expect("it opens");
     let journal = store.journal("a");

@@ -1,4 +1,4 @@
-//! What only real files show.
+//! Behavior that can only be tested on real files.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ fn open(directory: &TempDir) -> Result<Store, OpenError> {
 }
 
 #[test]
-fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
+fn second_writer_is_refused_or_fences_one_that_lost_its_lock() {
     let directory = temp_dir();
     let first = open(&directory).expect("it opens");
     let append = |store: &Store| {
@@ -31,7 +31,7 @@ fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
     );
     append(&first).expect("it was not disturbed");
 
-    // As on a file system whose locks don't hold.
+    // This simulates a file system whose locks do not work.
     fs::remove_file(directory.path().join("LOCK")).expect("a removal");
     let second = open(&directory).expect("it opens");
     assert!(matches!(append(&first), Err(AppendError::Fenced(_))));
@@ -40,7 +40,7 @@ fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
 }
 
 #[test]
-fn a_store_that_was_dropped_while_it_had_to_write_opens_again_at_once() {
+fn store_dropped_with_pending_writes_reopens_at_once() {
     const EACH: u64 = 50;
     let directory = temp_dir();
     for round in 1..=20 {
@@ -60,7 +60,7 @@ fn a_store_that_was_dropped_while_it_had_to_write_opens_again_at_once() {
 }
 
 #[test]
-fn an_append_can_be_waited_for_in_a_task_that_has_used_up_its_turn() {
+fn blocking_wait_works_in_a_task_without_coop_budget() {
     use tokio::task::coop::{consume_budget, has_budget_remaining};
 
     let directory = temp_dir();

@@ -1,4 +1,4 @@
-//! Following the events of a store: each once, in order, or a named error.
+//! Followers return each event once and in order, or fail with a specific error.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +21,7 @@ async fn append(store: &Store, journal: &str, name: &str) {
     appending.await.expect("it is written");
 }
 
-/// The next events as text.
+/// Returns the next batch of events as text.
 async fn next(follower: &mut Follower) -> String {
     let waiting = tokio::time::timeout(Duration::from_secs(60), follower.next());
     let batch = match waiting.await {
@@ -36,7 +36,7 @@ async fn next(follower: &mut Follower) -> String {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_there_comes_by_journals_and_what_is_new_in_the_order_of_writing() {
+async fn existing_events_come_by_journal_and_new_ones_in_commit_order() {
     let store = open(&SimulatedDisk::seeded(1));
     for journal in ["b", "a", "b"] {
         append(&store, journal, "old").await;
@@ -51,7 +51,7 @@ async fn what_was_there_comes_by_journals_and_what_is_new_in_the_order_of_writin
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_that_crashes_while_it_reads_what_was_there_sees_the_rest_and_the_new_once() {
+async fn reader_that_restarts_in_the_first_pass_sees_each_event_once() {
     let store = open(&SimulatedDisk::seeded(1));
     let large = vec![0; 200 << 10];
     let large = [NewEvent::new("large", 1, &large)];
@@ -106,7 +106,7 @@ async fn journals_are_chosen_by_prefix_and_events_by_name() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_one_transaction_writes_comes_in_one_batch() {
+async fn events_of_one_transaction_come_in_one_batch() {
     let store = open(&SimulatedDisk::seeded(1));
     let mut follower = Follow::all().open(&store, Cursor::start()).unwrap();
     let large = vec![0; 300 << 10];
@@ -120,7 +120,7 @@ async fn what_one_transaction_writes_comes_in_one_batch() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_journal_is_followed_from_a_sequence_on_also_before_it_exists() {
+async fn replay_of_a_range_waits_for_a_journal_that_does_not_exist_yet() {
     let store = open(&SimulatedDisk::seeded(1));
     let mut replay = store.journal("a").replay(2..4);
     let reading = tokio::spawn(async move {
@@ -139,7 +139,7 @@ async fn one_journal_is_followed_from_a_sequence_on_also_before_it_exists() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn deleted_events_that_a_reader_has_not_seen_are_an_error_that_names_the_journal() {
+async fn unread_deleted_events_are_an_error_that_names_the_journal() {
     let store = open(&SimulatedDisk::seeded(1));
     for _ in 0..3 {
         append(&store, "a", "old").await;
@@ -162,7 +162,7 @@ async fn a_cursor_of_another_store_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_that_has_seen_what_was_given_up_after_damage_is_told() {
+async fn cursor_past_data_given_up_after_damage_is_refused() {
     let disk = SimulatedDisk::seeded(1).file_length(1 << 20);
     let store = open(&disk);
     let mut follower = Follow::all().open(&store, Cursor::start()).unwrap();
@@ -186,7 +186,7 @@ async fn a_reader_that_has_seen_what_was_given_up_after_damage_is_told() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_service_that_asks_again_and_again_finds_its_place_without_reading() {
+async fn polling_service_resumes_without_reading_the_log() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk);
     append(&store, "a", "old").await;
@@ -203,7 +203,7 @@ async fn a_service_that_asks_again_and_again_finds_its_place_without_reading() {
     }
 }
 
-/// A large state that is replaced again and again: the files of the log fill up and go.
+/// Replaces a large state repeatedly, so that log files fill up and are retired.
 async fn churn(store: &Store, times: usize) {
     let state = vec![7; 4 << 10];
     let state = NewEvent::new("state", 1, &state);
@@ -214,8 +214,7 @@ async fn churn(store: &Store, times: usize) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_that_is_away_finds_its_place_after_a_restart_and_one_that_is_forgotten_does_not()
-{
+async fn stopped_reader_resumes_after_a_restart_unless_forgotten() {
     for is_forgotten in [false, true] {
         let disk = SimulatedDisk::seeded(1).file_length(32 << 10);
         let store = open(&disk);
@@ -252,7 +251,7 @@ async fn a_reader_that_is_away_finds_its_place_after_a_restart_and_one_that_is_f
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_that_stands_still_does_not_fill_the_disk_and_is_told_what_to_do() {
+async fn stalled_reader_does_not_fill_the_disk_and_gets_a_remedy() {
     let disk = SimulatedDisk::seeded(1).file_length(32 << 10);
     let store = open(&disk);
     let follow = Follow::all().named("slow").keep(256 << 10);
@@ -272,25 +271,26 @@ async fn a_reader_that_stands_still_does_not_fill_the_disk_and_is_told_what_to_d
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_at_the_end_of_a_file_that_goes_has_missed_nothing() {
+async fn reader_at_the_end_of_a_retired_file_misses_nothing() {
     let store = open(&SimulatedDisk::seeded(1).file_length(32 << 10));
     let follow = Follow::all().keep(0);
     let mut follower = follow.open(&store, Cursor::start()).unwrap();
     for _ in 0..200 {
-        // Each time it is at the end of the log, which is now and then the end of a file.
+        // After each page the reader is at the end of the log, which is sometimes the end of a
+        // file.
         churn(&store, 1).await;
         assert!(follower.page().await.unwrap().is_last());
     }
 }
 
-/// What a reader has made of the events, with the cursor that belongs to it.
+/// The last sequence number that a reader has seen of each journal, with the matching cursor.
 #[derive(Clone, Debug, Default)]
 struct Seen {
     cursor: String,
     last: BTreeMap<String, u64>,
 }
 
-/// Up to where the events of each journal were deleted.
+/// The sequence number up to which the events of each journal were deleted.
 type Deleted = BTreeMap<String, u64>;
 
 impl Seen {
@@ -300,8 +300,8 @@ impl Seen {
         Self { cursor, last }
     }
 
-    /// Reads a part of what is there, and saves what it makes of each page; of the last one only if
-    /// `is_saved`. `false`: it has to begin anew.
+    /// Reads up to `pages` pages, and saves the result of each. The last page is saved only if
+    /// `is_saved` is set. Returns `false` if the reader must start over.
     async fn read(
         &mut self,
         follow: &Follow,
@@ -347,7 +347,7 @@ impl Seen {
 }
 
 #[test]
-fn each_event_comes_once_and_in_order_whatever_crashes_and_whichever_files_go() {
+fn each_event_comes_once_in_order_despite_crashes_and_compaction() {
     let runtime = || {
         let builder = &mut runtime::Builder::new_current_thread();
         builder.build().expect("a runtime")
@@ -433,7 +433,7 @@ fn each_event_comes_once_and_in_order_whatever_crashes_and_whichever_files_go() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_follows_without_a_name_writes_nothing_and_costs_writers_nothing() {
+async fn unnamed_follower_causes_no_writes() {
     let mut changes = Vec::new();
     for is_followed in [false, true] {
         let disk = SimulatedDisk::seeded(1);
@@ -451,8 +451,8 @@ async fn who_follows_without_a_name_writes_nothing_and_costs_writers_nothing() {
     assert_eq!(changes[0], changes[1]);
 }
 
-/// Reads until it has seen so many events of each journal, and begins anew whenever it is told to.
-/// Returns how often that was.
+/// Reads until it has seen `events` events of each journal, and starts over after each `Gone`
+/// error. Returns the number of those errors.
 async fn read_all(follow: Follow, store: Store, events: u64, is_reopened: bool) -> u32 {
     let mut times_anew = 0;
     let mut seen = Seen::new();
@@ -482,7 +482,7 @@ async fn read_all(follow: Follow, store: Store, events: u64, is_reopened: bool) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn readers_see_each_event_once_while_others_write_and_files_go() {
+async fn readers_see_each_event_once_during_writes_and_compaction() {
     const EVENTS: u64 = 300;
     let directory = temp_dir();
     let files = Files::at(directory.path()).file_length(64 << 10);

@@ -30,14 +30,14 @@ impl Stored for Paid {
 
     fn decode(_: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError> {
         match version {
-            1 => Ok(Self(100 * u64::from(bytes[0]))), // once these were whole euros
+            1 => Ok(Self(100 * u64::from(bytes[0]))), // version 1 stored whole euros
             2 => Ok(Self(u64::from(bytes[0]))),
             _ => Err("a later version has written it".into()),
         }
     }
 }
 
-/// A database: what is in it survives the projection, with the cursor.
+/// A simulated database. Its totals and its cursor outlive the projection.
 #[derive(Clone, Debug, Default)]
 struct Table {
     cursor: Option<String>,
@@ -111,7 +111,7 @@ async fn start(store: &Store, database: &Database) -> Tree {
     tree.expect("the tree starts")
 }
 
-/// What the snapshot of the system says of it.
+/// Returns the projection's entry in the snapshot of the system.
 fn shown(tree: &Tree) -> ProtectionSnapshot {
     let protections = tree.system().protections().snapshot();
     let mut shown = protections.into_iter();
@@ -124,7 +124,7 @@ fn total(database: &Database, journal: &str) -> u64 {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_projection_has_read_what_was_there_when_it_has_started_in_all_its_versions() {
+async fn started_projection_has_read_existing_events_of_all_versions() {
     let store = open(&SimulatedDisk::seeded(1));
     pay(&store, "account/anna", 1, 2).await;
     pay(&store, "account/anna", 2, 5).await;
@@ -134,7 +134,7 @@ async fn a_projection_has_read_what_was_there_when_it_has_started_in_all_its_ver
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_projection_goes_on_where_it_was_after_an_outage_and_after_a_crash_of_the_process() {
+async fn projection_resumes_after_an_outage_and_after_a_crash() {
     let disk = SimulatedDisk::seeded(1);
     let database = Database::default();
     for round in 1..=3 {
@@ -176,7 +176,7 @@ async fn an_undecodable_event_is_named_and_not_skipped() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_read_model_that_is_newer_than_a_restored_backup_is_built_anew_or_named() {
+async fn read_model_ahead_of_a_restored_store_is_rebuilt_or_reported() {
     let [disk, backup, restored] = [1, 2, 3].map(SimulatedDisk::seeded);
     let store = open(&disk);
     pay(&store, "account/anna", 2, 5).await;
@@ -194,7 +194,7 @@ async fn a_read_model_that_is_newer_than_a_restored_backup_is_built_anew_or_name
     let restoring = backup.restore_to(restored.storage(), Moment::Newest);
     restoring.expect("it is restored");
     let store = open(&restored);
-    // It takes the place of the payment that was lost.
+    // This payment reuses the position of the one that was lost.
     pay(&store, "account/anna", 2, 9).await;
     let tree = start(&store, &newer).await;
     let refused = tree.system().health().read()[0].to_string();
@@ -204,7 +204,7 @@ async fn a_read_model_that_is_newer_than_a_restored_backup_is_built_anew_or_name
     assert_eq!(total(&newer, "account/anna"), 12);
 
     newer.0.lock().unwrap().can_reset = true;
-    // One that was restored as well goes on.
+    // A read model that was restored to the same point continues without a rebuild.
     for database in [newer, as_old] {
         let tree = start(&store, &database).await;
         assert_eq!(total(&database, "account/anna"), 14);
@@ -269,7 +269,7 @@ impl Projection for Sums {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_a_projection_writes_to_the_same_store_counts_once_whenever_the_power_is_cut() {
+async fn projection_into_the_same_store_counts_once_after_power_cuts() {
     for cut_after in 0..40 {
         let disk = SimulatedDisk::seeded(cut_after);
         for is_last in [false, true] {

@@ -1,7 +1,8 @@
-//! Files of each format open for ever, and files of a later one are refused as they are.
+//! Files of every earlier format can always be opened. Files of a later format are refused and left
+//! unchanged.
 //!
-//! `TREEWARDEN_GOLDEN=DIR` writes a store and its backup as they are today into that directory, for
-//! the day on which the format gets another version. What is in `golden` stays as it is.
+//! `TREEWARDEN_GOLDEN=DIR` writes a store and its backup in the current format to that directory.
+//! Use it when the format gets a new version. The existing files in `golden` must not change.
 
 use std::path::{Path, PathBuf};
 
@@ -50,7 +51,7 @@ fn write_golden(directory: &Path, backup: &Path) {
     {
         let entry = entry.expect("a file");
         let name = entry.file_name();
-        // The others belong to the place, not to what lies there.
+        // The other files describe the directory, and not the data in it.
         if !["log-", "backup-"]
             .iter()
             .any(|begin| name.to_string_lossy().starts_with(begin))
@@ -122,7 +123,7 @@ fn files_of_a_later_format_are_refused_and_not_changed() {
     drop(options().open_blocking(disk.storage()).expect("it opens"));
     let (file, mut bytes) = disk.contents().pop().expect("a file");
     for copy in bytes[..4096].chunks_mut(2048) {
-        copy[12] = 3; // the format that a reader has to understand
+        copy[12] = 3; // the minimum reader version
         let checksum = crc32c::crc32c(&copy[..2044]);
         copy[2044..].copy_from_slice(&checksum.to_le_bytes());
     }
@@ -145,7 +146,7 @@ fn files_of_a_later_format_are_refused_and_not_changed() {
 }
 
 #[test]
-fn a_small_event_takes_24_bytes_more_than_its_payload_at_most() {
+fn small_event_has_at_most_24_bytes_of_overhead() {
     const COUNT: u64 = 20_000;
     let disk = SimulatedDisk::seeded(1).file_length(64 << 20);
     let store = StoreOptions::new()

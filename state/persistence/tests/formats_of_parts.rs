@@ -1,8 +1,8 @@
-//! What outboxes, timers, followers and actors have written goes on in every later version: a
-//! message that waits, a dead letter, a timer, a snapshot.
+//! Every later version can continue with the data of outboxes, timers, followers and actors: a
+//! pending message, a dead letter, a timer and a snapshot.
 //!
-//! `TREEWARDEN_GOLDEN=DIR` writes such a store into that directory, for the day on which one of
-//! their formats gets another version.
+//! `TREEWARDEN_GOLDEN=DIR` writes such a store to that directory. Use it when one of their formats
+//! gets a new version.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -23,7 +23,7 @@ use treewarden_test_support::temp_dir;
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/parts-1");
 const KEY: IdempotencyKey = IdempotencyKey::new(7);
 
-/// An event, a message, and a state.
+/// Serves as an event, a message and a state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Number(u64);
 
@@ -42,7 +42,7 @@ impl Stored for Number {
     }
 }
 
-/// Adds up numbers, sends each away, and is told when a timer fires.
+/// Sums numbers, queues each in an outbox, and records the timers that fire.
 struct Clerk {
     outbox: Outbox<Number>,
     timers: Timers<Msg>,
@@ -89,7 +89,7 @@ impl EventSourced for Clerk {
     }
 }
 
-/// What the tree has heard of.
+/// The fired timers and the deliveries that the tree has seen.
 #[derive(Clone, Default)]
 struct Heard {
     fired: Arc<Mutex<Vec<Fired>>>,
@@ -121,7 +121,7 @@ async fn start(store: &Store, clock: fn() -> SystemTime, heard: &Heard) -> (Tree
     (tree, clerk)
 }
 
-/// Delivers what waits, until `is_over`.
+/// Delivers the pending messages until `is_over` returns `true`.
 async fn deliver(
     store: &Store,
     deliver: impl Fn(Delivery<Number>) -> Result<(), NotDelivered> + Send + Sync + 'static,
@@ -141,7 +141,7 @@ async fn deliver(
 }
 
 async fn write(directory: &Path) {
-    /// Its timers are due when the files are read.
+    /// A clock in the past, so that the timers are due when the files are read.
     fn long_ago() -> SystemTime {
         UNIX_EPOCH + Duration::from_secs(1_500_000_000)
     }
@@ -168,7 +168,7 @@ async fn write(directory: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_waits_in_a_store_of_version_1_goes_on() {
+async fn pending_work_in_a_store_of_version_1_is_resumed() {
     if let Some(directory) = std::env::var_os("TREEWARDEN_GOLDEN") {
         return write(Path::new(&directory)).await;
     }

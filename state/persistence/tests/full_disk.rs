@@ -1,4 +1,4 @@
-//! A real file system that is full, of 2 MiB. Needs root, to mount it where nobody else sees it.
+//! Fills a real file system of 2 MiB. The test needs root to mount it in a private namespace.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,11 +12,11 @@ use treewarden_test_support::{skip, temp_dir};
 const DIRECTORY: &str = "TREEWARDEN_FULL_DISK";
 const IS_SKIPPED: i32 = 77;
 
-/// The mount ends with the process.
+/// The mount disappears when the process exits.
 const MOUNT: &str = r#"mount -t tmpfs -o size=2m none "$0" || exit 77; exec "$@""#;
 
 #[test]
-fn a_full_disk_refuses_appends_damages_nothing_and_is_written_again_when_there_is_room() {
+fn full_disk_refuses_appends_without_damage_and_recovers() {
     let directory = temp_dir();
     let program = std::env::current_exe().expect("this program");
     let ran = Command::new("unshare")
@@ -50,8 +50,9 @@ fn append(journal: &Journal) -> Result<u64, AppendError> {
     Ok(appended.sequence)
 }
 
-/// Appends until there is surely no room, and returns the last that was answered. One refusal may
-/// come from a file that is made ahead of need, and gives its room back.
+/// Appends until the disk is certainly full, and returns the last acknowledged sequence number. A
+/// single refusal is not enough, because it may be caused by a preallocated file that then frees
+/// its space.
 fn fill(journal: &Journal) -> u64 {
     let mut refusals = 0;
     while refusals < 20 {
@@ -76,7 +77,7 @@ fn count(journal: &Journal) -> u64 {
     count
 }
 
-/// What others have on this disk, and remove.
+/// Creates an unrelated file, which the test removes later to free space.
 fn others(directory: &Path, name: &str) -> PathBuf {
     let path = directory.join(name);
     std::fs::write(&path, vec![1; 400 << 10]).expect("there is room");
@@ -101,7 +102,8 @@ fn on_a_small_disk() {
     let answered = fill(&journal);
     drop((store, journal));
 
-    // Whether a store opens on a full disk is a matter of some bytes; that it says why is not.
+    // Whether a store opens on a full disk depends on a few bytes. If it fails, the error must be
+    // `Full`.
     match open(&directory) {
         Ok(store) => assert_eq!(count(&store.journal("orders")), answered),
         Err(OpenError::Storage(error)) => assert_eq!(error.kind, StorageErrorKind::Full, "{error}"),

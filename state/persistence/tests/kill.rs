@@ -1,4 +1,4 @@
-//! `kill -9` of a real process on real files, again and again.
+//! Repeatedly kills a real process on real files with `kill -9`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,7 +16,7 @@ fn open(directory: &Path) -> Store {
     StoreOptions::new().open_blocking(files).expect("it opens")
 }
 
-/// What is killed: says which events were answered.
+/// The child process that is killed. It reports each acknowledged event.
 #[test]
 fn writer() {
     let Some((directory, _)) = killed::order() else {
@@ -42,7 +42,7 @@ fn writer() {
 }
 
 #[test]
-fn what_was_answered_survives_a_killed_process() {
+fn acknowledged_appends_survive_a_killed_process() {
     let directory = temp_dir();
     let mut random = Random::new(7);
     let mut answered: BTreeMap<String, u64> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Durable timers of a real process that is killed with `kill -9`, again and again.
+//! Durable timers of a real process that is repeatedly killed with `kill -9`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -106,8 +106,8 @@ async fn pending(alarm: &ActorRef<Msg>) -> usize {
     alarm.ask(Msg::Pending).await.expect("an answer")
 }
 
-/// What is killed: sets timers that are due at once or soon, one that is not, and says which were
-/// answered.
+/// The child process that is killed. It sets many timers that are due at once or soon, and one that
+/// is due much later. It reports each acknowledged timer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn setter() {
     let Some((directory, run)) = killed::order() else {
@@ -122,7 +122,7 @@ async fn setter() {
     };
     set(format!("{run} later"), HOUR).await;
     for number in 0_u32.. {
-        // There can be a thousand.
+        // Stay below the limit of 1000 timers.
         while pending(&alarm).await > 500 {
             sleep(Duration::from_millis(1)).await;
         }

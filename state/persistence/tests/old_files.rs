@@ -1,5 +1,4 @@
-//! Finished files of the log: they go while they are read, or go bad. Each test's name is the
-//! promise.
+//! Finished log files that are retired during a read, or are damaged.
 
 use std::sync::{Arc, Mutex};
 
@@ -8,7 +7,8 @@ use treewarden_persistence::storage::{
 };
 use treewarden_persistence::{Expected, NewEvent, OpenError, ReadError, Store, StoreOptions};
 
-/// What happens before each of the next reads, with the file that is about to be read.
+/// Hooks, one of which runs before each of the next reads. It gets the file that is about to be
+/// read.
 type Before = Arc<Mutex<Vec<Box<dyn FnOnce(&FileName) + Send>>>>;
 
 struct Slow(SimulatedStorage, Before);
@@ -17,7 +17,7 @@ struct SlowReader(Arc<dyn Reader>, Before);
 
 impl Reader for SlowReader {
     fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
-        // Reads that happen meanwhile are left alone.
+        // Reads that the hook itself causes run no hook.
         let mut before = std::mem::take(&mut *self.1.lock().expect("a lock"));
         if let Some(first) = before.pop() {
             first(file);
@@ -79,8 +79,8 @@ fn count(store: &Store, journal: &str) -> Result<usize, ReadError> {
     Ok(count)
 }
 
-/// A store with an event and a snapshot in a finished file. Each of its next three reads finds its
-/// file retired.
+/// Returns a store with an event and a snapshot in a finished file. Each of its next three reads
+/// finds its file retired.
 fn racing() -> Store {
     let (disk, before) = (disk(), Before::default());
     let storage = Slow(disk.storage(), before.clone());
@@ -114,13 +114,13 @@ fn a_replay_finds_events_whose_file_is_retired_while_it_reads() {
 }
 
 #[test]
-fn a_snapshot_is_found_although_its_file_is_retired_while_it_is_read() {
+fn snapshot_is_found_if_its_file_is_retired_during_the_read() {
     let found = racing().journal("kept").snapshot_blocking(u64::MAX);
     let found = found.expect("it reads").expect("there is one");
     assert_eq!(found.payload, b"snapshot");
 }
 
-/// A closed store, of which the fourth event is damaged, in this finished file.
+/// Returns a closed store whose fourth event is damaged, and the finished file that has the event.
 fn damaged() -> (SimulatedDisk, FileName) {
     let disk = disk();
     let open = || StoreOptions::new().inline().check_all();
@@ -137,7 +137,7 @@ fn damaged() -> (SimulatedDisk, FileName) {
 }
 
 #[test]
-fn a_store_that_checks_all_does_not_open_with_damage_in_a_finished_file() {
+fn check_all_refuses_damage_in_a_finished_file() {
     let (disk, file) = damaged();
     let before = disk.contents();
     let options = || StoreOptions::new().inline();

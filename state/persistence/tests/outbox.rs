@@ -1,4 +1,4 @@
-//! Outboxes: what is delivered, how often, in which order, and what becomes of the rest.
+//! Outboxes: delivery, duplicates, ordering, retries and dead letters.
 
 mod other_store;
 
@@ -22,7 +22,7 @@ use treewarden_resilience::budget::BudgetConfig;
 use treewarden_runtime::{ActorRef, AskError, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
-/// A message, and an event.
+/// Serves as a message and as an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Number(u64);
 
@@ -47,7 +47,7 @@ impl Stored for Number {
     }
 }
 
-/// What a receiver got, with the time since it began.
+/// Records each delivery, with the time since the receiver was created.
 #[derive(Clone)]
 struct Receiver {
     began: Instant,
@@ -102,7 +102,7 @@ async fn start_in(system: &System, children: Vec<Child>) -> Tree {
     tree.expect("the tree starts")
 }
 
-/// Ends a tree at once, as the end of its process does.
+/// Kills a tree, as the exit of its process would.
 async fn end(tree: &Tree) {
     tree.kill();
     tree.wait().await;
@@ -115,7 +115,7 @@ async fn send(outbox: &Outbox<Number>, numbers: impl IntoIterator<Item = u64>) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_sent_is_delivered_once_if_nothing_fails() {
+async fn message_is_delivered_once_if_nothing_fails() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
     let first = outbox.send(Number(1)).await.expect("it is queued");
@@ -134,7 +134,7 @@ async fn what_is_sent_is_delivered_once_if_nothing_fails() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_crash_between_the_call_and_its_record_repeats_the_call_with_the_same_key() {
+async fn crash_before_the_record_repeats_delivery_with_the_same_key() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
@@ -157,7 +157,7 @@ async fn a_crash_between_the_call_and_its_record_repeats_the_call_with_the_same_
     tree.shutdown().await;
 }
 
-/// Persists numbers, and has them delivered.
+/// Persists numbers, and queues them in an outbox.
 struct Forwarder(Outbox<Number>);
 
 enum Forward {
@@ -197,7 +197,7 @@ impl EventSourced for Forwarder {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_has_delivered_what_belongs_to_its_events_and_nothing_else() {
+async fn actor_messages_are_delivered_only_if_its_events_are_written() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
@@ -248,14 +248,14 @@ async fn a_transaction_queues_messages_with_its_other_writes_or_not_at_all() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn messages_in_order_wait_for_each_other_and_the_others_do_not() {
+async fn messages_wait_only_for_those_with_the_same_ordering_key() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
     let got = receiver.clone();
     let sender = outbox.sender("sender", move |delivery: Delivery<Number>| {
         let got = got.clone();
         async move {
-            // The first of customer 0 works at the third attempt, and becomes slower each time.
+            // Delivery times vary, and the message 10 succeeds only at its third attempt.
             sleep(Duration::from_millis(delivery.message.0 % 7)).await;
             if delivery.message.0 == 10 && delivery.attempt < 3 {
                 return Err(NotDelivered::transient("busy"));
@@ -282,7 +282,7 @@ async fn messages_in_order_wait_for_each_other_and_the_others_do_not() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_thousand_due_messages_begin_with_one_and_never_exceed_the_limit() {
+async fn delivery_starts_slowly_and_respects_the_concurrency_limit() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let outbox = Outbox::new(&store, "numbers");
     send(&outbox, 0..1000).await;
@@ -312,7 +312,7 @@ async fn a_thousand_due_messages_begin_with_one_and_never_exceed_the_limit() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_fails_for_good_is_listed_and_can_be_sent_again_or_discarded() {
+async fn dead_letters_are_listed_and_can_be_resent_or_discarded() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
     let options = SenderOptions::new().attempts_max(4);
@@ -351,7 +351,7 @@ async fn what_fails_for_good_is_listed_and_can_be_sent_again_or_discarded() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_that_cannot_be_read_is_a_dead_letter_until_a_program_can() {
+async fn undecodable_message_becomes_a_decodable_dead_letter() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     struct Newer;
     impl Stored for Newer {
@@ -468,7 +468,7 @@ async fn a_full_disk_delays_the_record_and_repeats_no_call() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_delivered_leaves_the_journal_though_an_old_message_still_waits() {
+async fn delivered_messages_are_deleted_while_an_old_one_is_pending() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
     let outbox = Outbox::new(&store, "numbers");
@@ -497,7 +497,7 @@ async fn what_is_delivered_leaves_the_journal_though_an_old_message_still_waits(
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_has_no_room_in_memory_is_delivered_in_its_turn() {
+async fn messages_beyond_the_memory_limit_are_delivered_in_order() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
     send(&outbox, 0..300).await;
@@ -515,7 +515,7 @@ async fn what_has_no_room_in_memory_is_delivered_in_its_turn() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_second_sender_is_refused_and_a_message_that_cannot_be_encoded_too() {
+async fn second_sender_and_unencodable_message_are_refused() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
     let refused = outbox.send(Number(u64::MAX)).await;
@@ -530,10 +530,10 @@ async fn a_second_sender_is_refused_and_a_message_that_cannot_be_encoded_too() {
     tree.shutdown().await;
 }
 
-/// Deliveries fail, hang and panic, the disk is full, and the power is cut: whatever was queued is
+/// Deliveries fail, are delayed and panic, and the power is cut. Every queued message must still be
 /// delivered with its key, and in order.
 #[test]
-fn whatever_was_queued_is_delivered_with_its_key_and_in_its_order() {
+fn queued_messages_keep_their_key_and_order_despite_faults() {
     for_seeds(20, |seed| {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -608,7 +608,7 @@ async fn survive(seed: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_sent_that_no_copy_has_if_answers_wait_for_one() {
+async fn message_is_not_sent_until_the_standby_has_it() {
     let options = StoreOptions::new().inline().standby(None);
     let store = options
         .open(SimulatedDisk::seeded(1).storage())

@@ -18,7 +18,7 @@ fn append(store: &Store) -> u64 {
     appended.expect("an append").sequence
 }
 
-/// The second process: says what came of it.
+/// The second process. It prints the outcome of its attempt to write.
 #[test]
 fn second() {
     let Some(directory) = std::env::var_os(DIRECTORY) else {

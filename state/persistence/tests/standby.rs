@@ -1,4 +1,4 @@
-//! A copy of a store on another machine. Each test's name is the promise.
+//! Standby replicas: following a source, synchronous replication and takeover.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -19,9 +19,9 @@ async fn open(disk: &SimulatedDisk, options: StoreOptions) -> Store {
     options.inline().open(disk.storage()).await.unwrap()
 }
 
-/// Numbers in their order, as events.
+/// Appends a number as an event.
 fn append(journal: &Journal, number: u64) -> treewarden_persistence::Appending {
-    // Long enough that segments end now and then.
+    // The payload is long enough to fill a segment from time to time.
     let payload = [number.to_le_bytes(); 40].concat();
     journal.append(Expected::Any, &[NewEvent::new("number", 1, &payload)])
 }
@@ -35,14 +35,14 @@ async fn numbers(journal: &Journal) -> Vec<u64> {
                 numbers.extend(events.iter().map(|event| number(event.payload)));
             }
             Ok(None) => return numbers,
-            // The first ones were deleted.
+            // The first events were deleted.
             Err(ReadError::Gone { first }) => replay = journal.replay(first..),
             Err(error) => panic!("{error}"),
         }
     }
 }
 
-/// Asks until there is nothing new.
+/// Fetches from the source until the replica is up to date.
 async fn follow(copy: &mut StoreReplica, source: &Source) -> Result<(), StandbyError> {
     loop {
         let ask = copy.ask();
@@ -53,9 +53,9 @@ async fn follow(copy: &mut StoreReplica, source: &Source) -> Result<(), StandbyE
     }
 }
 
-/// Writes, follows, and has both machines lose their power at any moment. What a copy was level
-/// with is there when it takes over, in order; and with answers that wait for it, so is everything
-/// that was answered.
+/// Writes and replicates, and cuts the power of both machines at random. When the replica takes
+/// over, it must have everything up to its position, in order. With synchronous replication, it
+/// must have every acknowledged event.
 async fn lose_machines(seed: u64) {
     let mut random = Random::new(seed);
     let waits = random.chance(0.5);
@@ -74,7 +74,7 @@ async fn lose_machines(seed: u64) {
     for _ in 0..random.below(60) {
         match random.below(20) {
             0 => {
-                // The writer's machine starts again. Answers that waited are never given.
+                // The writer's machine restarts. Held acknowledgements are never sent.
                 here.cut_power();
                 store = open(&here, options()).await;
             }
@@ -120,7 +120,7 @@ async fn lose_machines(seed: u64) {
         let is_in_order = found.windows(2).all(|pair| pair[0] < pair[1]);
         assert!(is_in_order, "seed {seed}, {name}: {found:?}");
         if waits {
-            // Of the first journal some were deleted.
+            // Some events of the first journal were deleted.
             let kept = answered.len() - found.len().min(answered.len());
             assert_eq!(found, answered[kept..], "seed {seed}, {name}");
             assert!(kept == 0 || *name == JOURNALS[0], "seed {seed}, {name}");
@@ -130,7 +130,7 @@ async fn lose_machines(seed: u64) {
 }
 
 #[test]
-fn a_copy_that_takes_over_has_what_it_was_level_with_and_all_answers_that_waited_for_it() {
+fn promoted_replica_has_all_fetched_and_synchronous_writes() {
     for_seeds(300, |seed| {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -142,7 +142,7 @@ fn a_copy_that_takes_over_has_what_it_was_level_with_and_all_answers_that_waited
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_old_machine_becomes_a_copy_unless_it_has_what_the_new_one_lacks() {
+async fn former_source_becomes_a_replica_unless_it_has_diverged() {
     for went_on_alone in [false, true] {
         let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
         let store = open(&here, StoreOptions::new()).await;
@@ -172,7 +172,7 @@ async fn the_old_machine_becomes_a_copy_unless_it_has_what_the_new_one_lacks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_copy_of_another_store_is_refused() {
+async fn replica_of_another_store_is_refused() {
     let disks = [1, 2, 3].map(SimulatedDisk::seeded);
     let (one, other) = (
         open(&disks[0], StoreOptions::new()).await,
@@ -188,7 +188,7 @@ async fn a_copy_of_another_store_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_source_answers_as_soon_as_there_is_something_and_says_how_far_a_copy_is_behind() {
+async fn source_responds_at_the_next_write_and_lag_is_reported() {
     let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let store = open(&here, StoreOptions::new()).await;
     let source = Source::new(&store);
@@ -213,13 +213,13 @@ async fn a_source_answers_as_soon_as_there_is_something_and_says_how_far_a_copy_
     assert_eq!(store.stats().copied, Some(ask_position(&ask)));
 }
 
-/// A source learns what a copy has when it asks again.
+/// Returns the durable position in a request, from which a source learns what the replica has.
 fn ask_position(ask: &[u8]) -> u64 {
     u64::from_le_bytes(ask[9..17].try_into().unwrap())
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_that_was_taken_over_answers_nothing_any_more() {
+async fn fenced_store_acknowledges_nothing() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk, StoreOptions::new().standby(None)).await;
     let journal = store.journal("a");
@@ -232,10 +232,9 @@ async fn a_store_that_was_taken_over_answers_nothing_any_more() {
     );
 }
 
-/// In real time: the thread of the store looks at the clock.
+/// This test uses real time, because the store's thread reads the real clock.
 #[tokio::test]
-async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for_one_that_is_level()
-{
+async fn store_continues_alone_after_timeout_until_replica_catches_up() {
     let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let options = StoreOptions::new().standby(Duration::from_millis(50));
     let store = options.open(here.storage()).await.unwrap();
@@ -259,7 +258,7 @@ async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for
     store.close().await.unwrap();
 }
 
-/// One question and its answer. False: there was nothing new.
+/// Makes one request, and applies its response. Returns `false` if there was nothing new.
 async fn step(copy: &mut StoreReplica, source: &Source) -> bool {
     let ask = copy.ask();
     let answer = source.answer(&ask, Duration::ZERO).await.unwrap();
@@ -267,7 +266,7 @@ async fn step(copy: &mut StoreReplica, source: &Source) -> bool {
     copy.ask() != ask
 }
 
-/// What would come of it if the copy on this disk took over now.
+/// Returns the result of a takeover by the replica on this disk, without changing the disk.
 async fn promoted(disk: &SimulatedDisk) -> Result<Store, treewarden_persistence::OpenError> {
     let twin = SimulatedDisk::seeded(0);
     for (file, bytes) in disk.contents() {
@@ -276,7 +275,7 @@ async fn promoted(disk: &SimulatedDisk) -> Result<Store, treewarden_persistence:
     StoreOptions::new().inline().open(twin.storage()).await
 }
 
-/// Fills files with what nobody needs, so that the oldest ones go.
+/// Fills files with garbage, so that the oldest ones are retired.
 async fn waste(store: &Store, events: u64) {
     let journal = store.journal("waste");
     for _ in 0..events {
@@ -286,8 +285,8 @@ async fn waste(store: &Store, events: u64) {
     }
 }
 
-/// A copy falls behind, by little or by files that the source has no more, and catches up in part
-/// or in full.
+/// A replica falls behind, slightly or past files that the source has retired, and catches up
+/// partly or fully.
 async fn take_over_after_each_step(seed: u64) {
     let mut random = Random::new(seed);
     let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
@@ -332,7 +331,7 @@ async fn take_over_after_each_step(seed: u64) {
 }
 
 #[test]
-fn a_copy_that_is_behind_can_take_over_at_any_moment_with_all_that_it_ever_had() {
+fn lagging_replica_can_always_take_over_with_all_it_ever_had() {
     for_seeds(100, |seed| {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -344,7 +343,7 @@ fn a_copy_that_is_behind_can_take_over_at_any_moment_with_all_that_it_ever_had()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_first_copy_does_not_take_over_before_it_is_whole() {
+async fn new_replica_cannot_take_over_until_it_is_complete() {
     let [here, there] = [1, 2].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
     let store = open(&here, StoreOptions::new()).await;
     append(&store.journal("a"), 1).await.unwrap();
@@ -371,7 +370,7 @@ async fn a_first_copy_does_not_take_over_before_it_is_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again() {
+async fn replica_keeps_the_last_append_while_the_source_rewrites_it() {
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
     let store = open(&here, StoreOptions::new()).await;
     let mut copy = StoreReplica::open(there.storage()).unwrap();
@@ -387,7 +386,7 @@ async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again()
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
+async fn diverged_replica_does_not_acknowledge_appends() {
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
     let store = open(&here, StoreOptions::new()).await;
     let mut copy = StoreReplica::open(there.storage()).unwrap();
@@ -407,7 +406,7 @@ async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_gets_nothing_that_no_copy_has_if_answers_wait_for_one() {
+async fn follower_gets_no_event_until_the_standby_has_it() {
     use treewarden_persistence::follow::{Cursor, Follow};
 
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
@@ -433,7 +432,7 @@ async fn a_reader_gets_nothing_that_no_copy_has_if_answers_wait_for_one() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_refused_append_does_not_make_durable_what_waits_for_a_copy() {
+async fn refused_append_does_not_advance_the_durable_position() {
     let store = open(&SimulatedDisk::seeded(1), StoreOptions::new().standby(None)).await;
     let journal = store.journal("a");
     let _waiting = append(&journal, 1);
@@ -442,7 +441,7 @@ async fn a_refused_append_does_not_make_durable_what_waits_for_a_copy() {
     assert_eq!(*store.durable().borrow(), 0);
 }
 
-/// A disk whose store, once it is known, is taken over during each sync.
+/// A storage that fences its store during each sync, once the `Source` is set.
 struct TakenOver(SimulatedStorage, Arc<OnceLock<Source>>);
 
 impl Storage for TakenOver {
@@ -483,7 +482,7 @@ impl Storage for TakenOver {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_append_that_is_being_written_at_a_take_over_does_not_wait_for_a_copy() {
+async fn append_in_flight_at_a_takeover_does_not_wait_for_a_replica() {
     let source = Arc::new(OnceLock::new());
     let storage = TakenOver(SimulatedDisk::seeded(1).storage(), source.clone());
     let options = StoreOptions::new().inline().standby(None);
@@ -497,7 +496,7 @@ async fn an_append_that_is_being_written_at_a_take_over_does_not_wait_for_a_copy
     );
 }
 
-/// The copy loses its power at any operation while it catches up, again and again.
+/// Repeatedly cuts the replica's power at a random operation while it catches up.
 async fn cut_the_power_of_a_copy(seed: u64) {
     let mut random = Random::new(seed);
     let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
@@ -528,7 +527,7 @@ async fn cut_the_power_of_a_copy(seed: u64) {
 }
 
 #[test]
-fn a_copy_that_loses_its_power_at_any_operation_can_take_over_or_go_on() {
+fn replica_can_take_over_or_resume_after_any_power_cut() {
     for_seeds(300, |seed| {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -540,7 +539,7 @@ fn a_copy_that_loses_its_power_at_any_operation_can_take_over_or_go_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
+async fn replica_that_lost_a_file_takes_over_only_after_refetching_it() {
     let [here, there] = [1, 2].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
     let store = open(&here, StoreOptions::new()).await;
     let source = Source::new(&store);
@@ -556,7 +555,7 @@ async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
     there.delete(newest);
     there.delete(&files[files.len() - 2]);
 
-    // It has fetched only the first of the two lost files.
+    // The replica fetches only the first of the two lost files.
     let mut copy = StoreReplica::open(there.storage()).unwrap();
     let before = copy.position();
     while copy.position() == before {

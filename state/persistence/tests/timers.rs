@@ -1,4 +1,4 @@
-//! Durable timers: when they fire, how often, and what they say.
+//! Durable timers: when and how often they fire, and what they report.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use treewarden_supervisor::{Child, Supervisor, Tree};
 const HOUR: Duration = Duration::from_secs(3600);
 
 thread_local! {
-    /// The wall clock of this test: it goes on with tokio's clock, and jumps when it is told to.
+    /// The wall clock of this test. It advances with tokio's clock, and jumps on request.
     static CLOCK: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) };
 }
 
@@ -28,7 +28,7 @@ fn wall_clock() -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_800_000_000) + began.elapsed() + jumped
 }
 
-/// Time passes that nobody but the wall clock notices: the process is away.
+/// Advances only the wall clock, which simulates a time during which the process is down.
 fn be_away(time: Duration) {
     wall_clock();
     let (began, jumped) = CLOCK.get().expect("it is set");
@@ -46,7 +46,7 @@ enum Msg {
     Cancel(&'static str, Reply<bool>),
     /// How often the timer with this name has fired.
     Count(String, Reply<u64>),
-    /// Sets more timers than there can be.
+    /// Sets more timers than the limit allows.
     TooMany(Reply<bool>),
     /// Sets a timer, and replies with the error.
     Refusal(Reply<Option<TimersError>>),
@@ -72,9 +72,9 @@ impl Stored for Rang {
 }
 
 thread_local! {
-    /// What fired, as the handler heard it.
+    /// The fired timers that the handler has seen.
     static HEARD: std::cell::RefCell<Vec<Fired>> = const { std::cell::RefCell::new(Vec::new()) };
-    /// So many handlers fail after they have heard of a timer.
+    /// The number of further times that the handler fails after a timer has fired.
     static FAILURES: Cell<u32> = const { Cell::new(0) };
 }
 
@@ -160,7 +160,7 @@ async fn start(store: &Store) -> (Tree, ActorRef<Msg>) {
     (tree, alarm)
 }
 
-/// Ends a tree at once, as the end of its process does.
+/// Kills a tree, as the exit of its process would.
 async fn end(tree: &Tree) {
     tree.kill();
     tree.wait().await;
@@ -188,7 +188,7 @@ async fn a_timer_fires_once_after_its_delay() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_timer_that_was_due_while_the_process_was_away_fires_once_and_says_how_late_it_is() {
+async fn timer_due_during_downtime_fires_once_and_reports_lateness() {
     let disk = SimulatedDisk::seeded(1);
     let (tree, alarm) = start(&open(&disk).await).await;
     let due = wall_clock() + HOUR;
@@ -238,7 +238,7 @@ async fn a_cancelled_timer_stays_cancelled() {
     for delay in [HOUR, Duration::ZERO] {
         let set = alarm.ask(|reply| Msg::Set("unpaid", delay, reply)).await;
         set.expect("it is set");
-        // The second one is due already, and may wait in the mailbox.
+        // The second timer is already due, and its message may be in the mailbox.
         let cancelled = alarm.ask(|reply| Msg::Cancel("unpaid", reply)).await;
         assert_eq!(cancelled, Ok(delay == HOUR || heard().is_empty()));
     }
@@ -253,7 +253,7 @@ async fn a_cancelled_timer_stays_cancelled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ticks_that_nobody_could_hear_come_as_one_with_their_number() {
+async fn ticks_missed_during_downtime_fire_once_with_their_count() {
     let disk = SimulatedDisk::seeded(1);
     let (tree, alarm) = start(&open(&disk).await).await;
     let set = alarm.ask(|reply| Msg::Every("report", HOUR, reply)).await;
@@ -288,7 +288,7 @@ async fn a_timer_that_was_not_written_does_not_fire() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn timers_that_changed_leave_nothing_behind() {
+async fn old_versions_of_the_timers_are_deleted() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let (tree, alarm) = start(&store).await;
     for _ in 0..500 {
@@ -300,8 +300,8 @@ async fn timers_that_changed_leave_nothing_behind() {
     tree.shutdown().await;
 }
 
-/// Handlers fail, the power is cut, and time passes meanwhile: each timer counts exactly once in
-/// the state.
+/// Handlers fail, the power is cut, and time passes during the outages. Each timer must still count
+/// exactly once in the state.
 #[test]
 fn each_timer_has_exactly_one_effect_on_the_state() {
     for_seeds(60, |seed| {
@@ -341,7 +341,7 @@ async fn survive(seed: u64) {
     let (tree, alarm) = start(&open(&disk).await).await;
     sleep(HOUR * 5).await;
     for name in NAMES {
-        // One that was not answered may have been set.
+        // A timer that was not acknowledged may or may not have been set.
         let counts = if set.contains(&name) { 1..=1 } else { 0..=1 };
         assert!(counts.contains(&count(&alarm, name).await), "{name}");
     }

@@ -1,5 +1,5 @@
-//! Stores that are opened by the right of a lease. Several storages on one simulated disk are
-//! several processes whose locks don't hold.
+//! Stores that are opened with the fencing token of a lease. Several storages on one simulated disk
+//! act like processes whose file locks do not work.
 
 use treewarden_base::lease::Token;
 use treewarden_persistence::backup::Backup;
@@ -19,7 +19,7 @@ async fn append(store: &Store) -> Result<(), AppendError> {
 }
 
 #[tokio::test]
-async fn a_writer_is_fenced_by_a_higher_token_and_cannot_come_back_with_its_own() {
+async fn higher_token_fences_a_writer_and_refuses_its_reopen() {
     let disk = SimulatedDisk::seeded(1);
     let first = open(&disk, 7).await.unwrap();
     append(&first).await.unwrap();
@@ -27,8 +27,8 @@ async fn a_writer_is_fenced_by_a_higher_token_and_cannot_come_back_with_its_own(
     let late = append(&first).await;
     assert!(matches!(late, Err(AppendError::Fenced(_))), "{late:?}");
 
-    // It wakes up only now, and opens the store by a right that is over. Whoever has the right is
-    // not disturbed.
+    // The first writer resumes late, and opens the store with its stale token. The current writer
+    // is not disturbed.
     let back = open(&disk, 7).await.map(drop);
     let refused = OpenError::Fenced {
         token: Token(7),
@@ -79,7 +79,7 @@ async fn fenced_store_does_not_report_its_last_state_as_damaged() {
 }
 
 #[tokio::test]
-async fn the_same_token_opens_the_store_again_as_often_as_it_restarts() {
+async fn same_token_can_reopen_the_store_repeatedly() {
     let disk = SimulatedDisk::seeded(1);
     for _ in 0..5 {
         let store = open(&disk, 7).await.unwrap();
@@ -93,7 +93,7 @@ async fn the_same_token_opens_the_store_again_as_often_as_it_restarts() {
 }
 
 #[tokio::test]
-async fn a_token_that_was_answered_outlives_a_power_cut() {
+async fn accepted_token_survives_a_power_cut() {
     for seed in 0..200 {
         let disk = SimulatedDisk::seeded(seed);
         for token in [3, 7, 8] {
@@ -109,7 +109,7 @@ async fn a_token_that_was_answered_outlives_a_power_cut() {
 }
 
 #[tokio::test]
-async fn without_a_token_whoever_comes_last_writes() {
+async fn open_without_a_token_fences_the_previous_writer() {
     let disk = SimulatedDisk::seeded(1);
     let first = open(&disk, 7).await.unwrap();
     let options = StoreOptions::new().inline();

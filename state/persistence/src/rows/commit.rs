@@ -1,4 +1,5 @@
-//! [`RowWriter`]: turns many transactions into one commit. Readers see nothing before it is durable.
+//! [`RowWriter`]: turns many transactions into one commit. Readers see nothing before it is
+//! durable.
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, HashMap};

@@ -1,11 +1,10 @@
 //! Storage backends. The [`Storage`] trait is a small set of operations on named, append-only
 //! files.
 //!
-//! | Backend | Use |
-//! |---|---|
-//! | [`Files`] | A local directory; the usual choice |
-//! | `Postgres` | An existing PostgreSQL server (feature `postgres`) |
-//! | [`SimulatedDisk`] | Tests with power failures, torn writes, full disks and failing syncs, driven by a seed |
+//! - [`Files`] is a local directory, and the usual choice.
+//! - `Postgres` uses an existing PostgreSQL server (feature `postgres`).
+//! - [`SimulatedDisk`] is for tests with power failures, torn writes, full disks and failing syncs,
+//!   driven by a seed.
 //!
 //! A store does all its I/O through this trait, and is tested on the simulated disk. To add a
 //! backend, implement [`Storage`] and [`Reader`], and run the suite in the module `conformance`

@@ -7,7 +7,7 @@ use treewarden_persistence::storage::{Fault, FileName, Operation};
 
 use super::*;
 
-/// A store in several files, and a backup with all of it.
+/// Returns a store with several files, and a complete backup of it.
 fn backed_up(seed: u64) -> (Store, SimulatedDisk, SimulatedDisk, Known) {
     let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
     let target = SimulatedDisk::seeded(!seed);

@@ -1,6 +1,6 @@
-//! Processes that are killed: tests of this program itself, each run as a process of its own.
+//! Runs a test of this binary as a child process, and kills it.
 //!
-//! `TREEWARDEN_KILLS=1000` kills them so often.
+//! `TREEWARDEN_KILLS=1000` sets the number of kills.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -9,28 +9,28 @@ use std::process::{Command, Stdio};
 const DIRECTORY: &str = "TREEWARDEN_KILLED_STORE";
 const RUN: &str = "TREEWARDEN_KILLED_RUN";
 
-/// How often a process is killed.
+/// Returns how often a process is killed.
 pub(crate) fn times() -> u64 {
     std::env::var("TREEWARDEN_KILLS").map_or(12, |kills| kills.parse().expect("a number"))
 }
 
-/// In the process that will be killed: the directory of its store, and how many ran before it.
-/// `None` in a plain run of the tests.
+/// In the child process, returns the directory of its store and the number of earlier runs. Returns
+/// `None` in an ordinary test run.
 pub(crate) fn order() -> Option<(PathBuf, u64)> {
     let directory = std::env::var_os(DIRECTORY)?;
     let run = std::env::var(RUN).expect("it comes with the directory");
     Some((directory.into(), run.parse().expect("a number")))
 }
 
-/// In the process that will be killed: something that the other one has to know.
+/// In the child process, reports a line to the parent.
 pub(crate) fn say(what: impl std::fmt::Display) {
     let line = format!("\n[{what}]\n");
     let said = std::io::stdout().write_all(line.as_bytes());
     said.expect("somebody listens");
 }
 
-/// Runs the test `name` as a process, kills it once it has said `enough` things, and returns all
-/// that it has said.
+/// Runs the test `name` as a process, and kills it once it has reported `enough` lines. Returns all
+/// lines that it has reported.
 pub(crate) fn run_and_kill(name: &str, directory: &Path, run: u64, enough: u64) -> Vec<String> {
     let program = std::env::current_exe().expect("this program");
     let mut child = Command::new(program)

@@ -1,4 +1,4 @@
-//! Persistent actors do not notice where their events are.
+//! Persistent actors work unchanged on a store in PostgreSQL.
 
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
 use treewarden_runtime::{Failure, Reply, System};
@@ -7,7 +7,7 @@ use treewarden_supervisor::{Child, Supervisor};
 use super::open;
 use super::server::Server;
 
-/// Adds up what it is told.
+/// Sums the numbers that it receives.
 struct Sum;
 
 struct Add(u64, Reply<u64>);
@@ -62,12 +62,12 @@ impl EventSourced for Sum {
 }
 
 #[tokio::test]
-async fn a_persistent_actor_goes_on_with_what_it_knew() {
+async fn persistent_actor_recovers_its_state() {
     let Some(server) = Server::shared() else {
         return;
     };
     for expected in [10, 20, 30] {
-        // Opened where a file would be opened as well.
+        // Only the storage differs from a store in files.
         let store = open(super::in_schema(server, "actors"));
         let child = Child::persistent("sum", &store, |_init| async { Ok(Sum) });
         let supervisor = Supervisor::one_for_one("app").child(child);

@@ -16,7 +16,7 @@ fn write(journal: &Journal) -> u64 {
     appended.expect("an append").sequence
 }
 
-/// The number of its events, which are all what was written.
+/// Checks the payload of each event, and returns the number of events.
 fn check(store: &Store) -> u64 {
     let payloads = payloads(&store.journal("orders"));
     for (number, payload) in (1_u64..).zip(&payloads) {
@@ -26,7 +26,7 @@ fn check(store: &Store) -> u64 {
 }
 
 #[test]
-fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage() {
+fn live_store_is_backed_up_and_restored_to_either_storage() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -37,7 +37,7 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
     let orders = store.journal("orders");
     let is_over = AtomicBool::new(false);
     let answered = std::thread::scope(|scope| {
-        // Several files, of which some are finished, and a writer that goes on.
+        // Write several files, some of them finished, and keep a writer running.
         for _ in 0..200 {
             write(&orders);
         }
@@ -49,7 +49,7 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
         let first = store.backup_blocking(backup()).expect("a backup");
         assert!(first.files > 1, "{first:?}");
         let answered = write_beside(&store, &orders);
-        // From outside, as a command does it.
+        // Back up from outside the writing process, as the CLI does.
         let mut outside = StoreFiles::on(super::in_schema(server, "copied"));
         let second = outside.backup(backup()).expect("a backup");
         assert!(
@@ -92,7 +92,8 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
     assert_eq!(check(&open(files())) + 1, check(&copy));
 }
 
-/// Waits until another thread has written more, and returns what is surely answered.
+/// Waits until another thread has written more. Returns a sequence number that is certainly
+/// acknowledged.
 fn write_beside(store: &Store, orders: &Journal) -> u64 {
     let before = orders.last_sequence();
     while orders.last_sequence() < before + 20 {
@@ -102,7 +103,7 @@ fn write_beside(store: &Store, orders: &Journal) -> u64 {
 }
 
 #[test]
-fn who_looks_for_a_store_that_is_not_there_is_told_and_makes_no_tables() {
+fn viewing_a_missing_store_fails_and_creates_no_tables() {
     let Some(server) = Server::shared() else {
         return;
     };

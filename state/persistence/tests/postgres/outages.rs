@@ -15,7 +15,8 @@ use super::{append, open, payloads};
 
 const WRITERS: usize = 8;
 
-/// Appends the numbers 1, 2, 3 to a journal, and hands each over once it was answered.
+/// Appends the numbers 1, 2, 3 and so on to a journal, and passes each to `answered` once it is
+/// acknowledged.
 fn count(store: &Store, name: usize, is_over: impl Fn() -> bool, answered: impl Fn(u64)) {
     let journal = store.journal(name.to_string());
     let mut last = journal.last_sequence();
@@ -28,7 +29,7 @@ fn count(store: &Store, name: usize, is_over: impl Fn() -> bool, answered: impl 
     }
 }
 
-/// Makes sure that a journal has these numbers, each once, and returns the last.
+/// Asserts that a journal has each of these numbers once, and returns the last.
 fn counted(store: &Store, name: usize) -> u64 {
     let found = payloads(&store.journal(name.to_string()));
     for (payload, number) in found.iter().zip(1u64..) {
@@ -38,7 +39,7 @@ fn counted(store: &Store, name: usize) -> u64 {
 }
 
 #[test]
-fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
+fn appends_wait_during_a_server_restart_and_then_resume() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -109,12 +110,12 @@ fn an_append_whose_connection_breaks_is_written_once() {
 }
 
 #[test]
-fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
+fn long_outage_fails_the_store_with_an_unknown_outcome() {
     let Some(server) = Server::start() else {
         return;
     };
     let storage = super::in_schema(&server, "away").retry_timeout(Duration::from_millis(300));
-    // Nothing is written but what is appended here.
+    // Delay the seal, so that only this test's appends are written.
     let options = StoreOptions::new().seal_after(Duration::from_secs(60));
     let store = options.open_blocking(storage).expect("it opens");
     let journal = store.journal("0");
@@ -134,7 +135,7 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
 }
 
 #[test]
-fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
+fn loss_of_acknowledged_data_is_detected_at_the_next_append() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -150,7 +151,7 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         "UPDATE forgetful.log SET epoch = epoch - 1, stamp = 7",
     ];
     for (last, forget) in forget.into_iter().enumerate() {
-        // Nothing is written but what is appended here.
+        // Delay the seal, so that only this test's appends are written.
         let options = StoreOptions::new().seal_after(Duration::from_secs(600));
         let store = options
             .open_blocking(super::in_schema(server, "forgetful"))
@@ -184,7 +185,7 @@ fn write_until_killed(url: &str) {
 }
 
 #[test]
-fn what_was_answered_survives_a_killed_process() {
+fn acknowledged_appends_survive_a_killed_process() {
     if let Ok(url) = std::env::var("TREEWARDEN_KILLED_STORE") {
         return write_until_killed(&url);
     }
@@ -208,7 +209,7 @@ fn what_was_answered_survives_a_killed_process() {
                 answered[writer] = last.parse().expect("a number");
             }
         };
-        // In the middle of something else each time.
+        // Kill the process at a different point each time.
         let before = 50 + 37 * kill % 100;
         lines
             .by_ref()

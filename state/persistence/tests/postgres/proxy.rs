@@ -22,12 +22,12 @@ pub(crate) struct Proxy {
     pub(crate) is_paused: AtomicBool,
 }
 
-/// What happens next.
+/// When the proxy cuts a connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Cut {
     /// The server never gets the request.
     Before,
-    /// The server does it, and nobody hears of that.
+    /// The server executes the request, but the client gets no response.
     After,
 }
 
@@ -60,7 +60,7 @@ impl Proxy {
     }
 }
 
-/// From the client to the server here, and the answers beside it.
+/// Forwards requests on this thread, and responses on a second one.
 fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
     thread::scope(|scope| {
         scope.spawn(|| {
@@ -99,7 +99,7 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
                 break;
             }
         }
-        // The server answers what it has begun, and ends.
+        // The server finishes the requests that it has received, and then closes the connection.
         let _ = server.shutdown(Shutdown::Write);
     });
 }

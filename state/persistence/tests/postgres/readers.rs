@@ -9,7 +9,7 @@ use treewarden_test_support::soon;
 use super::server::Server;
 use super::{append, open};
 
-/// The payloads of the next events, until there are so many.
+/// Reads batches until it has `count` events, and returns the first byte of each payload.
 async fn next(follower: &mut Follower, count: usize) -> Vec<u8> {
     let mut payloads = Vec::new();
     while payloads.len() < count {
@@ -21,7 +21,7 @@ async fn next(follower: &mut Follower, count: usize) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reader_sees_each_event_once_over_restarts_of_the_server_and_of_the_service() {
+async fn reader_sees_each_event_once_across_server_and_service_restarts() {
     let Some(server) = Server::start() else {
         return;
     };

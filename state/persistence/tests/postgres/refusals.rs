@@ -66,7 +66,7 @@ fn a_wrong_address_is_refused_with_its_place_and_a_remedy() {
 }
 
 #[test]
-fn a_role_without_rights_is_told_what_it_needs() {
+fn role_without_privileges_gets_a_remedy() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -81,7 +81,7 @@ fn a_role_without_rights_is_told_what_it_needs() {
 }
 
 #[test]
-fn a_server_that_takes_no_writes_is_refused() {
+fn read_only_server_is_refused() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -92,7 +92,7 @@ fn a_server_that_takes_no_writes_is_refused() {
 }
 
 #[test]
-fn a_server_that_does_not_wait_for_its_disk_is_refused() {
+fn server_with_fsync_off_is_refused() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -125,7 +125,7 @@ fn tables_of_a_later_version_are_refused_and_not_changed() {
 }
 
 #[test]
-fn a_schema_with_tables_of_somebody_else_is_refused() {
+fn schema_with_foreign_tables_is_refused() {
     let Some(server) = Server::shared() else {
         return;
     };

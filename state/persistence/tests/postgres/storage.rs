@@ -1,4 +1,4 @@
-//! What the storage promises, and how the tables look.
+//! The guarantees of the PostgreSQL storage, and the layout of its tables.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -19,7 +19,7 @@ fn a_schema_conforms() {
 }
 
 #[test]
-fn whoever_opens_a_store_last_writes_alone() {
+fn last_open_fences_the_previous_writer() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -33,7 +33,7 @@ fn whoever_opens_a_store_last_writes_alone() {
 }
 
 #[test]
-fn many_may_begin_the_same_store_at_once() {
+fn concurrent_claims_of_a_new_store_get_distinct_epochs() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -55,7 +55,7 @@ fn many_may_begin_the_same_store_at_once() {
 }
 
 #[test]
-fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
+fn claim_terminates_a_stuck_transaction_of_the_previous_owner() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -74,7 +74,7 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
 }
 
 #[test]
-fn a_full_server_refuses_appends_until_there_is_room_again() {
+fn full_server_refuses_appends_until_there_is_space() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -82,7 +82,7 @@ fn a_full_server_refuses_appends_until_there_is_room_again() {
     let journal = store.journal("a");
     append(&journal, Expected::At(0), b"one").expect("an append");
     let table = "filled.chunk";
-    // What the server says when it cannot make a table longer.
+    // The error that the server raises when it cannot extend a table.
     server.sql(&format!(
         "CREATE FUNCTION filled.no_room() RETURNS trigger LANGUAGE plpgsql AS
          $$ BEGIN RAISE 'could not extend file: No space left on device' USING ERRCODE = 'disk_full'; END $$;
@@ -99,7 +99,7 @@ fn a_full_server_refuses_appends_until_there_is_room_again() {
 }
 
 #[test]
-fn a_role_that_does_not_wait_for_the_disk_does_so_here() {
+fn commits_are_synchronous_even_if_the_role_disables_that() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -120,7 +120,7 @@ fn a_role_that_does_not_wait_for_the_disk_does_so_here() {
 }
 
 #[test]
-fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_tables() {
+fn removed_file_frees_its_space_even_during_a_dump() {
     let Some(server) = Server::shared() else {
         return;
     };
@@ -150,7 +150,7 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
     assert_eq!(gone.kind, StorageErrorKind::NotFound);
 }
 
-/// Whether the tables belong elsewhere. From then on they belong where they are.
+/// Returns whether the tables were copied from elsewhere, and records their current location.
 fn is_copy(mut storage: Postgres) -> bool {
     storage.claim(Epoch(0)).expect("a claim");
     let is_copy = storage.is_copy();
@@ -159,7 +159,7 @@ fn is_copy(mut storage: Postgres) -> bool {
 }
 
 #[test]
-fn a_store_knows_that_another_server_took_over() {
+fn store_detects_a_promoted_server() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -181,7 +181,7 @@ fn a_store_knows_that_another_server_took_over() {
 }
 
 #[test]
-fn a_backup_by_the_servers_own_programs_is_a_store() {
+fn restored_pg_dump_opens_as_a_copy_of_the_store() {
     let Some(server) = Server::shared() else {
         return;
     };

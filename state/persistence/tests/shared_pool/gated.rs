@@ -79,7 +79,7 @@ impl Gate {
         assert!(!panics, "on purpose");
     }
 
-    /// Is pending at least once, as a call over a network is.
+    /// Returns `Pending` at least once, like a call over a network.
     async fn pass(&self) {
         drop(self.count());
         let mut is_first = true;

@@ -47,7 +47,8 @@ async fn many_stores_share_a_few_threads_and_idle_ones_keep_only_the_timer() {
         store
     });
     let stores = soon(working.collect::<JoinSet<_>>().join_all()).await;
-    // 13 on two cores and 62 on the largest machine, and spares if the machine is overloaded.
+    // The pool has 13 threads on two cores and 62 on the largest machine, plus spares if the
+    // machine is overloaded.
     assert!(threads().len() < stores.len() / 2, "{:?}", threads());
     until("only the timer is left", || threads() == ["store-timer"]).await;
     drop(stores);
@@ -71,7 +72,7 @@ async fn an_idle_directory_keeps_only_its_lock_and_its_data() {
     let refused = Store::open(files()).await;
     assert!(matches!(refused, Err(OpenError::Storage(e)) if e.kind == StorageErrorKind::InUse));
 
-    // A busy store preallocates again, and goes on into the next file.
+    // A busy store preallocates again, and continues into the next file.
     let mut small = 0;
     while size(directory.path()) <= released + 100_000 {
         assert!(small < 500, "the store does not preallocate");

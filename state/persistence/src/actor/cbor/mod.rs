@@ -9,14 +9,16 @@
 //! keys of any type decode as they were encoded. So do types with serde's `default`, `flatten`,
 //! `untagged`, `tag` and `alias` attributes. These are the exceptions:
 //!
-//! | Value | Result | Remedy |
-//! |---|---|---|
-//! | `Some(None)`, `Some(())` | Decodes as `None` | Use an enum |
-//! | An `untagged` variant that an earlier variant also matches | Decodes as the earlier variant | Use a tagged enum |
-//! | `u128`, `i128` or `()` inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
-//! | `IpAddr` or another type with a compact form, inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
-//! | A field omitted by `skip_serializing_if`, without `default` | Does not decode | Add `default` |
-//! | More than [`DEPTH_MAX`] levels of nesting | Does not encode | Use a `Vec` |
+//! - `Some(None)` and `Some(())` decode as `None`. Use an enum.
+//! - An `untagged` variant that an earlier variant also matches decodes as the earlier variant. Use
+//!   a tagged enum.
+//! - `u128`, `i128` or `()` inside `flatten`, `untagged` or `tag` does not decode. Move the field,
+//!   or use a string.
+//! - `IpAddr` or another type with a compact form does not decode inside `flatten`, `untagged` or
+//!   `tag`. Move the field, or use a string.
+//! - A field that `skip_serializing_if` has omitted does not decode without `default`. Add
+//!   `default`.
+//! - A value with more than [`DEPTH_MAX`] levels of nesting does not encode. Use a `Vec`.
 //!
 //! [`encode_checked`] rejects these values, unless the decoded value serializes exactly like the
 //! original. Two `untagged` variants with the same fields do, for example.

@@ -8,7 +8,7 @@ use treewarden_supervisor::TaskContext;
 #[derive(Clone)]
 pub(super) enum Host {
     Child(Arc<TaskContext>),
-    /// A future with a path. It stops by being dropped.
+    /// A plain future, with the path that identifies it in reports. Dropping the future stops it.
     Future(System, Arc<str>),
 }
 

@@ -1,5 +1,5 @@
-//! The header of a segment: two copies of the same 2 KiB, so that one bad sector does not lose a
-//! segment.
+//! The header of a segment. It has two copies of the same 2 KiB, so that one bad sector does not
+//! lose the segment.
 //!
 //! The header is synced before the first frame is written. A segment with an unreadable header is
 //! therefore damaged if data follows the header, and was never used if only zeros follow.

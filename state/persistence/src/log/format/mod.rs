@@ -1,11 +1,11 @@
 //! The format of the files of a log. Everything in them is little-endian.
 //!
-//! | piece | where | file |
-//! |---|---|---|
-//! | header | the first 4 KiB of each segment, twice | `header` |
-//! | frame | one group commit; begins at a multiple of 8 | `frame` |
-//! | entry | what one append wrote to one journal | `entry` |
-//! | table | the last frame of a finished segment: where the entries of each journal are | `table` |
+//! Each of these parts has its own module:
+//!
+//! - The `header` fills the first 4 KiB of each segment, with two copies.
+//! - A `frame` is one group commit. It starts at a multiple of 8 bytes.
+//! - An `entry` holds what one append wrote to one journal.
+//! - The `table` is the last frame of a finished segment. It locates the entries of each journal.
 //!
 //! Each checksum is a CRC-32C that also covers the location of the bytes: the store, the segment
 //! and the offset. The location is not stored with them. This detects a copy of a frame inside an
