@@ -254,7 +254,7 @@ async fn broadcast_waits_for_full_members_concurrently() {
 }
 
 #[tokio::test]
-async fn messages_stay_in_the_zone_while_it_has_members_and_go_elsewhere_when_it_has_none() {
+async fn router_prefers_its_own_zone_and_falls_back_to_others() {
     let (a, on_a) = start("a", "north", &[]).await;
     let (b, on_b) = start("b", "north", &[&a]).await;
     let (_c, _on_c) = start("c", "south", &[&a, &b]).await;
@@ -274,8 +274,7 @@ async fn messages_stay_in_the_zone_while_it_has_members_and_go_elsewhere_when_it
 }
 
 #[tokio::test]
-async fn unreachable_draining_and_cordoned_members_are_skipped()
- {
+async fn unreachable_draining_and_cordoned_members_are_skipped() {
     let (a, on_a) = start("a", "", &[]).await;
     let (b, _on_b) = start("b", "", &[&a]).await;
     let (c, _on_c) = start("c", "", &[&a, &b]).await;
@@ -338,8 +337,7 @@ async fn failures(router: &GroupRouter<Work>, asks: usize) -> usize {
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[tokio::test]
-async fn failing_member_is_ejected_per_router_and_readmitted()
- {
+async fn failing_member_is_ejected_per_router_and_readmitted() {
     let (a, _on_a) = start("a", "", &[]).await;
     let (b, on_b) = start("b", "", &[&a]).await;
     let (c, on_c) = start("c", "", &[&a, &b]).await;

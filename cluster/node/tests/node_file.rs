@@ -542,7 +542,7 @@ fn texts_passed_to_the_api_are_read_as_tolerantly_as_files() {
 }
 
 #[test]
-fn a_file_in_a_code_page_is_refused_with_the_line_and_the_encoding_that_it_needs() {
+fn legacy_encoding_is_rejected_with_the_line_and_a_remedy() {
     let folder = Folder::new("latin");
     let file = folder.0.join("node.toml");
     fs::write(

@@ -319,8 +319,7 @@ impl World {
 }
 
 #[test]
-fn placement_converges_and_spreads_over_zones_after_faults()
- {
+fn placement_converges_and_spreads_over_zones_after_faults() {
     for seed in 0..40 {
         let mut world = World::new(seed);
         for _ in 0..300 {

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_confirmation_that_comes_late_ends_the_suspicion_now_and_not_in_the_past() {
+    fn late_confirmation_does_not_move_the_deadline_into_the_past() {
         let second = Duration::from_secs(1);
         let mut suspicion = Suspicion::new(Duration::ZERO, (second * 10, second * 60), 3, who(0));
         assert!(suspicion.confirm(second * 50, &who(1)));

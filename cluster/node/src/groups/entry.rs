@@ -98,7 +98,7 @@ pub(crate) struct Entry {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum GroupError {
-    /// The name of the group, or the cluster-wide name, is empty or longer than [`TOPIC_BYTES_MAX`].
+    /// The group name or cluster-wide name is empty, or longer than [`TOPIC_BYTES_MAX`].
     #[error(
         "a group name or cluster-wide name must have 1 to {TOPIC_BYTES_MAX} bytes, but this one has {bytes}"
     )]

@@ -216,7 +216,8 @@ impl SingletonElection {
             };
             let has_ended = tokio::select! {
                 event = news => event.is_none(),
-                // An error means that the node was dropped. This election would keep its agent alive.
+                // An error means that the node was dropped. This election would keep its agent
+                // alive.
                 changed = self.leaving.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
                 () = self.contact.changed() => false,
