@@ -353,7 +353,7 @@ struct Appended {
 }
 
 impl Appended {
-    /// Continues to the end of the log.
+    /// Reads the appends up to the current end of the log.
     async fn read(&mut self, shared: &Shared, journals: Range<u64>) -> Result<(), FollowError> {
         let (
             end,

@@ -98,7 +98,7 @@ struct Model {
     journals: BTreeMap<String, Content>,
     /// A write whose outcome is unknown.
     pending: Option<(String, Content)>,
-    /// They keep some journals in memory.
+    /// Open handles, which keep some journals in memory.
     handles: [Option<crate::Journal>; 2],
 }
 
