@@ -1,4 +1,4 @@
-//! Blocking functions as children. Threads are real, so time is, too.
+//! Blocking functions as children. They run on real threads, so these tests use real time.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +11,7 @@ use treewarden_supervisor::{BlockingContext, Child, Report, Restart, Shutdown, S
 use treewarden_test_support::soon;
 
 #[tokio::test]
-async fn how_a_blocking_function_returns_is_its_exit_reason() {
+async fn return_value_determines_the_exit_reason() {
     type Row = (fn(&BlockingContext) -> Result<(), Failure>, &'static str);
     let table: [Row; 3] = [
         (|cx| (cx.ready(), Ok(())).1, "Normal"),
@@ -41,7 +41,7 @@ async fn how_a_blocking_function_returns_is_its_exit_reason() {
 }
 
 #[tokio::test]
-async fn it_can_use_the_runtime_of_its_tree() {
+async fn function_can_use_the_runtime_of_its_tree() {
     let child = Child::blocking("work", |cx| {
         let runtime = tokio::runtime::Handle::current();
         let spawned = tokio::spawn(async { tokio::time::sleep(Duration::from_millis(1)).await });
@@ -56,7 +56,7 @@ async fn it_can_use_the_runtime_of_its_tree() {
 }
 
 #[tokio::test]
-async fn one_that_fails_before_it_is_ready_has_failed_to_start() {
+async fn failure_before_ready_is_a_failed_start() {
     let child = Child::blocking("work", |_| Err(Failure::msg("no file")));
     let tree = Supervisor::one_for_one("app").child(child);
     let error = soon(tree.start(&system())).await.expect_err("it fails");
@@ -64,7 +64,7 @@ async fn one_that_fails_before_it_is_ready_has_failed_to_start() {
 }
 
 #[tokio::test]
-async fn it_works_off_a_channel_that_outlives_its_crashes() {
+async fn channel_keeps_its_items_across_restarts() {
     let (jobs, waiting) = bounded::<u32>(100);
     let (done, results) = bounded::<(u32, u64)>(100);
     let tree = Supervisor::one_for_one("app")
@@ -88,7 +88,7 @@ async fn it_works_off_a_channel_that_outlives_its_crashes() {
 }
 
 #[tokio::test]
-async fn it_hears_of_the_order_to_stop_in_a_select_and_by_looking() {
+async fn stop_is_observed_by_select_and_by_polling() {
     let log = Log::default();
     let selecting = Child::blocking("selecting", |cx| {
         let (_nobody, never) = bounded::<()>(0);
@@ -117,7 +117,7 @@ async fn it_hears_of_the_order_to_stop_in_a_select_and_by_looking() {
 }
 
 #[tokio::test]
-async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes_back_late_was_killed()
+async fn hung_function_is_abandoned_and_late_one_counts_as_killed()
  {
     let released = Arc::new(AtomicBool::new(false));
     let its_released = released.clone();
@@ -137,7 +137,7 @@ async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes
     });
     let briefly = Shutdown::Timeout(Duration::from_millis(20));
     let tree = Supervisor::one_for_one("app")
-        // The late one has so long to come back, on a busy machine too.
+        // This gives `late` enough time to return, even on a busy machine.
         .report_hung_after(Duration::from_secs(4))
         .abandon_hung_on_shutdown()
         .child(deaf.shutdown(briefly))
@@ -145,7 +145,7 @@ async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes
         .start(&system())
         .await
         .expect("it starts");
-    // The late one is stopped first, and comes back when its time is over.
+    // `late` is stopped first, and is released after its shutdown timeout expires.
     let mut events = tree.events();
     let lets_go = async move {
         let is_stall = |report: &Report<ExitReason>| matches!(report, Report::Stalled { .. });

@@ -1,4 +1,4 @@
-//! Other settings and specifications at run time.
+//! Changing settings and child specifications at run time.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use crate::common::{Log, Order, actor, puppet, settle, system};
 use treewarden_supervisor::{AdminError, Child, Restart, Shutdown, Status, Supervisor};
 
 #[tokio::test(start_paused = true)]
-async fn a_change_touches_nothing_that_runs_and_counts_from_the_next_end_on() {
+async fn change_leaves_running_children_and_applies_at_next_exit() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .children(["a", "b", "c"].map(|id| puppet(id, &log)))
@@ -40,7 +40,8 @@ async fn a_change_touches_nothing_that_runs_and_counts_from_the_next_end_on() {
         [("d", false), ("c", true), ("a", true), ("b", true)]
     );
 
-    // The strategy, the order and the restart types are the new ones. d, which never ran, starts with the group.
+    // The new strategy, order and restart types apply. `d` has never run, and starts with the
+    // group.
     a.tell(Order::Fail).await.expect("a runs");
     settle().await;
     assert_eq!(log.take(), "-a -b -c +d +a +b");
@@ -49,7 +50,7 @@ async fn a_change_touches_nothing_that_runs_and_counts_from_the_next_end_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_waits_for_what_is_under_way_and_a_restarted_supervisor_begins_with_it() {
+async fn change_waits_for_a_stop_and_survives_a_supervisor_restart() {
     let log = Log::default();
     let sub = Supervisor::one_for_one("sub").intensity(0, Duration::from_secs(5));
     let tree = Supervisor::one_for_one("app")
@@ -93,7 +94,7 @@ async fn a_change_waits_for_what_is_under_way_and_a_restarted_supervisor_begins_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_that_makes_no_sense_changes_nothing() {
+async fn invalid_change_has_no_effect() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log))

@@ -1,4 +1,5 @@
-//! Trees in applications that exist: joined tasks, tokens, and shutdown in phases.
+//! Embedding a tree in an existing application: joined tasks, cancellation tokens, and shutdown
+//! plans.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +8,7 @@ use crate::common::{Log, Order, actor, puppet, settle, system};
 use treewarden_runtime::ExitReason;
 use treewarden_supervisor::{Child, Report, Restart, Shutdown, ShutdownPlan, Supervisor};
 
-/// Says when it is dropped.
+/// Logs a message when it is dropped.
 struct Guard(Log, &'static str);
 
 impl Drop for Guard {
@@ -17,7 +18,7 @@ impl Drop for Guard {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_joined_task_ends_as_its_handle_says() {
+async fn join_handle_result_determines_the_exit_reason() {
     type Spawned = tokio::task::JoinHandle<Result<(), std::io::Error>>;
     type Row = (fn() -> Spawned, &'static str);
     let table: [Row; 4] = [
@@ -83,7 +84,7 @@ async fn a_joined_task_is_aborted_and_has_ended_before_its_successor_starts() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_plan_goes_through_its_phases_and_names_what_it_gave_up() {
+async fn plan_runs_its_phases_and_reports_unfinished_steps() {
     let log = Log::default();
     let note = |what: &'static str, after_s: u64| {
         let log = log.clone();
@@ -162,7 +163,7 @@ async fn a_child_that_does_not_stop_in_its_phase_is_waited_for_at_the_end() {
 
 #[cfg(feature = "cancellation")]
 #[tokio::test(start_paused = true)]
-async fn a_token_is_cancelled_with_its_task_and_a_tree_ends_with_a_token() {
+async fn token_shuts_down_the_tree_and_cancels_task_tokens() {
     use tokio_util::sync::CancellationToken;
 
     let seen = Arc::new(std::sync::Mutex::new(Vec::new()));
@@ -201,7 +202,7 @@ async fn a_token_is_cancelled_with_its_task_and_a_tree_ends_with_a_token() {
 
 #[cfg(feature = "cancellation")]
 #[tokio::test(start_paused = true)]
-async fn a_token_for_each_connection_leaves_nothing_behind() {
+async fn per_connection_tokens_leak_no_tasks() {
     let server = Child::task("server", |cx| async move {
         for _connection in 0..100 {
             let token = cx.cancellation_token();
@@ -222,7 +223,7 @@ async fn a_token_for_each_connection_leaves_nothing_behind() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_action_that_panics_was_not_done_and_the_plan_goes_on() {
+async fn panicking_action_is_unfinished_and_the_plan_continues() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .start(&system())

@@ -1,4 +1,4 @@
-//! What is heard of a tree: the typed stream. The same as lines of a log: `log.rs`.
+//! The typed event stream of a tree. `log.rs` tests the same events as log lines.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use treewarden_supervisor::{Child, Report, Supervisor};
 const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test(start_paused = true)]
-async fn the_stream_tells_what_happens_where_and_why() {
+async fn events_carry_path_and_reason_in_order() {
     let tree = a_life().await;
     let mut events = tree.events();
     live(&tree).await;
@@ -70,7 +70,7 @@ impl Actor for Worker {
     }
 }
 
-/// What OTP calls extra arguments is what the closure of a template captures.
+/// The values that a factory closure captures correspond to OTP's extra arguments.
 #[tokio::test(start_paused = true)]
 async fn a_dynamic_child_keeps_its_extra_arguments_when_it_is_restarted() {
     let pool = Supervisor::dynamic("pool").start(&system()).await;
@@ -86,6 +86,6 @@ async fn a_dynamic_child_keeps_its_extra_arguments_when_it_is_restarted() {
         let told = worker.ask(Some).await.expect("the next one answers");
         assert_eq!((told, worker.incarnation()), (format!("{name} {shard}"), 2));
         settle().await;
-        tokio::time::sleep(10 * SECOND).await; // beyond the intensity
+        tokio::time::sleep(10 * SECOND).await; // longer than the intensity period
     }
 }

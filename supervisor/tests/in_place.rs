@@ -1,4 +1,4 @@
-//! What is decided in the task of the actor that ended, without the supervisor's.
+//! Exits that are handled inline in the actor's task, without the supervisor's task.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use treewarden_supervisor::{Child, ChildContext, ChildKind, Supervisor};
 use crate::common::{Log, Order, actor, puppet, system};
 
 #[test]
-fn an_actor_of_another_dispatcher_is_restarted_while_the_runtime_of_its_supervisor_stands_still() {
+fn actor_on_other_dispatcher_restarts_while_supervisor_is_blocked() {
     let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
     let (own, other) = (runtime(), runtime());
     let system = System::builder("test")
@@ -22,7 +22,7 @@ fn an_actor_of_another_dispatcher_is_restarted_while_the_runtime_of_its_supervis
     let log = Log::default();
     let there = puppet("there", &log).dispatcher(Dispatcher::Dispatcher("other".into()));
     let tree = Supervisor::one_for_one("app").child(there);
-    // Both run, until it has started.
+    // Drive both runtimes until the tree has started.
     let (started, is_started) = tokio::sync::oneshot::channel::<()>();
     let driver = std::thread::spawn(move || {
         let _ = other.block_on(is_started);
@@ -32,7 +32,7 @@ fn an_actor_of_another_dispatcher_is_restarted_while_the_runtime_of_its_supervis
     drop(started);
     let other = driver.join().unwrap();
 
-    // From here on nobody drives the supervisor's task.
+    // From here on, the supervisor's runtime is not driven.
     let there = actor(&tree, "there");
     let handled = other.block_on(async {
         there.tell(Order::Panic).await.unwrap();
@@ -62,7 +62,7 @@ impl Actor for Doomed {
 }
 
 #[tokio::test]
-async fn an_actor_that_is_restarted_without_end_lets_others_have_their_turn() {
+async fn endless_restart_loop_yields_to_other_tasks() {
     let doomed = Child::actor("doomed", |_: Init<()>| async { Ok(Doomed) });
     let tree = Supervisor::one_for_one("app")
         .intensity(u32::MAX, Duration::from_secs(1))
@@ -72,7 +72,7 @@ async fn an_actor_that_is_restarted_without_end_lets_others_have_their_turn() {
         .expect("the first incarnation starts");
     let doomed = tree.actor::<()>("doomed").unwrap();
     doomed.tell(()).await.unwrap();
-    // In vain, if it kept its thread.
+    // This loop would never run again if the restarts did not yield the thread.
     while doomed.incarnation() < 10 {
         tokio::task::yield_now().await;
     }
@@ -80,7 +80,7 @@ async fn an_actor_that_is_restarted_without_end_lets_others_have_their_turn() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_order_that_panics_ends_the_supervisor_and_not_the_actor_that_gave_rise_to_it() {
+async fn panic_in_an_inline_command_kills_the_supervisor() {
     struct Faulty(ChildContext);
     impl ChildKind for Faulty {
         fn kind(&self) -> Cow<'static, str> {
@@ -116,7 +116,7 @@ async fn an_order_that_panics_ends_the_supervisor_and_not_the_actor_that_gave_ri
     );
 }
 
-/// Where log lines go, but for so many that panic.
+/// A log subscriber that panics on the given number of events.
 struct FullDisk(Arc<AtomicU32>);
 
 impl tracing::Subscriber for FullDisk {
@@ -140,7 +140,7 @@ impl tracing::Subscriber for FullDisk {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_supervisor_that_is_about_to_end_does_so_though_its_log_panics() {
+async fn escalating_supervisor_exits_even_if_logging_panics() {
     let lines_too_many = Arc::<AtomicU32>::default();
     let _log = treewarden_testkit::subscribe(FullDisk(lines_too_many.clone()));
     let log = Log::default();
@@ -150,7 +150,7 @@ async fn a_supervisor_that_is_about_to_end_does_so_though_its_log_panics() {
         .start(&system())
         .await
         .expect("the tree starts");
-    // The line of the failure, and the one that says that it could not be written.
+    // Panic on the failure's log line, and on the line that reports that panic.
     lines_too_many.store(2, Ordering::SeqCst);
     actor(&tree, "a").tell(Order::Fail).await.unwrap();
     let ended = tokio::time::timeout(Duration::from_secs(60), tree.wait()).await;

@@ -9,7 +9,7 @@ struct Counter(Kept<u64>);
 
 enum Msg {
     Add(u64, Reply<u64>),
-    /// Changes something, and fails then.
+    /// Changes the state, and then panics.
     Crash,
 }
 
@@ -33,8 +33,8 @@ impl Actor for Counter {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_an_actor_keeps_outlives_its_crashes_and_those_of_its_supervisor() {
-    // The supervisor below gives up at the second crash, and is restarted by the one above.
+async fn kept_state_survives_actor_and_supervisor_restarts() {
+    // The inner supervisor gives up at the second crash, and its parent restarts it.
     let below = Supervisor::one_for_one("below").intensity(1, Duration::from_secs(60));
     let below = below.child(Child::keeping("counter", 0, Counter));
     let tree = Supervisor::one_for_one("app").child(below);
@@ -42,7 +42,7 @@ async fn what_an_actor_keeps_outlives_its_crashes_and_those_of_its_supervisor() 
     let counter = tree.actor::<Msg>("below/counter").unwrap();
     for crashes in 1..=2 {
         counter.tell(Msg::Crash).await.unwrap();
-        // What waits when the supervisor is restarted is not handled.
+        // Retry, because messages that are queued when the supervisor restarts are discarded.
         let sum = loop {
             if let Ok(sum) = counter.ask(|reply| Msg::Add(1, reply)).await {
                 break sum;

@@ -1,4 +1,4 @@
-//! Who waits for a child that has ended: as long as it may come back, and no longer.
+//! Callers wait for an exited child only as long as it may be restarted.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -13,11 +13,11 @@ use treewarden_supervisor::{Backoff, Child, Restart, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What an actor does in its last moments, with the reference to somebody else.
+/// The function that an actor runs in `stopped`, with a reference to another actor.
 type LastWill =
     Arc<dyn Fn(ActorRef<Order>) -> Pin<Box<dyn Future<Output = String> + Send>> + Send + Sync>;
 
-/// Carries out its will when it ends, and notes what came of it.
+/// An actor that runs its `LastWill` when it stops, and logs the result.
 struct Testator {
     other: Arc<Mutex<Option<ActorRef<Order>>>>,
     will: LastWill,
@@ -39,7 +39,7 @@ impl Actor for Testator {
     }
 }
 
-/// A child that does something with another one when it ends, and the place to say with which.
+/// Builds a `Testator`, and holds its target actor and its log.
 struct Scene {
     other: Arc<Mutex<Option<ActorRef<Order>>>>,
     log: Log,
@@ -66,13 +66,13 @@ impl Scene {
         })
     }
 
-    /// Names the other one, by its path.
+    /// Sets the target actor by its path.
     fn name(&self, tree: &Tree, path: &str) {
         *self.other.lock().expect("nobody panics") = Some(actor(tree, path));
     }
 }
 
-/// The last will of most: to hear how much somebody else has done.
+/// The `LastWill` of most tests: asks the target for its message count.
 async fn asks(other: ActorRef<Order>) -> String {
     format!("{:?}", other.ask(Order::Count).await)
 }
@@ -81,7 +81,7 @@ async fn start(supervisor: Supervisor) -> Tree {
     supervisor.start(&system()).await.expect("the tree starts")
 }
 
-/// The tree ends at once, and the testator has heard this.
+/// Asserts that the tree shuts down without delay, and that the testator logged `heard`.
 async fn check_shutdown(tree: Tree, scene: &Scene, heard: &str) {
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
@@ -92,7 +92,7 @@ async fn check_shutdown(tree: Tree, scene: &Scene, heard: &str) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn at_a_shutdown_an_ask_of_a_sibling_that_has_ended_fails_at_once() {
+async fn ask_to_a_stopped_sibling_fails_at_once_during_shutdown() {
     let scene = Scene::new();
     let app = Supervisor::one_for_one("app").child(scene.testator(asks));
     let tree = start(app.child(puppet("other", &Log::default()))).await;
@@ -101,9 +101,9 @@ async fn at_a_shutdown_an_ask_of_a_sibling_that_has_ended_fails_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn so_does_one_that_still_waits_in_the_queue_when_the_sibling_ends() {
+async fn queued_ask_fails_when_the_sibling_stops() {
     let scene = Scene::new();
-    // The children of a dynamic supervisor end together.
+    // The children of a dynamic supervisor stop concurrently.
     let app = Supervisor::dynamic("app").child(scene.testator(asks));
     let tree = start(app.child(puppet("other", &Log::default()))).await;
     scene.name(&tree, "other#2");
@@ -116,7 +116,7 @@ async fn so_does_one_that_still_waits_in_the_queue_when_the_sibling_ends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_tell_that_waits_for_room_gets_its_message_back() {
+async fn tell_to_a_stopped_sibling_fails_instead_of_waiting() {
     let scene = Scene::new();
     let testator = scene.testator(|other| async move {
         loop {
@@ -151,7 +151,7 @@ async fn a_message_with_a_receipt_is_acknowledged_as_not_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_gather_does_not_wait_for_its_answer() {
+async fn gather_does_not_wait_for_a_stopped_sibling() {
     let scene = Scene::new();
     let testator = scene.testator(|other| async move {
         let router = Router::builder(Routing::RoundRobin).build();
@@ -165,7 +165,7 @@ async fn a_gather_does_not_wait_for_its_answer() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_same_holds_for_a_sibling_in_another_subtree_and_for_one_that_waits_for_its_restart() {
+async fn ask_into_a_stopped_subtree_fails_at_once() {
     for other in ["sub/other", "sub/failed"] {
         let scene = Scene::new();
         let failed = puppet("failed", &Log::default()).backoff(Backoff::constant(3600 * SECOND));
@@ -183,7 +183,7 @@ async fn the_same_holds_for_a_sibling_in_another_subtree_and_for_one_that_waits_
 }
 
 #[tokio::test(start_paused = true)]
-async fn within_a_subtree_it_holds_when_the_subtree_is_terminated_or_never_comes_back() {
+async fn ask_fails_at_once_in_a_subtree_that_will_not_restart() {
     for restart in [Restart::Permanent, Restart::Transient, Restart::Temporary] {
         let scene = Scene::new();
         let sub = Supervisor::one_for_one("sub").child(scene.testator(asks));
@@ -208,7 +208,7 @@ async fn within_a_subtree_it_holds_when_the_subtree_is_terminated_or_never_comes
 }
 
 #[tokio::test(start_paused = true)]
-async fn when_a_tree_gives_up_nobody_waits_for_the_child_that_failed() {
+async fn ask_to_the_failed_child_fails_at_once_on_escalation() {
     let scene = Scene::new();
     let app = Supervisor::one_for_one("app").intensity(0, SECOND);
     let app = app.child(puppet("other", &Log::default()));
@@ -224,7 +224,7 @@ async fn when_a_tree_gives_up_nobody_waits_for_the_child_that_failed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn when_a_start_fails_nobody_waits_for_children_that_were_never_started() {
+async fn ask_to_an_unstarted_child_fails_when_the_start_fails() {
     let scene = Scene::new();
     let sub = Supervisor::one_for_one("sub")
         .child(scene.testator(asks))
@@ -243,14 +243,14 @@ async fn when_a_start_fails_nobody_waits_for_children_that_were_never_started() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_waits_for_a_child_that_comes_back_with_its_supervisor() {
+async fn ask_waits_for_a_child_that_restarts_with_its_supervisor() {
     let log = Log::default();
     let slow = puppet("slow", &log);
     let sub = Supervisor::one_for_one("sub").intensity(0, SECOND);
     let sub = sub.child(slow).child(puppet("failed", &log));
     let tree = start(Supervisor::one_for_one("app").child(sub)).await;
     let (slow, failed) = (actor(&tree, "sub/slow"), actor(&tree, "sub/failed"));
-    // The supervisor gives up, and cannot end before this one has.
+    // The supervisor gives up, but cannot exit until `slow` has stopped.
     slow.tell(Order::Busy(SECOND)).await.expect("it runs");
     settle().await;
     failed.tell(Order::Fail).await.expect("it runs");
@@ -260,7 +260,7 @@ async fn an_ask_waits_for_a_child_that_comes_back_with_its_supervisor() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_monitors_a_child_hears_of_its_end_at_once_and_not_when_the_whole_tree_has_ended() {
+async fn monitor_reports_that_no_restart_follows_during_shutdown() {
     let log = Log::default();
     let app = Supervisor::one_for_one("app").child(puppet("slow", &log));
     let tree = start(app.child(puppet("other", &log))).await;

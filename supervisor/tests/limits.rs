@@ -1,4 +1,4 @@
-//! What is heard when a supervisor gives up: which limit was exceeded, whose it is, and what it allows.
+//! Reports of an escalation: the exceeded limit, its values, and the child that exceeded it.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use treewarden_supervisor::{Backoff, Child, Escalation, GaveUp, Limit, Report, S
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A child of `app` fails again and again, until the supervisor gives up.
+/// Crashes the child until `app` gives up, and checks the event and the exit reason.
 async fn check(app: Supervisor, child: Child, limit: Limit, said: &str) {
     let tree = app.child(child).start(&system()).await.expect("it starts");
     let (mut events, child) = (tree.events(), actor(&tree, "a"));
@@ -50,7 +50,7 @@ async fn the_event_and_the_exit_reason_name_the_limit_with_its_numbers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shutdown_report_says_it_also_when_the_exit_reason_does_not() {
+async fn shutdown_report_names_the_limit_when_exit_reason_does_not() {
     let app = Supervisor::one_for_one("app").escalation(Escalation::Shutdown);
     let app = app.child(puppet("a", &Log::default())).intensity(0, SECOND);
     let tree = app.start(&system()).await.expect("it starts");

@@ -8,7 +8,7 @@ use treewarden_testkit::LogCapture;
 
 use crate::common::{a_life, live, settle, system};
 
-/// Level and message of each line.
+/// Returns the level and message of each line.
 fn messages(log: &LogCapture) -> Vec<String> {
     let lines = log.take().into_iter();
     let of_trees = lines.filter(|line| line.target.starts_with("treewarden"));
@@ -18,7 +18,7 @@ fn messages(log: &LogCapture) -> Vec<String> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_log_has_a_line_for_each_with_the_path_and_a_level_that_says_whether_to_look() {
+async fn each_event_is_logged_with_its_path_and_level() {
     let log = LogCapture::start(Level::INFO);
     let tree = a_life().await;
     live(&tree).await;
@@ -57,7 +57,7 @@ impl fmt::Display for Unspeakable {
 impl std::error::Error for Unspeakable {}
 
 #[tokio::test(start_paused = true)]
-async fn an_error_that_panics_when_it_is_shown_fails_its_child_alone() {
+async fn panicking_display_of_an_error_fails_only_its_child() {
     let log = LogCapture::start(Level::INFO);
     let odd = Child::task("odd", |cx| async move {
         cx.ready();

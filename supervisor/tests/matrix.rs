@@ -1,5 +1,5 @@
-//! The matrix of restart type, exit reason, strategy and position, as a table that is also the documentation:
-//! `tests/matrix.md`. `TREEWARDEN_BLESS=1` writes it anew.
+//! The outcome for each combination of restart type, exit reason, strategy and position. The
+//! expected table, `tests/matrix.md`, is also documentation. `TREEWARDEN_BLESS=1` regenerates it.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -17,7 +17,7 @@ without an instance, or is *gone* with its specification.
 
 ";
 
-/// What follows when this child ends for this reason.
+/// Describes the supervisor's response when this child exits with this reason.
 fn cell(strategy: &str, restart: &str, child: &str, reason: Outcome) -> String {
     let mut simulation = Simulation::new();
     let options = |id: &str| format!("{id}:{restart}");

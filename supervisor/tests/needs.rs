@@ -1,4 +1,4 @@
-//! Restarts that wait for what a child needs.
+//! Restarts that wait for a child's dependencies.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -13,7 +13,7 @@ use treewarden_supervisor::{
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Something that can be switched off.
+/// A dependency that the test can make unavailable.
 #[derive(Clone, Default)]
 struct Server(Arc<AtomicBool>);
 
@@ -74,7 +74,7 @@ async fn a_child_waits_for_a_sibling_and_uses_up_no_restarts() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn all_that_waited_for_one_thing_come_back_together() {
+async fn children_waiting_for_one_dependency_restart_together() {
     let (log, server) = (Log::default(), Server::default());
     let ids = ["a", "b", "c", "d"];
     let tree = Supervisor::one_for_one("app")
@@ -99,15 +99,16 @@ async fn all_that_waited_for_one_thing_come_back_together() {
         Ok(1),
         "messages waited, too"
     );
-    // What fails though all is there counts as ever.
+    // A failure while all dependencies are available counts toward the intensity.
     fail(&tree, "a").await;
     assert!(matches!(tree.wait().await, ExitReason::Escalated(_)));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failed_restart_waits_as_well() {
+async fn failed_restart_also_waits_for_dependencies() {
     let (log, failures) = (Log::default(), Arc::default());
-    // It is there at the first look, goes away while the child starts, and comes back.
+    // The server is available at the first probe, unavailable at the second, and then available
+    // again.
     let looks = AtomicU32::new(0);
     let server = Need::probe("server", move || {
         let is_there = looks.fetch_add(1, Ordering::SeqCst) != 1;
@@ -128,7 +129,7 @@ async fn a_failed_restart_waits_as_well() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_is_down_while_one_of_it_waits() {
+async fn group_stays_stopped_while_one_member_waits() {
     let (log, server) = (Log::default(), Server::default());
     let tree = Supervisor::one_for_all("app")
         .child(puppet("a", &log))
@@ -149,7 +150,7 @@ async fn a_group_is_down_while_one_of_it_waits() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_probe_that_hangs_or_panics_says_no_and_holds_up_nobody() {
+async fn hanging_or_panicking_probe_is_unavailable_and_blocks_nothing() {
     let log = Log::default();
     let hangs = Need::probe("one that hangs", std::future::pending);
     let panics = Need::probe("one that panics", || async { panic!("told to") });
@@ -173,7 +174,7 @@ async fn a_probe_that_hangs_or_panics_says_no_and_holds_up_nobody() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_sibling_that_starts_before_can_be_waited_for() {
+async fn dependency_on_a_later_sibling_is_rejected() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log).waits_for("b"))
@@ -187,7 +188,7 @@ async fn only_a_sibling_that_starts_before_can_be_waited_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_waits_for_a_sibling_that_was_deleted() {
+async fn deleted_sibling_is_not_waited_for() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(Child::future("a", std::future::pending::<()>))

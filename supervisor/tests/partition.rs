@@ -44,7 +44,7 @@ async fn a_key_belongs_to_one_partition_also_after_a_crash() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_resize_starts_and_drains_partitions_and_outlives_a_restart_of_the_supervisor() {
+async fn resize_starts_and_drains_partitions_and_survives_a_restart() {
     let log = Log::default();
     let (tree, partitions) = start(&log, 2).await;
     log.take();
@@ -59,7 +59,7 @@ async fn a_resize_starts_and_drains_partitions_and_outlives_a_restart_of_the_sup
     for key in 0..100 {
         assert!(partitions.all().contains(&partitions.of(&key)));
     }
-    // The supervisor gives up at the first failure, and is restarted with three.
+    // The supervisor gives up at the first failure, and restarts with three partitions.
     partitions.of("a").tell(Order::Fail).await.expect("it runs");
     settle().await;
     let restarted = log.take();
@@ -75,7 +75,7 @@ async fn a_resize_starts_and_drains_partitions_and_outlives_a_restart_of_the_sup
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_resize_that_fails_leaves_what_there_is() {
+async fn failed_resize_keeps_the_existing_partitions() {
     let log = Log::default();
     let faults = FaultPlan::seeded(1).fail_starts(2..=2);
     let plan =
@@ -95,7 +95,7 @@ async fn a_resize_that_fails_leaves_what_there_is() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_resize_takes_up_what_one_that_was_dropped_has_left() {
+async fn resize_reuses_partitions_left_by_a_cancelled_resize() {
     let log = Log::default();
     let plan = PartitionSupervisor::new("parts", 3, move |number| puppet(IDS[number], &log));
     let tree = Supervisor::one_for_one("app")
@@ -118,7 +118,7 @@ async fn a_resize_takes_up_what_one_that_was_dropped_has_left() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn partitions_that_are_temporary_are_stopped_by_a_resize_as_well() {
+async fn resize_also_stops_temporary_partitions() {
     let log = Log::default();
     let notes = log.clone();
     let plan = PartitionSupervisor::new("parts", 3, move |number| {

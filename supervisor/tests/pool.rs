@@ -1,4 +1,4 @@
-//! Pools: routing, crashes, draining before they shrink, and resizes by load.
+//! Pools: routing, crashes, draining on shrink, and autoscaling.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
@@ -39,7 +39,7 @@ fn puppets(log: &Log) -> impl Fn(usize) -> Child + Send + Sync + 'static {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_crashed_gets_nothing_until_it_is_back() {
+async fn crashed_worker_gets_no_messages_until_restarted() {
     let log = Log::default();
     let make = puppets(&log);
     let pool = pool_of(3, move |number| {
@@ -74,7 +74,7 @@ async fn a_worker_that_crashed_gets_nothing_until_it_is_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pool_that_shrinks_drains_those_that_leave_and_loses_nothing() {
+async fn shrinking_drains_removed_workers_without_loss() {
     let log = Log::default();
     let system = system();
     let (tree, workers) = start(&system, &pool(&log, 4)).await;
@@ -101,7 +101,7 @@ async fn a_pool_that_shrinks_drains_those_that_leave_and_loses_nothing() {
     });
     settle().await;
     assert_eq!(workers.count(), 1);
-    // What comes now goes to the one that stays.
+    // New messages go to the remaining worker.
     for _ in 0..10 {
         router.tell(Order::Note("y")).await.expect("one runs");
     }
@@ -122,7 +122,7 @@ async fn a_pool_that_shrinks_drains_those_that_leave_and_loses_nothing() {
     assert_eq!((counts.specs, counts.active), (1, 1));
 }
 
-/// Answers two seconds after its handler has returned, with nothing queued meanwhile.
+/// Replies two seconds after its handler has returned. Its mailbox is empty in the meantime.
 #[derive(Default)]
 struct AnswersLater(Option<Reply<u64>>);
 
@@ -148,7 +148,7 @@ impl Actor for AnswersLater {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_leaves_lives_until_it_has_answered_what_it_was_asked() {
+async fn removed_worker_runs_until_its_asks_are_answered() {
     let pool = pool_of(2, |number| {
         Child::actor(number.to_string(), |_| async {
             Ok(AnswersLater::default())
@@ -171,7 +171,7 @@ async fn a_worker_that_leaves_lives_until_it_has_answered_what_it_was_asked() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn while_one_drains_another_that_crashes_is_restarted_at_once() {
+async fn draining_worker_does_not_delay_restarts_of_others() {
     let log = Log::default();
     let (_tree, workers) = start(&system(), &pool(&log, 2)).await;
     let all = workers.all();
@@ -194,7 +194,7 @@ async fn while_one_drains_another_that_crashes_is_restarted_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_crash_while_it_drains_loses_no_more_than_the_message_in_the_handler() {
+async fn crash_during_drain_loses_only_the_current_message() {
     let log = Log::default();
     let system = system();
     let make = puppets(&log);
@@ -221,7 +221,7 @@ async fn a_crash_while_it_drains_loses_no_more_than_the_message_in_the_handler()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_cannot_drain_in_time_is_stopped_and_what_it_had_is_counted() {
+async fn drain_timeout_stops_the_worker_and_counts_dead_letters() {
     let log = Log::default();
     let system = system();
     let pool = pool(&log, 2).drain_for(10 * SECOND);
@@ -235,7 +235,7 @@ async fn a_worker_that_cannot_drain_in_time_is_stopped_and_what_it_had_is_counte
         .expect("there is room");
     let began = Instant::now();
     workers.resize(1).await.expect("it is killed");
-    // As long as it may take, and then the five seconds of its specification.
+    // The drain timeout of 10 s, plus the shutdown timeout of 5 s.
     assert_eq!(began.elapsed(), 15 * SECOND);
     assert!(!log.take().contains("never"));
     settle().await;
@@ -261,10 +261,10 @@ async fn a_pool_grows_and_its_new_workers_get_their_share() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_stays_with_its_worker_through_resizes_unless_that_one_leaves() {
+async fn resize_moves_only_the_keys_of_removed_workers() {
     let log = Log::default();
     let (_tree, workers) = start(&system(), &pool(&log, 4)).await;
-    // Which worker handles a key: the one whose count goes up.
+    // Finds the worker of each key, which is the one whose queue grows.
     let owners = async || {
         let mut owners = Vec::new();
         for key in 0..50 {
@@ -296,7 +296,7 @@ async fn a_key_stays_with_its_worker_through_resizes_unless_that_one_leaves() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_resize_that_fails_leaves_what_there_is() {
+async fn failed_resize_keeps_the_existing_workers() {
     let log = Log::default();
     let failures = Arc::new(Mutex::new(0));
     let (its_log, its_failures) = (log.clone(), failures.clone());
@@ -314,7 +314,7 @@ async fn a_resize_that_fails_leaves_what_there_is() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_resize_goes_on_when_nobody_waits_for_it_and_the_next_one_waits() {
+async fn dropped_resize_completes_before_the_next_one() {
     let log = Log::default();
     let (_tree, workers) = start(&system(), &pool(&log, 2)).await;
     log.take();
@@ -333,7 +333,7 @@ async fn a_resize_goes_on_when_nobody_waits_for_it_and_the_next_one_waits() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_router_outlives_a_restart_of_the_supervisor_which_begins_with_the_new_number() {
+async fn router_and_new_size_survive_a_supervisor_restart() {
     let log = Log::default();
     let pool = pool(&log, 4).with(|supervisor| supervisor.intensity(0, 5 * SECOND));
     let (_tree, workers) = start(&system(), &pool).await;
@@ -349,7 +349,7 @@ async fn the_router_outlives_a_restart_of_the_supervisor_which_begins_with_the_n
 }
 
 #[tokio::test(start_paused = true)]
-async fn when_the_tree_has_ended_the_router_hands_messages_back_and_a_resize_fails() {
+async fn routing_and_resizing_fail_after_shutdown() {
     let log = Log::default();
     let (tree, workers) = start(&system(), &pool(&log, 2)).await;
     tree.shutdown().await;
@@ -360,7 +360,7 @@ async fn when_the_tree_has_ended_the_router_hands_messages_back_and_a_resize_fai
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pool_grows_with_its_load_and_shrinks_when_it_has_been_calm() {
+async fn pool_grows_under_load_and_shrinks_after_the_cooldown() {
     let log = Log::default();
     let system = system();
     let pool = pool(&log, 1).routing(Routing::LeastLoaded);
@@ -372,7 +372,7 @@ async fn a_pool_grows_with_its_load_and_shrinks_when_it_has_been_calm() {
         async move { workers.scale_by_load(autoscale).await }
     });
     tree.start_child(scaler).await.expect("it starts");
-    // Twelve at a time, each takes a second: six workers.
+    // Twelve concurrent requests of one second each need six workers.
     let until = Instant::now() + 60 * SECOND;
     let clients: Vec<_> = (0..12)
         .map(|_| {

@@ -1,4 +1,4 @@
-//! OS processes as children. Real processes: each is a small shell script.
+//! OS processes as children. Each process is a small shell script.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -23,7 +23,7 @@ async fn start(child: Child) -> Tree {
         .expect("the tree starts")
 }
 
-/// How a process that runs this script ends by itself.
+/// Runs the script as a child, and returns its exit reason.
 async fn end_of(script: &'static str) -> ExitReason {
     let child =
         Child::process("p", shell(script).output(Output::Discard)).restart(Restart::Temporary);
@@ -43,7 +43,7 @@ async fn end_of(script: &'static str) -> ExitReason {
     }
 }
 
-/// A process that has a child of its own, and the ids of both.
+/// Starts a process that has a child process, and returns the tree and both process IDs.
 async fn family(shutdown: Shutdown, trap: &'static str) -> (Tree, [u32; 2]) {
     let ids = Arc::new(Mutex::new(Vec::new()));
     let seen = ids.clone();
@@ -82,7 +82,7 @@ async fn exit_code_and_signal_are_the_exit_reason() {
 }
 
 #[tokio::test]
-async fn a_program_that_is_not_there_is_a_failed_start() {
+async fn missing_program_is_a_failed_start() {
     let missing = Process::new(|| Command::new("/no/such/program"));
     let refused = Supervisor::one_for_one("app")
         .child(Child::process("p", missing))
@@ -93,7 +93,7 @@ async fn a_program_that_is_not_there_is_a_failed_start() {
 }
 
 #[tokio::test]
-async fn it_is_ready_when_it_says_so_and_its_siblings_wait() {
+async fn siblings_wait_for_the_readiness_line() {
     let order = Arc::new(Mutex::new(Vec::new()));
     let (first, second) = (order.clone(), order.clone());
     let process = shell("echo warming up; echo ready; sleep 1000").ready_when(move |line| {
@@ -123,7 +123,7 @@ async fn it_is_ready_when_it_says_so_and_its_siblings_wait() {
 }
 
 #[tokio::test]
-async fn it_is_asked_to_stop_and_its_whole_group_ends_with_it() {
+async fn shutdown_stops_the_whole_process_group() {
     let (tree, ids) = family(Shutdown::Timeout(Duration::from_secs(20)), "").await;
     assert!(ids.into_iter().all(lives));
     let report = tree.shutdown().await;
@@ -132,7 +132,7 @@ async fn it_is_asked_to_stop_and_its_whole_group_ends_with_it() {
 }
 
 #[tokio::test]
-async fn one_that_does_not_listen_is_killed_at_its_deadline_and_named() {
+async fn process_ignoring_sigterm_is_killed_and_reported() {
     let (tree, ids) = family(Shutdown::Timeout(Duration::from_millis(50)), "trap").await;
     let report = tree.shutdown().await;
     assert_eq!(report.stalled.len(), 1, "{report}");
@@ -145,7 +145,7 @@ async fn one_that_does_not_listen_is_killed_at_its_deadline_and_named() {
 async fn a_crash_is_restarted_when_the_group_of_the_old_process_is_gone() {
     let ids = Arc::new(Mutex::new(Vec::new()));
     let seen = ids.clone();
-    // The second incarnation finds the file, and stays.
+    // The second incarnation finds the file, and keeps running.
     let folder = temp_dir();
     let mark = folder.path().join("mark");
     let file = mark.clone();
@@ -184,7 +184,7 @@ async fn a_crash_is_restarted_when_the_group_of_the_old_process_is_gone() {
 }
 
 #[test]
-fn none_is_left_when_the_runtime_is_dropped() {
+fn no_process_survives_dropping_the_runtime() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let (tree, ids) = runtime.block_on(family(Shutdown::Infinity, "trap"));
     drop(runtime);
@@ -194,7 +194,7 @@ fn none_is_left_when_the_runtime_is_dropped() {
     drop(tree);
 }
 
-/// The service that the next test starts, and kills.
+/// The service that the next test starts and then kills.
 fn a_parent_that_waits_to_be_killed() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let (_tree, ids) = runtime.block_on(family(Shutdown::Infinity, "trap"));
@@ -203,7 +203,7 @@ fn a_parent_that_waits_to_be_killed() {
 }
 
 #[test]
-fn none_is_left_when_this_process_is_killed() {
+fn no_process_survives_sigkill_of_the_parent() {
     if is_service() {
         return a_parent_that_waits_to_be_killed();
     }

@@ -1,4 +1,5 @@
-//! What outlives the leader of a process group. Real processes: each is a small shell script, run in a folder of its test.
+//! Processes that outlive the leader of their process group. Each is a small shell script that runs
+//! in its test's directory.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -32,7 +33,7 @@ async fn next(
 const PATIENT: Shutdown = Shutdown::Timeout(DEADLINE);
 
 #[tokio::test]
-async fn who_outlives_the_leader_has_the_time_of_the_child_to_stop() {
+async fn survivor_of_the_leader_gets_the_shutdown_timeout() {
     let folder = temp_dir();
     let worker = "(trap 'sleep 0.3; touch saved; exit 0' TERM; echo ready; while :; do sleep 0.01; done) | cat";
     let child = Child::process("p", shell_in(&folder, worker)).shutdown(PATIENT);
@@ -46,10 +47,10 @@ async fn who_outlives_the_leader_has_the_time_of_the_child_to_stop() {
 }
 
 #[tokio::test]
-async fn who_outlives_the_leader_and_the_time_of_the_child_is_killed_and_named() {
+async fn survivor_is_killed_and_reported_after_the_timeout() {
     let folder = temp_dir();
     let deaf = "trap '' TERM; sleep 1000 & trap - TERM; echo ready; wait";
-    // The leader has to have ended by then, on a busy machine too.
+    // The leader must exit within this time, even on a busy machine.
     let limit = Shutdown::Timeout(Duration::from_secs(4));
     let child = Child::process("p", shell_in(&folder, deaf)).shutdown(limit);
     let (tree, _events) = start(child).await;
@@ -70,7 +71,7 @@ async fn who_outlives_the_leader_and_the_time_of_the_child_is_killed_and_named()
 }
 
 #[tokio::test]
-async fn a_restart_after_a_crash_waits_for_what_the_crash_has_left() {
+async fn restart_waits_for_the_survivors_of_a_crash() {
     let folder = temp_dir();
     let script = "
         if [ -e crashed ]; then [ -e saved ] && echo ready; exec sleep 1000; fi
@@ -94,7 +95,7 @@ async fn a_restart_after_a_crash_waits_for_what_the_crash_has_left() {
         failure.downcast_ref::<ProcessFailed>().is_some(),
         "{failure}"
     );
-    // It is ready only if the worker had saved.
+    // The second incarnation becomes ready only if the worker has saved.
     next(&mut events, |report| {
         matches!(report, Report::Started { generation: 2, .. })
     })
@@ -103,7 +104,7 @@ async fn a_restart_after_a_crash_waits_for_what_the_crash_has_left() {
 }
 
 #[tokio::test]
-async fn what_a_crash_has_left_and_does_not_stop_is_killed_before_the_restart() {
+async fn survivor_ignoring_sigterm_is_killed_before_the_restart() {
     let folder = temp_dir();
     let script = "
         if [ -e crashed ]; then echo ready; exec sleep 1000; fi
@@ -127,7 +128,7 @@ async fn what_a_crash_has_left_and_does_not_stop_is_killed_before_the_restart() 
 }
 
 #[tokio::test]
-async fn a_kill_interrupts_the_wait_for_what_a_crash_has_left() {
+async fn kill_interrupts_the_wait_for_survivors_of_a_crash() {
     let script = "trap '' TERM; sleep 1000 & echo ready; exit 3";
     let process = shell(script).ready_when(|line| line == "ready");
     let child = Child::process("p", process).shutdown(Shutdown::Infinity);
@@ -138,7 +139,7 @@ async fn a_kill_interrupts_the_wait_for_what_a_crash_has_left() {
 }
 
 #[tokio::test]
-async fn a_process_that_was_suspended_stops_in_order() {
+async fn suspended_process_stops_gracefully() {
     let ids = Arc::new(Mutex::new(None));
     let seen = ids.clone();
     let script = "trap 'exit 0' TERM; echo id $$; kill -STOP $$; while :; do sleep 0.01; done";
@@ -157,11 +158,11 @@ async fn a_process_that_was_suspended_stops_in_order() {
     until_dead(id);
 }
 
-/// The service that the next test starts. It gets the orphans, as process 1 of a container does.
+/// The service that the next test starts. It adopts orphans, as process 1 of a container does.
 #[tokio::main(flavor = "current_thread")]
 async fn a_service_that_gets_orphans() {
     nix::sys::prctl::set_child_subreaper(true).expect("Linux knows it");
-    // One ends at once, the other some time later.
+    // One orphan exits immediately on `SIGTERM`, and the other slightly later.
     let script = "(trap 'sleep 0.02; exit 0' TERM; while :; do sleep 0.01; done) &
         sleep 1000 & sleep 0.02; exit 1";
     let process = shell(script).output(Output::Discard);
@@ -194,7 +195,7 @@ fn a_service_that_is_process_1_keeps_no_zombies_of_its_children() {
 }
 
 #[tokio::test]
-async fn a_job_that_is_done_leaves_nothing_behind_and_is_not_repeated() {
+async fn job_with_a_background_process_exits_normally() {
     let child = Child::process("p", shell("sleep 1000 & echo id $!; exit 0"));
     let (tree, mut events) = start(child.restart(Restart::Transient)).await;
     let exit = next(&mut events, |report| {

@@ -1,4 +1,5 @@
-//! Whoever starts a service may hand strange things on to it: ignored and blocked signals, a standard input. Its children are not to notice.
+//! A service may inherit ignored signals, blocked signals and standard input. Its child processes
+//! must not be affected.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -12,7 +13,7 @@ use treewarden_test_support::DEADLINE;
 use crate::common::system;
 use crate::processes::{command, is_service, service, service_with_signals, shell};
 
-/// The first line that a process writes.
+/// Runs the command as a child, and returns its first line of output.
 async fn first_line(command: impl FnMut() -> Command + Send + 'static) -> String {
     let first = Arc::new(Mutex::new(None));
     let seen = first.clone();
@@ -66,7 +67,7 @@ async fn a_service_with_signals_ignored_and_blocked() {
 }
 
 #[test]
-fn ignored_and_blocked_signals_change_neither_the_end_of_a_job_nor_the_stop_of_a_server() {
+fn inherited_signal_state_does_not_affect_children() {
     if is_service() {
         return a_service_with_signals_ignored_and_blocked();
     }
@@ -80,7 +81,7 @@ fn ignored_and_blocked_signals_change_neither_the_end_of_a_job_nor_the_stop_of_a
     assert!(service.status.success(), "{service:?}");
 }
 
-/// The service that the next test starts with something to read.
+/// The service that the next test starts with data on its standard input.
 #[tokio::main(flavor = "current_thread")]
 async fn a_service_with_something_to_read() {
     const READS: &str = "if read -r line; then echo \"read $line\"; else echo nothing; fi";
@@ -100,7 +101,7 @@ async fn a_service_with_something_to_read() {
 }
 
 #[test]
-fn a_process_reads_nothing_unless_its_command_says_from_where() {
+fn stdin_is_empty_unless_the_command_sets_it() {
     if is_service() {
         return a_service_with_something_to_read();
     }

@@ -1,6 +1,7 @@
-//! What holds whatever happens: the machine in a world that answers late, out of order, never, or twice.
+//! A randomized test of the machine's invariants, with events that arrive late, out of order, twice
+//! or never.
 //!
-//! `TREEWARDEN_SEED=N` begins with another seed, `TREEWARDEN_WORLDS=N` runs more of them.
+//! `TREEWARDEN_SEED=N` sets the first seed, and `TREEWARDEN_WORLDS=N` sets the number of runs.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -25,7 +26,7 @@ fn remove<T>(random: &mut Random, from: &mut Vec<T>) -> Option<T> {
     (!from.is_empty()).then(|| from.swap_remove(random.below(from.len())))
 }
 
-/// What an observer of the commands knows of a child.
+/// The state of a child, as derived from the machine's commands.
 #[derive(Default)]
 struct Seen {
     generation: u64,
@@ -41,9 +42,9 @@ struct World {
     now: Duration,
     children: HashMap<ChildKey, Seen>,
     removed: HashSet<ChildKey>,
-    /// Answers of children that are under way.
+    /// Responses of children that are not yet delivered.
     under_way: Vec<Happening>,
-    /// Everything that has been said before, to be said again when it is out of date.
+    /// All delivered lifecycle events, which are replayed once they are stale.
     said: Vec<Happening>,
     timers: BTreeMap<(Duration, u64), Timer>,
     old_timers: Vec<Timer>,
@@ -102,7 +103,7 @@ impl World {
         };
         for number in 0..world.random.up_to(6) {
             let spec = world.spec(number);
-            // A combination that is refused leaves the machine as it was.
+            // An invalid specification is rejected and leaves the machine unchanged.
             let _ = world.machine.add(spec, ());
         }
         world
@@ -177,7 +178,7 @@ impl World {
         }
     }
 
-    /// A child that runs ends by itself.
+    /// Makes a random live child exit unprompted.
     fn spontaneous_exit(&mut self) -> Option<Happening> {
         let mut live: Vec<_> = self
             .children
@@ -188,7 +189,7 @@ impl World {
         live.sort_unstable();
         let child = remove(&mut self.random, &mut live)?;
         let generation = self.children[&child].generation;
-        // It will not say anything else.
+        // This incarnation sends no further events.
         self.under_way
             .retain(|event| incarnation(event) != Some((child, generation)));
         Some(Event::Exited {
@@ -198,7 +199,7 @@ impl World {
         })
     }
 
-    /// Something that was true once.
+    /// Returns an old timer or a stale lifecycle event.
     fn stale(&mut self) -> Option<Happening> {
         if self.random.one_in(2) && !self.old_timers.is_empty() {
             return Some(Event::TimerFired {
@@ -312,7 +313,7 @@ impl World {
                         reason,
                     }),
                     1 => self.under_way.push(Event::Ignored { child, generation }),
-                    // It hangs, and its deadline will end it.
+                    // The start hangs until its deadline.
                     2 => {}
                     _ => self.under_way.push(Event::Started { child, generation }),
                 }
@@ -433,7 +434,7 @@ impl World {
     }
 
     fn answer_end(&mut self, child: ChildKey, generation: u64, reason: Outcome) {
-        // It may still say that it has started, before; or not.
+        // Randomly keep or drop a pending `Started` of this incarnation.
         if self.random.one_in(2) {
             self.under_way
                 .retain(|event| incarnation(event) != Some((child, generation)));
@@ -461,7 +462,7 @@ impl World {
         );
     }
 
-    /// Lets everything come to its end.
+    /// Shuts down or kills the machine, and checks that every call is answered.
     fn end(&mut self) {
         if !self.has_ended {
             let kill = self.random.one_in(4);
@@ -510,7 +511,7 @@ fn number_from_environment(name: &str, default: u64) -> u64 {
 }
 
 #[test]
-fn whatever_happens() {
+fn invariants_hold_under_random_events() {
     let worlds = number_from_environment("TREEWARDEN_WORLDS", 3000);
     let first = number_from_environment("TREEWARDEN_SEED", 1);
     for seed in first..first.saturating_add(worlds) {

@@ -1,4 +1,4 @@
-//! Actors of the ractor crate under a tree: the real crate, not a stand-in.
+//! Actors of the ractor crate as children, tested against the real crate.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -8,12 +8,13 @@ use tokio::sync::mpsc;
 use treewarden_runtime::{ExitReason, System};
 use treewarden_supervisor::{Child, Restart, Shutdown, Supervisor, Tree};
 
-/// A `String` is a message with and without ractor's `cluster` feature, so these tests run with both.
+/// A `String` is a valid message with and without ractor's `cluster` feature, so these tests run
+/// with both.
 type Msg = String;
 
 type Lines = mpsc::UnboundedSender<String>;
 
-/// Does what it is told, and says so.
+/// An actor that executes text commands and reports its lifecycle.
 struct Puppet;
 
 impl Actor for Puppet {
@@ -131,7 +132,7 @@ async fn a_crash_is_a_failure_with_its_text_and_is_restarted() {
 }
 
 #[tokio::test]
-async fn a_normal_end_is_normal() {
+async fn self_stop_has_the_exit_reason_normal() {
     let mut world = World::with(|child| child.restart(Restart::Permanent)).await;
     world.tell("stop");
     assert_eq!(world.next().await, "stopped");
@@ -141,7 +142,7 @@ async fn a_normal_end_is_normal() {
 }
 
 #[tokio::test]
-async fn a_shutdown_lets_it_clean_up_and_drains_by_choice() {
+async fn shutdown_runs_cleanup_and_optionally_drains() {
     for drain in [false, true] {
         let mut world = World::with(|child| child.drain(drain)).await;
         world.tell("note 1");
@@ -158,7 +159,7 @@ async fn a_shutdown_lets_it_clean_up_and_drains_by_choice() {
 }
 
 #[tokio::test]
-async fn one_that_does_not_stop_is_killed_at_its_deadline() {
+async fn hanging_actor_is_killed_at_its_deadline() {
     let deadline = Shutdown::Timeout(Duration::from_millis(50));
     let mut world = World::with(|child| child.shutdown(deadline)).await;
     world.tell("hang");

@@ -1,4 +1,4 @@
-//! What a tree looks like while it lives on: snapshots, figures, sums, and finding one among many.
+//! Reading a running tree: snapshots, metrics, totals, and lookups among many children.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -11,7 +11,7 @@ use treewarden_runtime::{Mailbox, Overflow, Reader, Shedding, Totals, TreeSnapsh
 use treewarden_supervisor::{Child, ChildContext, ChildKind, Pool, Restart, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
-/// More than are read in one slice.
+/// More children than fit in one slice.
 const MANY: usize = 600;
 
 async fn sessions(count: usize) -> Tree {
@@ -53,7 +53,7 @@ async fn a_dynamic_child_is_found_by_its_path_as_long_as_it_is_there() {
     ] {
         assert!(tree.actor::<Order>(nobody).is_err(), "{nobody}");
     }
-    // The place in the table is taken over, the number is not.
+    // The table slot is reused, but the number is not.
     let key = tree.which_children().await.expect("it runs")[1].key;
     tree.terminate_child(key).await.expect("it is there");
     tree.start_child(puppet("blue", &log))
@@ -64,7 +64,7 @@ async fn a_dynamic_child_is_found_by_its_path_as_long_as_it_is_there() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_lists_children_in_start_order_though_others_have_left() {
+async fn snapshot_keeps_start_order_after_removals() {
     let tree = sessions(MANY).await;
     let children = tree.which_children().await.expect("it runs");
     for child in children.iter().step_by(3) {
@@ -81,7 +81,7 @@ async fn a_snapshot_lists_children_in_start_order_though_others_have_left() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_there_the_whole_time_is_read_once_and_who_comes_or_goes_at_most_once() {
+async fn concurrent_read_sees_each_child_at_most_once() {
     let tree = sessions(MANY).await;
     let before = tree.which_children().await.expect("it runs");
     let forever = || async { std::future::pending::<()>().await };
@@ -93,7 +93,7 @@ async fn who_is_there_the_whole_time_is_read_once_and_who_comes_or_goes_at_most_
             "nobody is held up for all of them"
         );
         read.extend(slice.nodes.into_iter().map(|node| node.path));
-        // One of the first, and one of the last leave; others take their places.
+        // Remove an early and a late child, and add others that reuse their slots.
         for child in [&before[slices], &before[MANY - slices]] {
             tree.terminate_child(child.key).await.expect("it is there");
             let child = tree.start_child(Child::future("session", forever));
@@ -109,7 +109,7 @@ async fn who_is_there_the_whole_time_is_read_once_and_who_comes_or_goes_at_most_
     }
 }
 
-/// A child that is looked at for a long time: until the test lets it go on.
+/// A child whose `inspect` blocks until the test releases it.
 struct Slow {
     place: ChildContext,
     looked_at: Arc<Barrier>,
@@ -135,7 +135,7 @@ impl ChildKind for Slow {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn while_a_subtree_is_looked_at_the_supervisors_above_it_go_on() {
+async fn inspecting_a_subtree_does_not_block_its_ancestors() {
     let looked_at = Arc::new(Barrier::new(2));
     let slow = Child::custom("slow", {
         let looked_at = looked_at.clone();
@@ -158,7 +158,7 @@ async fn while_a_subtree_is_looked_at_the_supervisors_above_it_go_on() {
     assert!(matches!(started, Ok(Ok(_))), "{started:?}");
     let snapshot = snapshot.join().expect("it does not panic");
     assert_eq!(names(&snapshot.children[0].children), ["slow"]);
-    std::mem::forget(tree); // the slow one does not stop
+    std::mem::forget(tree); // the slow child never stops
 }
 
 async fn tell(tree: &Tree, path: &str, orders: impl IntoIterator<Item = Order>) {
@@ -173,7 +173,7 @@ fn totals(tree: &Tree) -> Totals {
 }
 
 #[tokio::test(start_paused = true)]
-async fn sums_do_not_fall_when_children_leave() {
+async fn totals_do_not_decrease_when_children_are_removed() {
     let log = Log::default();
     let sheds = Mailbox::bounded(1).shed(Shedding::adaptive());
     let temporary = puppet("temporary", &log)
@@ -199,9 +199,9 @@ async fn sums_do_not_fall_when_children_leave() {
     assert!(tree.actor::<Order>("temporary").is_err(), "it has left");
     let after = totals(&tree);
     assert_eq!(after.handled, before.handled);
-    assert!(after.shed.total() >= refused, "{after:?}"); // what was left in its queue may be shed as well
+    assert!(after.shed.total() >= refused, "{after:?}"); // its remaining queue may have been shed too
 
-    // A whole subtree.
+    // The totals also survive the removal of a whole subtree.
     let sessions = tree.supervisor("sessions").expect("it is there");
     let handle = sessions.start_child(session).await.expect("it starts");
     let a = format!("{}/a", handle.path());
@@ -214,13 +214,13 @@ async fn sums_do_not_fall_when_children_leave() {
         .expect("it is there");
     assert_eq!(totals(&tree), with_it);
 
-    // And all that was ever there.
+    // They also survive the shutdown.
     tree.shutdown().await;
     assert_eq!(totals(&tree), with_it);
 }
 
 #[tokio::test(start_paused = true)]
-async fn sums_do_not_fall_when_a_pool_shrinks() {
+async fn totals_do_not_decrease_when_a_pool_shrinks() {
     let log = Log::default();
     let pool = Pool::new("pool", 3, move |_| puppet("worker", &log));
     let app = Supervisor::one_for_one("app").child(pool.child());
@@ -236,7 +236,7 @@ async fn sums_do_not_fall_when_a_pool_shrinks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_part_can_be_read_by_path_by_depth_and_the_busiest_of_all() {
+async fn reader_selects_by_path_depth_and_top_metric() {
     let log = Log::default();
     let sub = Supervisor::one_for_one("sub")
         .child(puppet("b", &log))
@@ -296,7 +296,7 @@ async fn a_part_can_be_read_by_path_by_depth_and_the_busiest_of_all() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reading_says_how_full_a_mailbox_is() {
+async fn reading_reports_queue_depth_and_capacity() {
     let small =
         puppet("small", &Log::default()).mailbox(Mailbox::bounded(4).overflow(Overflow::Refuse));
     let tree = Supervisor::one_for_one("app")

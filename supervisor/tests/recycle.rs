@@ -1,4 +1,4 @@
-//! New incarnations of children that have not failed.
+//! Recycling: periodic restarts of children that have not failed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ async fn start(supervisor: Supervisor) -> Tree {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_child_begins_anew_at_its_age_and_that_counts_for_nothing() {
+async fn recycling_by_age_does_not_count_as_a_restart() {
     let log = Log::default();
     let old = puppet("old", &log)
         .restart(Restart::Transient)
@@ -33,16 +33,16 @@ async fn a_child_begins_anew_at_its_age_and_that_counts_for_nothing() {
     assert_eq!(tree.inspect().children[0].restarts, 0);
 }
 
-/// Works beside its handler, sets things aside, and counts what it has handled.
+/// An actor that runs piped tasks, stashes messages, and counts the messages that it handles.
 struct Busy {
     handled: Arc<AtomicU64>,
 }
 
 enum Msg {
-    /// A task answers, after a while.
+    /// A piped task replies after this delay.
     Work(Duration, Reply<()>),
     Done(Reply<()>),
-    /// To be handled by the next incarnation.
+    /// Stashed by the first incarnation, and answered by a later one.
     Later(Reply<u64>),
 }
 
@@ -66,7 +66,7 @@ impl Actor for Busy {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_lost() {
+async fn recycling_loses_no_messages_or_replies() {
     let handled = Arc::new(AtomicU64::new(0));
     let busy = {
         let handled = handled.clone();
@@ -83,7 +83,7 @@ async fn nothing_is_lost() {
         let busy = busy.clone();
         async move { busy.ask(Msg::Later).await }
     });
-    // Slow work is under way when its time has come.
+    // A slow task is still running when the actor is due for recycling.
     let slow = tokio::spawn({
         let busy = busy.clone();
         async move { busy.ask(|reply| Msg::Work(20 * SECOND, reply)).await }
@@ -96,19 +96,19 @@ async fn nothing_is_lost() {
     assert!(later.await.expect("no panic").expect("it was kept") > 1);
     assert!(busy.incarnation() > 2);
     assert_eq!(tree.system().dead_letters().total(), 0);
-    // Two for each piece of work, and two for what was stashed.
+    // Two messages for each piece of work, and the stashed message is handled twice.
     assert_eq!(handled.load(Ordering::Relaxed), 2 * 201 + 2);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pool_keeps_all_its_workers_but_one() {
+async fn pool_recycles_one_worker_at_a_time() {
     let log = Log::default();
     let pool = Pool::new("pool", 8, move |_| {
         puppet("worker", &log).recycle(Recycle::new().age(60 * SECOND))
     });
     let tree = start(Supervisor::one_for_one("app").child(pool.child())).await;
     let workers = pool.find::<Order>(&tree).expect("they are there");
-    // All are busy, so that an end takes its time.
+    // Keep all workers busy, so that each exit takes time.
     for worker in workers.all() {
         for _ in 0..40 {
             worker.tell(Order::Busy(3 * SECOND)).await.expect("it runs");
@@ -132,7 +132,7 @@ async fn a_pool_keeps_all_its_workers_but_one() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_grows_begins_anew_when_it_is_too_large() {
+async fn child_is_recycled_above_its_memory_limit() {
     let size = Arc::new(AtomicU64::new(0));
     let measure = {
         let size = size.clone();
@@ -162,7 +162,7 @@ async fn what_grows_begins_anew_when_it_is_too_large() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_on_the_way_out_is_a_failure() {
+async fn failure_during_recycling_counts_as_a_failure() {
     let log = Log::default();
     let child = puppet("a", &log).recycle(Recycle::new().age(10 * SECOND));
     let tree = start(
@@ -175,7 +175,7 @@ async fn a_failure_on_the_way_out_is_a_failure() {
     a.tell(Order::Busy(20 * SECOND)).await.expect("it runs");
     sleep(15 * SECOND).await;
     let mut events = tree.events();
-    // It is told to begin anew, and is killed before it has finished.
+    // The actor has been asked to exit for recycling, and is killed before it finishes.
     a.kill();
     let exited = next(&mut events, |report| {
         matches!(report, Report::Exited { .. })

@@ -1,4 +1,5 @@
-//! Who is restarted, in which order, and what becomes of addresses and messages.
+//! Which children are restarted and in which order, and what happens to their addresses and
+//! messages.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ fn three(supervisor: Supervisor, log: &Log) -> Supervisor {
         .child(puppet("c", log))
 }
 
-/// What happens when `b` of `a b c` fails.
+/// Sends `order` to `b` of the children `a b c`, and checks the resulting lifecycle events.
 async fn check_strategy(supervisor: Supervisor, order: Order, expected: &str) {
     let log = Log::default();
     let tree = start(three(supervisor, &log)).await;
@@ -50,7 +51,7 @@ async fn one_for_all_stops_in_reverse_order_and_starts_in_order() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rest_for_one_takes_those_after_it() {
+async fn rest_for_one_also_restarts_later_siblings() {
     check_strategy(Supervisor::rest_for_one("app"), Order::Fail, "-b -c +b +c").await;
 }
 
@@ -59,7 +60,8 @@ async fn a_panic_is_a_failure_without_cleanup() {
     check_strategy(Supervisor::one_for_one("app"), Order::Panic, "+b").await;
 }
 
-/// Its label is computed before its handler runs, by the user's code.
+/// An actor whose `label` panics for one message. `label` is user code that runs before the
+/// handler.
 struct Labelled(Log);
 
 impl Actor for Labelled {
@@ -78,7 +80,7 @@ impl Actor for Labelled {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_whose_label_panics_crashes_one_incarnation_and_is_not_seen_by_the_next() {
+async fn panicking_label_crashes_only_one_incarnation() {
     let log = Log::default();
     for mailbox in [
         Mailbox::bounded(10),
@@ -155,7 +157,7 @@ async fn a_reference_outlives_a_restart_and_the_queue_is_kept() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_crashed_the_actor_says_so() {
+async fn ask_whose_reply_was_dropped_fails_with_no_reply() {
     let tree = start(Supervisor::one_for_one("app").child(puppet("a", &Log::default()))).await;
     let a = actor(&tree, "a");
     let answer = a.ask(|reply: treewarden_runtime::Reply<u64>| {
@@ -166,7 +168,7 @@ async fn an_ask_that_crashed_the_actor_says_so() {
     assert!(matches!(error, AskError::NoReply), "{error}");
 }
 
-/// What becomes of two messages that wait at `c` when `b` fails under one_for_all.
+/// Checks what happens to two messages queued at `c` when `b` fails under `one_for_all`.
 async fn check_victims_queue(child: impl FnOnce(Child) -> Child, dead: u64, handled: &str) {
     let log = Log::default();
     let tree = start(
@@ -177,7 +179,7 @@ async fn check_victims_queue(child: impl FnOnce(Child) -> Child, dead: u64, hand
     .await;
     let c = actor(&tree, "c");
     log.take();
-    // The handler is cut off by the kill at the deadline of the shutdown; until then both wait.
+    // Both messages stay queued until the kill at the shutdown deadline interrupts this handler.
     c.tell(Order::Busy(Duration::from_secs(60)))
         .await
         .expect("c runs");
@@ -196,12 +198,12 @@ async fn check_victims_queue(child: impl FnOnce(Child) -> Child, dead: u64, hand
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_victims_of_a_group_restart_send_their_queue_to_the_dead_letters() {
+async fn group_restart_turns_sibling_queues_into_dead_letters() {
     check_victims_queue(|child| child, 2, "").await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn or_keep_it_by_choice() {
+async fn group_restart_keeps_sibling_queues_if_configured() {
     check_victims_queue(
         |child| child.queue_on_group_restart(QueueFate::Keep),
         0,
@@ -286,7 +288,7 @@ async fn shutdown_does_not_wait_for_a_backoff() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn events_tell_the_path_the_reason_and_the_suspect() {
+async fn events_carry_the_path_reason_and_suspect() {
     let tree = start(Supervisor::one_for_one("app").child(puppet("a", &Log::default()))).await;
     let mut events = tree.events();
     actor(&tree, "a").tell(Order::Panic).await.expect("a runs");
@@ -312,7 +314,7 @@ async fn events_tell_the_path_the_reason_and_the_suspect() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn monitors_hear_that_a_restart_follows_and_of_the_end() {
+async fn monitor_reports_restarts_and_the_final_exit() {
     use treewarden_runtime::MonitorEvent::{Down, Gone};
     let tree = start(
         Supervisor::one_for_one("app")
@@ -353,8 +355,8 @@ async fn monitors_hear_that_a_restart_follows_and_of_the_end() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_child_that_is_not_healthy_for_too_long_ends_the_tree_however_rarely_it_is_tried() {
-    // Three healthy runs, and then none.
+async fn give_up_after_escalates_despite_slow_restarts() {
+    // The first three starts succeed, and all later ones fail.
     let plan = FaultPlan::seeded(1).fail_starts(4..);
     let backoff = Backoff::constant(Duration::from_secs(20))
         .reset_after(Duration::from_secs(60))
@@ -365,7 +367,7 @@ async fn a_child_that_is_not_healthy_for_too_long_ends_the_tree_however_rarely_i
         .await
         .expect("it starts");
     let a = actor(&tree, "a");
-    // A healthy run in between, and the time begins anew.
+    // A healthy run between two failures resets the time.
     for healthy_s in [0, 61] {
         tokio::time::sleep(Duration::from_secs(healthy_s)).await;
         a.tell(Order::Fail).await.expect("it runs");
@@ -378,7 +380,7 @@ async fn a_child_that_is_not_healthy_for_too_long_ends_the_tree_however_rarely_i
     };
     let gave_up = failure.downcast_ref::<GaveUp>().expect("it says why");
     assert_eq!(gave_up.limit, Limit::Time);
-    // The first failure in a row was 21 s before; three more attempts fit in.
+    // The first consecutive failure was 21 s earlier, so three more attempts fit in.
     assert_eq!(since.elapsed().as_secs(), 60);
 }
 
@@ -390,7 +392,7 @@ fn impatient() -> Backoff {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sibling_that_does_not_start_again_for_too_long_ends_the_tree() {
+async fn give_up_after_applies_to_failed_group_restarts() {
     let plan = FaultPlan::seeded(1).fail_starts(2..);
     let tree = Supervisor::one_for_all("app")
         .intensity(3, Duration::from_secs(5))
@@ -410,7 +412,7 @@ async fn a_sibling_that_does_not_start_again_for_too_long_ends_the_tree() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_counts_no_more_after_a_healthy_run_that_a_sibling_ended() {
+async fn healthy_run_ended_by_a_sibling_resets_failures() {
     let log = Log::default();
     let tree = Supervisor::one_for_all("app")
         .intensity(3, Duration::from_secs(5))
@@ -431,7 +433,7 @@ async fn a_failure_counts_no_more_after_a_healthy_run_that_a_sibling_ended() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_counts_no_more_once_the_child_was_started_by_hand() {
+async fn manual_restart_resets_failures() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log).backoff(impatient().max_consecutive(1)))
@@ -451,7 +453,7 @@ async fn a_failure_counts_no_more_once_the_child_was_started_by_hand() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_restart_that_fails_for_good_leaves_the_child_stopped_and_its_siblings_alone() {
+async fn permanent_start_failure_stops_only_that_child() {
     let log = Log::default();
     let unreadable = Child::actor("a", {
         let log = log.clone();

@@ -1,6 +1,7 @@
-//! Trees under many schedules: what has to hold whoever goes on next.
+//! Properties of trees that must hold under every task schedule.
 //!
-//! A failure names its seed; `TREEWARDEN_SEED=n` runs it alone, `TREEWARDEN_SEEDS=n` runs more of them.
+//! A failure prints its seed. `TREEWARDEN_SEED=n` replays one seed, and `TREEWARDEN_SEEDS=n` runs
+//! more of them.
 
 use std::time::Duration;
 
@@ -17,12 +18,12 @@ async fn start(env: &Env, supervisor: Supervisor) -> Tree {
     supervisor.start(env.system()).await.expect("it starts")
 }
 
-/// How often each of `+a -a` and so on happened.
+/// Counts the occurrences of an entry such as `+a` in the log.
 fn times(log: &str, what: &str) -> usize {
     log.split(' ').filter(|happened| *happened == what).count()
 }
 
-/// Crashes `targets` from as many tasks, `crashes` times each.
+/// Spawns one task per target, which crashes it `crashes` times.
 fn crash_all(env: &Env, targets: Vec<ActorRef<Order>>, crashes: usize) {
     for target in targets {
         env.spawn(async move {
@@ -31,7 +32,8 @@ fn crash_all(env: &Env, targets: Vec<ActorRef<Order>>, crashes: usize) {
                     0 => Order::Fail,
                     _ => Order::Panic,
                 };
-                // The queue of a victim of a group restart is discarded, so it may crash less often than it was told to.
+                // A group restart discards the queues of siblings, so a target may crash fewer
+                // times.
                 target.tell(order).await.expect("it runs or restarts");
             }
         });
@@ -39,7 +41,7 @@ fn crash_all(env: &Env, targets: Vec<ActorRef<Order>>, crashes: usize) {
 }
 
 #[test]
-fn a_group_restart_leaves_all_running_and_never_one_twice_whoever_crashes_during_it() {
+fn crashes_during_group_restart_leave_each_child_running_once() {
     run(SEEDS, |env| async move {
         let log = Log::default();
         let supervisor = match env.random() % 2 {
@@ -76,7 +78,7 @@ fn actor_incarnation(targets: &[ActorRef<Order>], id: &str) -> u64 {
 }
 
 #[test]
-fn every_message_is_handled_crashed_on_handed_back_or_a_dead_letter_when_a_tree_goes_down() {
+fn every_message_is_accounted_for_during_shutdown() {
     run(SEEDS, |env| async move {
         let log = Log::default();
         let plan = env
@@ -112,7 +114,7 @@ fn every_message_is_handled_crashed_on_handed_back_or_a_dead_letter_when_a_tree_
         for sender in senders {
             handed_back += sender.await.expect("it does not panic");
         }
-        // An address goes in its own task, a little after its tree.
+        // An address is closed in its own task, slightly after its tree exits.
         settle().await;
         let handled = times(&log.take(), "m") as u64;
         let crashed_on = plan.injected().len() as u64;
@@ -125,7 +127,7 @@ fn every_message_is_handled_crashed_on_handed_back_or_a_dead_letter_when_a_tree_
 }
 
 #[test]
-fn administration_during_crashes_leaves_what_was_asked_for_last() {
+fn administration_calls_take_effect_during_crashes() {
     run(SEEDS, |env| async move {
         let log = Log::default();
         let children = ["a", "b"].map(|id| puppet(id, &log));
@@ -134,10 +136,11 @@ fn administration_during_crashes_leaves_what_was_asked_for_last() {
         crash_all(&env, vec![targets[0].clone()], 3);
         let extra = puppet("x", &log).restart(Restart::Temporary);
         let child = tree.start_child(extra).await.expect("it starts");
-        // Not there: a group restart has ended it already, and a temporary child is not started again.
+        // `None` if a group restart has already stopped it, because a temporary child is not
+        // restarted.
         let extra: Option<ActorRef<Order>> = child.actor().ok();
         tree.terminate_child("b").await.expect("it is there");
-        // A group restart takes it along, so it may run again or be about to.
+        // A group restart also starts `b`, so it may already be running or restarting.
         match tree.restart_child("b").await {
             Ok(_) | Err(AdminError::Running | AdminError::Restarting) => {}
             Err(error) => panic!("{error}"),
@@ -155,7 +158,7 @@ fn administration_during_crashes_leaves_what_was_asked_for_last() {
 }
 
 #[test]
-fn a_subtree_that_gives_up_is_restarted_whole_under_its_references() {
+fn escalated_subtree_restarts_whole_and_keeps_references() {
     run(SEEDS, |env| async move {
         let log = Log::default();
         let sub = Supervisor::one_for_one("sub").intensity(0, SECOND);

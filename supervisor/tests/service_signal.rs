@@ -1,4 +1,5 @@
-//! A signal that ends a service, sent to all its processes at once, as service managers do by default.
+//! A termination signal that is sent to all processes of a service at once, as service managers do
+//! by default.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -10,7 +11,7 @@ use treewarden_test_support::{DEADLINE, temp_dir};
 use crate::common::system;
 use crate::processes::{is_service, service, service_with_signals, shell_in};
 
-/// The children of a process, with their command lines.
+/// Returns the children of a process, with their command lines.
 fn children_of(id: u32) -> Vec<(u32, String)> {
     let processes = std::fs::read_dir("/proc").expect("it is there");
     let ids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
@@ -29,23 +30,23 @@ fn reapers() -> usize {
     children.iter().filter(is_reaper).count()
 }
 
-/// Resolves at the signal, and calls `listening` when it can be sent.
+/// Waits for a signal. Calls `listening` once the handler is installed.
 async fn signal_after(listening: impl FnOnce()) {
     let signal = terminated();
     tokio::pin!(signal);
-    // From its first poll on it is listened to.
+    // The first poll installs the handler.
     assert!(futures_util::poll!(&mut signal).is_pending());
     listening();
     signal.await.expect("it is handled");
 }
 
-/// The service that the next test starts and ends.
+/// The service that the next test starts and terminates.
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn a_service_that_drains_before_it_stops() {
     let patient = Shutdown::Timeout(DEADLINE);
     let folder = temp_dir();
     let server = |script| shell_in(&folder, script);
-    // Goes on at the signal, as a database does that still has clients, and crashes later.
+    // Ignores the signal, like a database that still has clients, and crashes later.
     let busy = "
         if [ -e crash ]; then echo ready; exec sleep 1000; fi
         trap '' TERM; echo ready
@@ -79,11 +80,12 @@ async fn a_service_that_drains_before_it_stops() {
     let mut events = tree.events();
     assert_eq!(reapers(), 4);
     signal_after(|| println!("\nup")).await;
-    // The input ends when all have got the signal: whoever crashed before that could not be sent it.
+    // Standard input closes once all processes were signaled. A process that crashed earlier could
+    // not have been signaled.
     let read = std::io::stdin().read_line(&mut String::new());
     assert_eq!(read.expect("it can be read"), 0);
     std::fs::write(folder.path().join("crash"), "").expect("it can be written");
-    // Drains: until all have ended, and the one that crashed is up again.
+    // Drain until all children have exited, and the crashed one has restarted.
     let (mut ended, mut up_again) = (Vec::new(), false);
     while ended.len() < 6 || !up_again {
         let event = tokio::time::timeout(DEADLINE, events.recv()).await;
@@ -105,7 +107,7 @@ async fn a_service_that_drains_before_it_stops() {
 }
 
 #[test]
-fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crashes_is() {
+fn after_the_signal_only_crashed_children_are_restarted() {
     if is_service() {
         return a_service_that_drains_before_it_stops();
     }
@@ -134,7 +136,7 @@ fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crash
     assert!(status.success(), "{}", rest.join("\n"));
 }
 
-/// The service that the next test starts and ends.
+/// The service that the next test starts and terminates.
 #[tokio::main(flavor = "current_thread")]
 async fn a_service_that_waits_for_its_signal() {
     let signal = signal_after(|| println!("\nup"));
@@ -144,7 +146,7 @@ async fn a_service_that_waits_for_its_signal() {
 }
 
 #[test]
-fn a_signal_that_was_blocked_or_ignored_when_the_service_started_ends_it() {
+fn initially_blocked_or_ignored_signal_is_still_received() {
     if is_service() {
         return a_service_that_waits_for_its_signal();
     }

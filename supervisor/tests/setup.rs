@@ -1,4 +1,4 @@
-//! What a tree says of how it is set up, compared with what it does.
+//! Compares the setup that a tree reports with its actual behavior.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn setup(tree: &Tree, kind: &str, path: &str) -> Setup {
 }
 
 #[tokio::test(start_paused = true)]
-async fn as_many_crashes_end_a_tree_as_its_setup_says() {
+async fn reported_crash_tolerance_matches_the_actual_one() {
     let tree = a_life().await;
     let said = setup(&tree, "child", "/app/sub/a").count("crashes");
     assert_eq!(said, Some(3));
@@ -40,7 +40,7 @@ async fn as_many_crashes_end_a_tree_as_its_setup_says() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_child_whose_backoff_is_longer_than_its_supervisor_remembers_ends_nothing() {
+async fn backoff_longer_than_the_period_never_escalates() {
     let log = Log::default();
     let patient = puppet("patient", &log).backoff(Backoff::constant(10 * SECOND));
     let tree = Supervisor::one_for_one("app").child(patient);
@@ -55,7 +55,7 @@ async fn a_child_whose_backoff_is_longer_than_its_supervisor_remembers_ends_noth
 }
 
 #[tokio::test(start_paused = true)]
-async fn limits_of_children_are_told_and_those_that_were_started_alike_once() {
+async fn setup_reports_limits_and_merges_identical_children() {
     let log = Log::default();
     let forever = || async { std::future::pending::<()>().await };
     let watched = puppet("watched", &log)

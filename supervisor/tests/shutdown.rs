@@ -1,4 +1,4 @@
-//! How trees end: order, deadlines, who stalled, and what interrupts what.
+//! Shutdown of trees: order, deadlines, stalled children, and interruptions.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ async fn children_stop_in_reverse_start_order_across_subtrees() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_report_says_who_stalled_for_how_long_and_in_which_handler() {
+async fn report_names_stalled_child_duration_and_handler() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(
@@ -70,7 +70,7 @@ async fn the_report_says_who_stalled_for_how_long_and_in_which_handler() {
     );
 }
 
-/// Ends when it is killed, for the reason that its orderly end has: that was under way already.
+/// A child that reports `Shutdown` when it is killed, as if its graceful stop had just completed.
 struct LastMoment {
     place: ChildContext,
     incarnation: u64,
@@ -98,7 +98,7 @@ impl ChildKind for LastMoment {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_stops_in_order_just_at_the_deadline_is_late_but_not_left_behind() {
+async fn graceful_stop_at_the_deadline_is_stalled_but_not_abandoned() {
     let child = Child::custom("a", |place| {
         let incarnation = 0;
         Ok(Box::new(LastMoment { place, incarnation }))
@@ -143,7 +143,7 @@ async fn infinity_waits_as_long_as_it_takes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn draining_handles_what_waits_and_refuses_what_comes() {
+async fn draining_handles_queued_messages_before_stopping() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log).drain(true))
@@ -194,7 +194,7 @@ async fn a_failing_start_stops_what_had_started_and_names_the_child() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn specifications_that_make_no_sense_are_refused_before_anything_starts() {
+async fn invalid_specifications_are_rejected_before_any_start() {
     let log = Log::default();
     let twins = || {
         Supervisor::one_for_one("app")
@@ -230,7 +230,7 @@ async fn specifications_that_make_no_sense_are_refused_before_anything_starts() 
     assert_eq!(log.take(), "");
 }
 
-/// A supervisor whose last child never comes up.
+/// Returns a supervisor whose last child never becomes ready.
 fn hanging(log: &Log) -> Supervisor {
     let hang = Child::task("hang", |cx| async move {
         std::future::pending::<()>().await;
@@ -298,7 +298,7 @@ async fn a_start_deadline_fails_the_start() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_killed_tree_ends_at_once_and_takes_everything_along() {
+async fn kill_ends_all_descendants_without_cleanup() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log).shutdown(Shutdown::Infinity))
@@ -325,7 +325,7 @@ async fn a_system_shuts_its_trees_down_the_newest_first() {
             .start(&system)
             .await
             .expect("the tree starts");
-        // A handle is not what keeps a tree alive.
+        // Dropping the handle does not stop the tree.
         drop(tree);
     }
     settle().await;
@@ -379,7 +379,7 @@ fn when_the_runtime_is_dropped_the_tree_has_been_killed() {
 
 #[tokio::test(start_paused = true)]
 async fn a_child_that_blocks_its_thread_is_reported_and_left_behind() {
-    // The blocked thread is a real one, so this child is not one of tokio's.
+    // A custom kind that ignores all commands simulates a blocked thread.
     struct Deaf(treewarden_supervisor::ChildContext);
     impl treewarden_supervisor::ChildKind for Deaf {
         fn kind(&self) -> std::borrow::Cow<'static, str> {
@@ -434,7 +434,7 @@ async fn significant_children_end_the_tree() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_custom_kind_that_panics_in_an_order_fails_its_start() {
+async fn custom_kind_that_panics_in_start_fails_its_start() {
     struct Bomb(Arc<str>);
     impl treewarden_supervisor::ChildKind for Bomb {
         fn kind(&self) -> std::borrow::Cow<'static, str> {
@@ -460,7 +460,7 @@ async fn a_custom_kind_that_panics_in_an_order_fails_its_start() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_deadline_past_the_end_of_time_is_none() {
+async fn overflowing_deadline_means_no_deadline() {
     let log = Log::default();
     let never = Duration::MAX;
     let patient = puppet("patient", &log)
@@ -510,7 +510,7 @@ fn a_tree_ends_though_the_dispatcher_of_a_child_is_gone() {
 }
 
 #[test]
-fn what_runs_elsewhere_ends_with_the_runtime_of_its_supervisor() {
+fn dropping_the_runtime_stops_children_on_other_threads() {
     let runtime = || {
         tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -541,6 +541,6 @@ fn what_runs_elsewhere_ends_with_the_runtime_of_its_supervisor() {
         let closed = async { tokio::time::timeout(60 * SECOND, actor.closed()).await };
         assert!(other.block_on(closed).is_ok(), "{}", actor.path());
     }
-    // It had not been forgotten meanwhile.
+    // The tree handle stayed alive, so dropping it was not what stopped the children.
     assert!(matches!(other.block_on(tree.wait()), ExitReason::Killed));
 }

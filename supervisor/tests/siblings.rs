@@ -1,4 +1,5 @@
-//! Children that use others: what they are given, when, and which mistakes are found before anything starts.
+//! Children that use other children: the references that they receive, and the errors that are
+//! detected before anything starts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use treewarden_supervisor::{
     StartError, Supervisor, Tree, Workers,
 };
 
-/// Tells its sibling at each start, and fails when it is told to.
+/// Returns a child that messages its sibling at each start, and fails when `fails` is notified.
 fn caller(uses: &'static str, fails: &Arc<Notify>) -> Child {
     let fails = fails.clone();
     Child::using(uses).task("caller", move |cx, sibling: ActorRef<Order>| {
@@ -63,7 +64,7 @@ async fn a_child_is_given_its_siblings_at_each_start() {
     assert_eq!(log.take(), "+a called", "it is there again as well");
 }
 
-/// Sends on what it gets.
+/// Forwards each message to another actor.
 struct Forwarder {
     to: ActorRef<Order>,
 }
@@ -105,7 +106,7 @@ async fn actors_futures_and_threads_are_given_their_siblings_as_well() {
         let _ = cx.cancelled().recv();
         Ok::<(), Failure>(())
     });
-    // A thread does not go by the clock of the test.
+    // A thread does not follow the test's paused clock, so it must have no deadline.
     let blocking = blocking.shutdown(Shutdown::Infinity);
     tree.start_child(blocking).await.expect("it starts");
     assert_eq!(is_done.await, Ok(true));
@@ -167,7 +168,7 @@ async fn mistakes_are_found_before_anything_starts() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_above_and_below_can_be_used_and_the_nearest_of_a_name_counts() {
+async fn names_resolve_across_levels_and_the_nearest_wins() {
     let (log, fails) = (Log::default(), Arc::new(Notify::new()));
     let pool = Pool::new("pool", 2, |_| {
         Child::using("outer").actor("", |_, to| async { Ok(Forwarder { to }) })
@@ -193,7 +194,7 @@ async fn what_is_above_and_below_can_be_used_and_the_nearest_of_a_name_counts() 
     workers.router().tell("pool").await.expect("it runs");
     settle().await;
     assert_eq!(log.take(), "pool");
-    // Who is added later sees the same.
+    // A child that is added later can use the same names.
     let sessions = Supervisor::dynamic("sessions");
     tree.start_child(sessions).await.expect("it starts");
     for supervisor in ["inner", "sessions"] {
@@ -208,7 +209,7 @@ async fn what_is_above_and_below_can_be_used_and_the_nearest_of_a_name_counts() 
     }
 }
 
-/// Takes something else than the others.
+/// An actor with a different message type from the others.
 struct Silent;
 
 impl Actor for Silent {
@@ -221,7 +222,7 @@ impl Actor for Silent {
 }
 
 #[tokio::test(start_paused = true)]
-async fn pools_partitions_and_supervisors_are_given_as_they_are_now() {
+async fn pools_and_partitions_are_resolved_with_their_current_size() {
     let log = Log::default();
     let make = |log: &Log| {
         let log = log.clone();
@@ -259,7 +260,7 @@ async fn pools_partitions_and_supervisors_are_given_as_they_are_now() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sibling_that_was_deleted_is_missing_at_the_next_start_until_it_is_added_again() {
+async fn deleted_sibling_fails_the_start_until_added_again() {
     let (log, fails) = (Log::default(), Arc::new(Notify::new()));
     let forwarder = Child::using("a").actor("forwarder", |_, to| async { Ok(Forwarder { to }) });
     let tree = Supervisor::one_for_one("app")

@@ -1,4 +1,4 @@
-//! The signals that end a program.
+//! Termination signals.
 
 use std::future::Future;
 use std::process::Command;
@@ -7,13 +7,13 @@ use treewarden_supervisor::{Signal, terminated};
 use treewarden_test_support::{in_own_process, soon};
 
 #[tokio::test]
-async fn a_signal_resolves_what_waits_for_it_and_ends_nothing_by_itself() {
+async fn signal_resolves_terminated_without_ending_the_process() {
     if !in_own_process() {
         return;
     }
     for (name, expected) in [("TERM", Signal::Terminate), ("INT", Signal::Interrupt)] {
         let mut waiting = Box::pin(terminated());
-        // From its first poll on it is listened to.
+        // The first poll installs the handler.
         std::future::poll_fn(|cx| {
             assert!(waiting.as_mut().poll(cx).is_pending());
             std::task::Poll::Ready(())

@@ -1,4 +1,4 @@
-//! Futures that are spawned into a tree, in the place of `tokio::spawn`.
+//! `Tree::spawn`, the supervised replacement for `tokio::spawn`.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ async fn ids(tree: &Tree) -> Vec<String> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_runs_at_once_and_leaves_when_it_is_done() {
+async fn spawned_future_runs_at_once_and_is_removed_when_done() {
     for supervisor in [Supervisor::one_for_one("app"), Supervisor::dynamic("app")] {
         let tree = start(supervisor).await;
         let gate = Arc::new(Notify::new());
@@ -45,7 +45,7 @@ async fn it_runs_at_once_and_leaves_when_it_is_done() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_that_fails_is_restarted_alone_and_for_as_long_as_it_fails() {
+async fn failing_future_is_restarted_alone_without_limit() {
     let log = Log::default();
     let tree = start(Supervisor::one_for_all("app").child(puppet("a", &log))).await;
     let tries = Arc::new(AtomicU32::new(0));
@@ -65,13 +65,13 @@ async fn one_that_fails_is_restarted_alone_and_for_as_long_as_it_fails() {
     let began = Instant::now();
     assert!(matches!(spawned.await, ExitReason::Normal));
     let took = began.elapsed();
-    // Twenty delays: 0.1 s, 0.2 s and so on, then 30 s each; a fifth of each is random.
+    // Twenty delays that double from 0.1 s up to 30 s, each with 20% jitter.
     assert!(took > 250 * SECOND && took < 400 * SECOND, "{took:?}");
     assert_eq!(log.take(), "+a", "its sibling went on");
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_may_return_nothing_never_or_any_error() {
+async fn output_may_be_unit_never_or_any_result() {
     let tree = start(Supervisor::dynamic("app")).await;
     tree.spawn("never", || async {
         loop {
@@ -92,7 +92,7 @@ async fn it_may_return_nothing_never_or_any_error() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn several_may_have_one_name() {
+async fn duplicate_names_get_a_number() {
     let tree = start(Supervisor::one_for_one("app")).await;
     for _ in 0..3 {
         tree.spawn("connection", std::future::pending::<()>);
@@ -105,7 +105,7 @@ async fn several_may_have_one_name() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_can_be_aborted_also_before_it_has_begun() {
+async fn abort_works_before_and_after_the_start() {
     let tree = start(Supervisor::one_for_one("app")).await;
     let spawned = tree.spawn("loop", std::future::pending::<()>);
     spawned.abort();
@@ -119,7 +119,7 @@ async fn it_can_be_aborted_also_before_it_has_begun() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_handle_hears_of_the_end_of_the_tree_and_of_what_was_never_started() {
+async fn handle_reports_shutdown_and_rejected_spawns() {
     let tree = start(Supervisor::dynamic("app").children_max(1)).await;
     let first = tree.spawn("loop", std::future::pending::<()>);
     let refused = tree.spawn("one too many", std::future::pending::<()>);
@@ -131,7 +131,7 @@ async fn a_handle_hears_of_the_end_of_the_tree_and_of_what_was_never_started() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_join_set_can_wait_for_it_and_one_within_it_ends_with_it() {
+async fn join_set_can_await_a_handle_and_is_dropped_with_a_child() {
     let tree = start(Supervisor::dynamic("app")).await;
     let mut set = JoinSet::new();
     set.spawn(tree.spawn("job", || async {}));
@@ -168,7 +168,7 @@ mod with_tokens {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn one_that_takes_a_token_finishes_what_it_has_to() {
+    async fn future_with_a_token_may_finish_before_the_deadline() {
         let (log, tree) = (Log::default(), start(Supervisor::dynamic("app")).await);
         let flush = |log: Log, token: CancellationToken| async move {
             token.cancelled().await;
@@ -192,7 +192,7 @@ mod with_tokens {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_task_tracker_and_the_token_of_the_application_go_on_working() {
+    async fn task_tracker_and_application_token_keep_working() {
         let tree = start(Supervisor::dynamic("app")).await;
         let (tracker, app) = (TaskTracker::new(), CancellationToken::new());
         tree.spawn("listener", {

@@ -1,4 +1,4 @@
-//! Restarts, calls and shutdown at the same time, on several threads.
+//! Concurrent restarts, calls and shutdown on several threads.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ const CRASHES: u64 = 200;
 const PATIENCE: Duration = Duration::from_secs(120);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn crashes_on_all_sides_lose_no_incarnation_and_no_call() {
+async fn concurrent_crashes_lose_no_incarnation_or_call() {
     let log = Log::default();
     let tree = Supervisor::one_for_one("app")
         .intensity(u32::MAX, Duration::from_secs(3600))
@@ -34,7 +34,7 @@ async fn crashes_on_all_sides_lose_no_incarnation_and_no_call() {
                     };
                     target.tell(order).await.expect("it runs or restarts");
                 }
-                // Everything before this has been handled, each time by another incarnation.
+                // Each earlier message has been handled by a different incarnation.
                 let handled = target
                     .ask(Order::Count)
                     .await
@@ -82,7 +82,7 @@ async fn crashes_on_all_sides_lose_no_incarnation_and_no_call() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_shutdown_in_the_middle_of_it_ends_everything() {
+async fn shutdown_during_a_crash_storm_stops_everything() {
     for _ in 0..20 {
         let log = Log::default();
         let tree = Supervisor::one_for_all("app")
@@ -95,7 +95,7 @@ async fn a_shutdown_in_the_middle_of_it_ends_everything() {
         for id in CHILDREN {
             let (target, tree) = (actor(&tree, id), tree.clone());
             tasks.spawn(async move {
-                // Until the address is gone.
+                // Keep crashing the actor until its address is closed.
                 while target.tell(Order::Fail).await.is_ok() {
                     match tree.restart_child(id).await {
                         Ok(_)
@@ -107,7 +107,7 @@ async fn a_shutdown_in_the_middle_of_it_ends_everything() {
                 }
             });
         }
-        // Some restarts later, wherever they are just then.
+        // Let some restarts happen, then shut down at an arbitrary point.
         settle().await;
         tokio::time::timeout(PATIENCE, tree.shutdown())
             .await

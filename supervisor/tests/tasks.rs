@@ -19,7 +19,7 @@ async fn start(child: Child) -> Tree {
         .expect("the tree starts")
 }
 
-/// How a temporary task ended.
+/// Runs a temporary task, and returns its exit reason.
 async fn exit_of<F, Fut>(task: F) -> ExitReason
 where
     F: FnMut(TaskContext) -> Fut + Send + 'static,
@@ -45,7 +45,7 @@ where
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_end_of_a_task_is_typed() {
+async fn task_result_determines_the_exit_reason() {
     let reason = exit_of(|cx| async move {
         cx.ready();
         Ok(())
@@ -131,7 +131,7 @@ async fn a_task_that_returns_before_it_is_ready_has_started_unless_it_failed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_does_not_listen_is_killed_at_its_deadline() {
+async fn task_ignoring_stop_is_killed_at_its_deadline() {
     let task = Child::task("t", |cx| async move {
         cx.ready();
         std::future::pending::<()>().await;
@@ -144,7 +144,7 @@ async fn a_task_that_does_not_listen_is_killed_at_its_deadline() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_plain_future_is_up_at_once_restarted_when_it_ends_and_dropped_to_stop() {
+async fn plain_future_restarts_on_completion_and_is_dropped_on_stop() {
     let (runs, drops) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicU32::new(0)));
     struct Guard(Arc<AtomicU32>);
     impl Drop for Guard {
@@ -176,7 +176,7 @@ async fn a_plain_future_is_up_at_once_restarted_when_it_ends_and_dropped_to_stop
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_restarted_task_knows_how_the_one_before_ended() {
+async fn restarted_task_sees_the_previous_exit_reason() {
     let log = Log::default();
     let noted = log.clone();
     let tree = start(Child::task("t", move |cx| {

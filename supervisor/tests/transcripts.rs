@@ -1,15 +1,16 @@
-//! Golden transcripts: scripts, and every command that the machine makes of them.
+//! Golden transcripts: scripts, with every command that the machine emits for them.
 //!
-//! A file holds cases. `== TITLE` begins one, `> STEPS` is a line of script, and the lines after it are what the
-//! machine commands. After a change that is meant, `TREEWARDEN_BLESS=1 cargo test -p treewarden-supervisor --test
-//! transcripts` writes the files anew; read the difference before it is committed.
+//! A file holds cases. `== TITLE` begins a case, `> STEPS` is a line of script, and the following
+//! lines are the machine's commands. After an intended change, run these tests with
+//! `TREEWARDEN_BLESS=1` to regenerate the files. Review the diff before you commit it.
 
 use std::fs;
 use std::path::Path;
 
 use treewarden_test_script::{Simulation, parse};
 
-/// The file as it ought to be: its titles, comments and steps, with the commands that really follow.
+/// Replays a file. Returns its titles, comments and steps, with the commands that the machine emits
+/// now.
 fn replay(file: &str) -> String {
     let mut simulation = Simulation::new();
     let mut seen = 0;

@@ -25,7 +25,7 @@ async fn references_into_a_subtree_outlive_the_restart_of_its_supervisor() {
         .expect("the next incarnation answers");
     assert_eq!(log.take(), "+a +b -a -b +a +b");
     assert_eq!((handled, a.incarnation(), b.incarnation()), (1, 2, 2));
-    // And again; but that is one more restart than the root tolerates.
+    // A second escalation exceeds the root's intensity.
     b.tell(Order::Fail).await.expect("b runs");
     assert!(matches!(tree.wait().await, ExitReason::Escalated(_)));
     assert_eq!(log.take(), "-b -a");
@@ -68,7 +68,7 @@ async fn a_restarted_subtree_has_the_children_of_its_specification() {
     assert_eq!(ids.iter().map(|id| &**id).collect::<Vec<_>>(), ["a", "b"]);
 }
 
-/// Whether a transient subtree that gave up is restarted.
+/// Checks whether a transient subtree is restarted after it gives up.
 async fn check_escalation(escalation: Escalation, expected: &str) {
     let log = Log::default();
     let sub = Supervisor::one_for_one("sub")
@@ -93,7 +93,7 @@ async fn a_transient_subtree_that_gave_up_is_restarted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn but_not_when_it_ends_as_otp_does() {
+async fn transient_subtree_is_not_restarted_with_otp_escalation() {
     check_escalation(Escalation::Shutdown, "+a -a").await;
 }
 
@@ -119,7 +119,7 @@ async fn an_actor_in_a_tree_is_found_by_its_path_from_the_system() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn look_ups_name_what_they_found_instead() {
+async fn lookup_errors_name_the_actual_type() {
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &Log::default()))
         .child(Supervisor::one_for_one("sub"))
@@ -222,7 +222,7 @@ async fn administration_has_the_errors_of_otp() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn dynamic_children_come_and_go() {
+async fn dynamic_children_are_added_restarted_and_removed() {
     let log = Log::default();
     let tree = Supervisor::dynamic("pool")
         .children_max(2)
@@ -303,14 +303,15 @@ async fn the_shutdown_of_a_subtree_has_its_own_report() {
             "{report}"
         );
         settle().await;
-        // For its parent it has ended by itself, with `Shutdown`: a transient one stays down.
+        // The parent saw an unrequested exit with `Shutdown`, so the transient subtree stayed
+        // stopped.
         tree.restart_child("sub").await.expect("it starts again");
     }
     assert!(tree.shutdown().await.is_clean());
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_left_of_a_child_that_was_refused() {
+async fn rejected_child_is_dropped() {
     let log = Log::default();
     let held = std::sync::Arc::new(());
     let child = |id: &str| {
@@ -358,8 +359,8 @@ async fn a_child_whose_blueprint_panics_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_function_of_a_monitor_may_look_at_the_tree() {
-    /// Notes at each end of `a` how many children there are.
+async fn monitor_callback_may_inspect_the_tree() {
+    /// Logs the number of children whenever `a` exits.
     struct Neighbour {
         tree: Tree,
         log: Log,

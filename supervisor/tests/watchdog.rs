@@ -1,4 +1,4 @@
-//! Handlers that take longer than their budget. What blocks a thread does so in real time.
+//! Handlers that exceed their budget. Handlers block real threads, so these tests use real time.
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
@@ -13,17 +13,17 @@ use treewarden_runtime::{
 use treewarden_supervisor::{Child, Report, Supervisor, Tree, TreeEvent};
 use treewarden_test_support::soon;
 
-/// So long that a thread which merely waits for its turn on a busy machine does not exceed it.
+/// Long enough that scheduling delays on a busy machine do not exceed it.
 const BUDGET: Duration = Duration::from_millis(400);
 
 enum Order {
-    /// Waits at an await for ever.
+    /// Awaits forever.
     Await(Reply<()>),
-    /// Blocks its thread until the test lets go, then stops itself and answers.
+    /// Blocks its thread until the test releases it, then stops the actor and replies.
     Block(Reply<()>),
-    /// Blocks its thread until the test lets go, then panics.
+    /// Blocks its thread until the test releases it, then panics.
     BlockAndPanic,
-    /// Blocks its thread until the test lets go, after a time at an await that is within the budget.
+    /// Awaits for less than the budget, then blocks its thread until the test releases it.
     AwaitAndBlock,
     Incarnation(Reply<(u64, u64)>),
 }
@@ -31,7 +31,7 @@ enum Order {
 struct Worker {
     gate: Arc<Mutex<Receiver<()>>>,
     handled: u64,
-    /// Says when it is dropped.
+    /// Receives the incarnation number when the actor is dropped.
     dropped: Sender<u64>,
     incarnation: u64,
 }
@@ -91,9 +91,10 @@ struct Scene {
     tree: Tree,
     worker: ActorRef<Order>,
     events: tokio::sync::broadcast::Receiver<TreeEvent>,
-    /// Events that came before one that was waited for: the watchdog and the supervisor tell theirs independently.
+    /// Events skipped while waiting for another. The watchdog and the supervisor emit theirs
+    /// independently, so the order varies.
     earlier: Vec<TreeEvent>,
-    /// Lets the handlers that block go on, when dropped for ever.
+    /// A message releases one blocked handler. Dropping the sender releases all of them.
     gate: Sender<()>,
     dropped: Receiver<u64>,
     line: u32,
@@ -167,7 +168,7 @@ impl Scene {
         }
     }
 
-    /// Queues a message that blocks, and says where its answer comes out.
+    /// Queues a message that blocks, and returns the receiver for its reply.
     async fn block(&self) -> oneshot::Receiver<Result<(), AskError>> {
         let (sender, answer) = oneshot::channel();
         let reply = Reply::from_fn(move |answer| {
@@ -184,7 +185,7 @@ impl Scene {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handler_that_takes_too_long_is_reported_with_its_message_and_the_line_of_its_child() {
+async fn overrun_is_reported_with_message_and_source_line() {
     let mut scene = scene(&system(), HandlerBudget::report(BUDGET)).await;
     let answer = scene.block().await;
     let overrun = scene.overrun().await;
@@ -194,7 +195,7 @@ async fn a_handler_that_takes_too_long_is_reported_with_its_message_and_the_line
     assert!(overrun.elapsed >= BUDGET, "{overrun}");
     assert!(overrun.specified_at.file().ends_with("watchdog.rs"));
     assert_eq!(overrun.specified_at.line(), scene.line);
-    // It is left alone, and what it does counts.
+    // The handler is not interrupted, and its effects apply.
     scene.gate.send(()).expect("it waits");
     assert_eq!(soon(answer).await.expect("answered"), Ok(()));
     assert_eq!(scene.exit().await.0.kind(), "normal");
@@ -230,16 +231,16 @@ async fn a_handler_that_blocks_is_not_cancelled_before_it_comes_to_an_await() {
     let overrun = scene.overrun().await;
     assert_eq!(overrun.measure, Measure::Reported);
     scene.gate.send(()).expect("it waits");
-    // It has finished its work; failing it now would be of no use to anybody.
+    // The handler has finished its work, so there is no reason to fail it now.
     assert_eq!(soon(answer).await.expect("answered"), Ok(()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handler_that_blocks_is_given_up_by_choice_and_the_queue_goes_on() {
+async fn blocking_handler_is_abandoned_and_the_queue_continues() {
     let system = system();
     let mut scene = scene(&system, HandlerBudget::give_up(BUDGET)).await;
     let answer = scene.block().await;
-    // Queued behind the one that blocks.
+    // This ask is queued behind the blocking message.
     assert_eq!(scene.ask(Order::Incarnation).await, Ok((2, 1)));
     let overrun = scene.overrun().await;
     assert_eq!(overrun.measure, Measure::GivenUp);
@@ -247,7 +248,8 @@ async fn a_handler_that_blocks_is_given_up_by_choice_and_the_queue_goes_on() {
     assert_eq!((reason.kind(), suspect), ("hung", Some("block")));
     assert_eq!(system.hung(), 1);
     assert!(scene.dropped.try_recv().is_err(), "it keeps its state");
-    // When it comes back its state is dropped; its stop, its answer, what it stashes and its timers have no effect.
+    // When the handler returns, its state is dropped. Its stop, reply, stash and timers have no
+    // effect.
     scene.gate.send(()).expect("it waits");
     let answer = soon(answer).await.expect("answered");
     assert_eq!(answer, Err(AskError::CrashedWhileHandling));
@@ -266,7 +268,7 @@ async fn a_handler_that_blocks_is_given_up_by_choice_and_the_queue_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_that_was_given_up_may_panic_when_it_comes_back() {
+async fn abandoned_handler_may_panic_without_effect() {
     let system = system();
     let mut scene = scene(&system, HandlerBudget::give_up(BUDGET)).await;
     scene
@@ -286,7 +288,7 @@ async fn one_that_was_given_up_may_panic_when_it_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn no_more_are_given_up_than_the_system_allows() {
+async fn abandoned_handlers_are_limited_by_hung_max() {
     let system = System::builder("test").hung_max(1).build();
     let mut scene = scene(&system, HandlerBudget::give_up(BUDGET)).await;
     scene
@@ -324,7 +326,7 @@ fn an_overrun_is_seen_while_all_workers_of_the_runtime_are_blocked() {
             scene
         }))
         .expect("no panic");
-    // From here on the only worker is stuck. This thread drives no task of it.
+    // From here on the only worker thread is blocked, and this thread drives none of its tasks.
     let overrun = std::thread::spawn(move || {
         let event = loop {
             match scene.events.blocking_recv() {
@@ -341,8 +343,8 @@ fn an_overrun_is_seen_while_all_workers_of_the_runtime_are_blocked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew() {
-    // On a busy machine the watchdog may come before the kill: then it is tried again.
+async fn kill_inside_a_handler_resets_the_watchdog() {
+    // Retry if the watchdog fires before the kill, which can happen on a busy machine.
     let killed_in_time = async {
         loop {
             let mut scene = scene(&system(), HandlerBudget::cancel(BUDGET)).await;
@@ -368,7 +370,7 @@ async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew(
         }
     };
     let mut scene = soon(killed_in_time).await;
-    // It has nothing to do for longer than a handler may take.
+    // Leave the actor idle for longer than the budget.
     tokio::time::sleep(3 * BUDGET).await;
     assert_eq!(scene.ask(Order::Incarnation).await, Ok((2, 1)));
     let is_overrun = |event: &TreeEvent| matches!(event.report, Report::Overran { .. });
@@ -379,10 +381,11 @@ async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handler_that_blocks_after_an_await_is_given_up_as_well() {
+async fn handler_that_blocks_after_an_await_is_abandoned() {
     let system = system();
     let mut scene = scene(&system, HandlerBudget::give_up(BUDGET)).await;
-    // On a busy machine the await may outlast the budget. Then it is cancelled there, and the next incarnation tries.
+    // On a busy machine the await may exceed the budget. The handler is then cancelled there, so
+    // retry with the next incarnation.
     let mut incarnation = 1;
     let reason = loop {
         scene

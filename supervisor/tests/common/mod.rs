@@ -1,4 +1,4 @@
-//! Puppets: children that do what a test tells them, and write down what happens to them.
+//! Puppets: test actors that execute a test's commands and log their lifecycle.
 #![allow(dead_code)]
 
 use std::sync::{Arc, Mutex};
@@ -11,7 +11,7 @@ use treewarden_supervisor::{
 };
 use treewarden_testkit::FaultPlan;
 
-/// What happened, in order, in one string: `+a` started, `-a` cleaned up.
+/// An ordered log of events. `+a` means that `a` started, and `-a` that it cleaned up.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<String>>>);
 
@@ -23,7 +23,7 @@ impl Log {
             .push(what.into());
     }
 
-    /// What happened since the last time.
+    /// Takes the events since the last call, as one string.
     pub(crate) fn take(&self) -> String {
         std::mem::take(&mut *self.0.lock().expect("no test panics while it notes")).join(" ")
     }
@@ -34,7 +34,7 @@ pub(crate) enum Order {
     Panic,
     Fail,
     Stop,
-    /// Waits for so long in the handler.
+    /// Sleeps for this long in the handler.
     Busy(Duration),
     Note(&'static str),
     Count(Reply<u64>),
@@ -94,7 +94,7 @@ pub(crate) fn puppet(id: &'static str, log: &Log) -> Child {
     })
 }
 
-/// A puppet whose messages and starts go through `plan`.
+/// Returns a puppet with the faults of `plan` injected into its messages and starts.
 pub(crate) fn faulty(id: &'static str, log: &Log, plan: &FaultPlan<Order>) -> Child {
     let log = log.clone();
     Child::actor(
@@ -112,7 +112,7 @@ pub(crate) fn faulty(id: &'static str, log: &Log, plan: &FaultPlan<Order>) -> Ch
     )
 }
 
-/// A puppet whose next starts fail, as long as the counter is above zero.
+/// Returns a puppet whose starts fail while the counter is above zero. Each failure decrements it.
 pub(crate) fn failing(id: &'static str, log: &Log, failures: &Arc<Mutex<u32>>) -> Child {
     let (log, failures) = (log.clone(), failures.clone());
     Child::actor(id, move |_| {
@@ -141,14 +141,14 @@ pub(crate) fn actor(tree: &Tree, path: &str) -> ActorRef<Order> {
     tree.actor(path).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Lets everything happen that follows without time passing.
+/// Lets all ready tasks run, without advancing time.
 pub(crate) async fn settle() {
     for _ in 0..200 {
         tokio::task::yield_now().await;
     }
 }
 
-/// The next event that is of interest.
+/// Waits for the next event whose report satisfies `wanted`.
 pub(crate) async fn next(
     events: &mut broadcast::Receiver<TreeEvent>,
     wanted: fn(&Report<ExitReason>) -> bool,
@@ -161,7 +161,7 @@ pub(crate) async fn next(
     }
 }
 
-/// Everything that a supervisor reports, in one life of a tree.
+/// Starts a tree in which `live` triggers restarts, an escalation and a stalled shutdown.
 pub(crate) async fn a_life() -> Tree {
     let log = Log::default();
     let slow = puppet("slow", &log)

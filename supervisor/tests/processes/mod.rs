@@ -1,4 +1,4 @@
-//! What tests with real processes share. Each process is a small shell script.
+//! Helpers for tests with real processes. Each process is a small shell script.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
 use std::process::Stdio;
@@ -14,7 +14,7 @@ pub(crate) fn shell(script: &'static str) -> Process {
     Process::new(move || command(script))
 }
 
-/// Runs in `folder`, and is ready when it says so.
+/// Returns a process that runs in `folder`, and is ready when it prints `ready`.
 pub(crate) fn shell_in(folder: &TempDir, script: &'static str) -> Process {
     let folder = folder.path().to_owned();
     let process = Process::new(move || {
@@ -31,12 +31,12 @@ pub(crate) fn command(script: &str) -> Command {
     command
 }
 
-/// Whether there is a process of this id that is not a zombie.
+/// Returns whether a process with this ID exists and is not a zombie.
 pub(crate) fn lives(id: u32) -> bool {
     state(id).is_some_and(|state| state != 'Z')
 }
 
-/// As `ps` shows it.
+/// Returns the state letter of a process, as `ps` shows it.
 pub(crate) fn state(id: u32) -> Option<char> {
     let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
     stat.rsplit(") ").next()?.chars().next()
