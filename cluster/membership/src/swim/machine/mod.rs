@@ -229,12 +229,12 @@ impl Machine {
         self.health.counter()
     }
 
-    /// Returns the number of queued updates, and how often the oldest has been sent.
+    /// Returns the number of queued updates, and the greatest transmission count among them.
     pub fn broadcasts_waiting(&self) -> (usize, u32) {
         (self.broadcasts.len(), self.broadcasts.transmits_max())
     }
 
-    /// Returns the number of queued notices, and how often the oldest has been sent.
+    /// Returns the number of queued notices, and the greatest transmission count among them.
     pub fn notices_waiting(&self) -> (usize, u32) {
         (self.notices.len(), self.notices.sent_max())
     }
