@@ -14,7 +14,7 @@ use treewarden_cluster::datagram::{Key, KeyError, KeyFileError, Keyring};
 use treewarden_cluster::membership::{Event, NodeId};
 use treewarden_cluster::node::{NodeConfig, NodeFileError, Wrong};
 
-/// How long a leave may take before the process ends all the same.
+/// The timeout for leaving the cluster, after which the process exits anyway.
 const LEAVE_WITHIN: Duration = Duration::from_secs(10);
 
 /// The configuration of a member that has no configuration file.
@@ -158,7 +158,7 @@ fn read_keys(path: &Path) -> Result<Keyring, MemberError> {
     })
 }
 
-/// Writes a line with the time of day in front of everything else that is said.
+/// Writes an event as one line of JSON, and adds the wall-clock time as `at_ms`.
 fn line(out: &mut impl Write, mut said: Value) -> io::Result<()> {
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)
@@ -224,7 +224,7 @@ fn describe(event: &Event) -> Value {
         Event::Rejoined { id } => about(json!({"event": "rejoined"}), id),
         Event::LeaveComplete => json!({"event": "leave_complete"}),
         Event::Paused { late } => json!({"event": "paused", "late_ms": late.as_millis() as u64}),
-        // Events of a later version of the library are passed on as it writes them.
+        // Events from a later version of the library are printed in their `Debug` form.
         other => json!({"event": "other", "text": format!("{other:?}")}),
     }
 }

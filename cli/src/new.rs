@@ -11,10 +11,10 @@ use std::{
 /// The repository URL in the crates' metadata.
 pub const REPOSITORY: &str = env!("CARGO_PKG_REPOSITORY");
 
-/// The longest name. Addresses, paths and variables are made of it.
+/// The maximum length of a name, which becomes part of addresses, paths and variables.
 const NAME_MAX: usize = 64;
 
-/// Words of Rust, what the service depends on, and names that cargo or Windows need for something else.
+/// Reserved names: Rust keywords, the service's dependencies, and names that cargo or Windows use.
 #[rustfmt::skip]
 const TAKEN: &[&str] = &[
     "abstract", "alloc", "as", "async", "aux", "await", "axum", "become", "box", "break", "build", "con", "const", "continue", "core", "crate", "deps", "do",
@@ -24,7 +24,7 @@ const TAKEN: &[&str] = &[
     "yield",
 ];
 
-/// Files of the template, and where each goes.
+/// The destination and the content of each file in the template.
 const FILES: [(&str, &str); 12] = [
     ("Cargo.toml", include_str!("../template/manifest.toml")),
     ("README.md", include_str!("../template/README.md")),
@@ -46,7 +46,7 @@ const FILES: [(&str, &str); 12] = [
     ),
 ];
 
-/// The same for a durable service.
+/// The files of the template for a durable service.
 #[rustfmt::skip]
 const DURABLE_FILES: [(&str, &str); 14] = [
     (".cargo/config.toml", include_str!("../template/durable/cargo-config.toml")),
@@ -142,14 +142,14 @@ impl NewError {
     }
 }
 
-/// What stands in the template for something else.
+/// The placeholders of the template, with their replacements.
 struct Words(Vec<(&'static str, String)>);
 
 impl Words {
     fn of(name: &str, source: &Source) -> Result<Self, NewError> {
         let crate_name = name.replace('-', "_");
         let (dependency, checkout) = dependency(source)?;
-        // A container has only what is copied into it.
+        // A container build cannot see a local checkout unless it is copied in.
         let [head, copy, context] = match checkout {
             None => [const { String::new() }; 3],
             Some(checkout) => [
@@ -161,7 +161,7 @@ impl Words {
             ],
         };
         Ok(Self(vec![
-            // The new name can have one of the words that come before it, and none of those that come after.
+            // The order matters: the new name may contain an earlier placeholder, but no later one.
             ("MY_SERVICE", crate_name.to_uppercase()),
             ("my_service", crate_name),
             ("my-service", name.to_owned()),
@@ -181,7 +181,7 @@ impl Words {
     }
 }
 
-/// What the manifest says, and the checkout that it needs.
+/// Returns the dependency's source for `Cargo.toml`, and the local checkout that it needs, if any.
 fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
     let quoted = |text: &str| match text
         .chars()
@@ -203,7 +203,7 @@ fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
         Source::Path(path) => {
             let folder = treewarden_in(path).ok_or_else(|| NewError::NoTreewarden(path.clone()))?;
             let checkout = folder.parent().unwrap_or(&folder);
-            // Windows takes slashes as well, and TOML nothing else in plain quotes.
+            // Windows also accepts slashes, and a backslash would start an escape in a TOML string.
             let text = |path: &Path| path.display().to_string().replace('\\', "/");
             let line = format!("path = {}", quoted(&text(&folder))?);
             Ok((line, Some(text(checkout))))
@@ -211,7 +211,7 @@ fn dependency(source: &Source) -> Result<(String, Option<String>), NewError> {
     }
 }
 
-/// The folder of the crate, from the root of a checkout or from itself.
+/// Returns the directory of the `treewarden` crate, given that directory or the root of a checkout.
 fn treewarden_in(path: &Path) -> Option<PathBuf> {
     let folders = [path.join("treewarden"), path.to_owned()];
     let folder = folders.into_iter().find(|folder| {
@@ -229,7 +229,7 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     if name.len() > NAME_MAX || !name.chars().all(is_known) {
         return Err("it may have at most 64 lowercase letters, digits, - and _");
     }
-    // They are between the names in variables of the environment.
+    // Double underscores separate the parts of environment variable names.
     if name.contains("__") || name.contains("--") || name.ends_with(['-', '_']) {
         return Err("it must not contain -- or __, or end with - or _");
     }
@@ -239,7 +239,7 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     }
 }
 
-/// A name that is like this one, and can be had.
+/// Returns a valid name that is similar to this one, if there is one.
 fn better_name(name: &str) -> Option<String> {
     if !name.is_ascii() {
         return None;
@@ -262,7 +262,7 @@ fn better_name(name: &str) -> Option<String> {
     check_name(&better).is_ok().then_some(better)
 }
 
-/// Whether cargo would take a package here for a part of something larger.
+/// Returns whether cargo would treat a package in this directory as a member of a workspace.
 fn is_in_workspace(folder: &Path) -> bool {
     let manifests = folder
         .ancestors()
@@ -306,10 +306,10 @@ fn template(is_durable: bool) -> Vec<(&'static str, String)> {
 }
 
 fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, NewError> {
-    // `.` has a name as well.
+    // The absolute path gives `.` a name too.
     let whole = std::path::absolute(folder).unwrap_or_default();
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
-    // Also if it is a link to nowhere.
+    // This also detects a dangling symbolic link.
     if fs::symlink_metadata(folder).is_ok() {
         return Err(NewError::Exists(folder.to_owned()));
     }
@@ -346,7 +346,7 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
         })
     });
     if written.is_err() {
-        // If this fails as well, the error says where to look.
+        // If the cleanup also fails, the original error still names the path.
         let _ = fs::remove_dir_all(&beside);
     }
     written?;
@@ -371,7 +371,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_one_that_crates_paths_and_variables_can_have() {
+    fn name_must_be_valid_for_crates_paths_and_variables() {
         for name in ["shop", "my-shop", "my_shop", "shop2", "tests"] {
             assert_eq!(check_name(name), Ok(()), "{name}");
         }
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_asks_for_a_name_that_cannot_be_is_told_one_that_can() {
+    fn invalid_name_gets_a_valid_suggestion() {
         for (name, better) in [
             ("My Shop", "my-shop"),
             ("2shop", "shop"),
@@ -411,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_is_like_that_of_the_template_goes_in_once() {
+    fn name_that_resembles_a_placeholder_is_substituted_once() {
         let source = Source::Version("0.1".into());
         let words = Words::of("my_service-2", &source).unwrap();
         let text = words.put_into("my-service my_service MY_SERVICE __treewarden__");
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn where_treewarden_comes_from_stands_in_the_manifest() {
+    fn dependency_source_is_written_to_the_manifest() {
         let git = |url: &str, rev: Option<&str>| {
             let (url, rev) = (url.to_owned(), rev.map(str::to_owned));
             dependency(&Source::Git { url, rev }).map(|(line, _)| line)

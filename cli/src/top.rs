@@ -120,7 +120,7 @@ pub fn watch(tops: &[Top], out: &mut dyn Write) -> Result<(), TopError> {
     let mut before = Before::default();
     loop {
         let text = fetch_and_render(tops, &mut before);
-        // To the upper left corner; and clear what is left of each line, and below.
+        // Moves the cursor to the top left, and clears the rest of each line and of the screen.
         let text = text.replace('\n', "\x1b[K\n");
         write!(out, "\x1b[H{text}\x1b[J")
             .and_then(|()| out.flush())
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn the_verdict_comes_first_and_no_text_commands_the_terminal() {
+    fn verdict_comes_first_and_text_cannot_control_the_terminal() {
         let mut before = Before::default();
         let text = render(&state(1), &mut before);
         assert!(
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_answer_and_who_is_no_page_are_named() {
+    fn silent_nodes_and_non_dashboards_are_named() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a port");
         let addr = listener.local_addr().expect("it has one").to_string();
         let foreign = std::thread::spawn(move || {

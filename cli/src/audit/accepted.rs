@@ -106,7 +106,7 @@ impl Accepted {
 
     /// Returns whether this entry covers a finding.
     pub(super) fn is_about(&self, finding: &str, path: &str) -> bool {
-        // The path of children that come and go ends with a star itself.
+        // The path of dynamic children itself ends with `*`, which the prefix also matches.
         let is_path = match self.path.strip_suffix('*') {
             Some(begin) => path.starts_with(begin),
             None => path == self.path,
@@ -195,7 +195,7 @@ until = 2027-06-30
 ";
 
     #[test]
-    fn an_accepted_finding_is_known_by_its_name_and_path() {
+    fn accepted_finding_is_matched_by_name_and_path() {
         let all = Accepted::from_toml(GOOD).expect("it is right");
         assert_eq!(all.len(), 1);
         assert!(all[0].is_about("OneWorker", "/app/mail"));
@@ -209,7 +209,7 @@ until = 2027-06-30
         assert!(below.is_about("OneWorker", "/app/mail/1"));
         assert!(below.is_about("OneWorker", "/app/*"));
         assert!(!below.is_about("OneWorker", "/other"));
-        // Dates in quotes, and single brackets, can mean nothing else.
+        // A quoted date and single brackets are unambiguous, so they are accepted.
         let other = GOOD.replace("2027-06-30", "' 2027-06-30 '");
         let other = other.replace("[[accepted]]", "[accepted]");
         assert_eq!(Accepted::from_toml(&other), Ok(all));
@@ -217,7 +217,7 @@ until = 2027-06-30
     }
 
     #[test]
-    fn what_is_wrong_has_its_line_its_field_and_what_to_do() {
+    fn error_names_the_line_the_field_and_the_remedy() {
         for (from, to, line, field, why) in [
             ("2027-06-30", "\"30.06.2027\"", 5, "until", "as 2027-06-30"),
             ("2027-06-30", "'2027-02-30'", 5, "until", "as 2027-06-30"),

@@ -1,18 +1,18 @@
-//! What a manifest of Kubernetes says of the process that is audited: how long it has to end, and when its probes kill it.
+//! Reads the grace period and the probe settings of the audited process from a Kubernetes manifest.
 //!
-//! Of a file with several workloads, the first counts whose probes ask what a service on Treewarden answers.
+//! If a file has several workloads, the first one whose probes use Treewarden's endpoints is used.
 
 use std::path::Path;
 
 use treewarden_base::text;
 use yaml_rust2::{Yaml, YamlLoader};
 
-/// What Kubernetes does when the manifest says nothing, in seconds and attempts.
+/// The defaults of Kubernetes: `GRACE` and `PERIOD` in seconds, and `FAILURES` in attempts.
 const GRACE: i64 = 30;
 const PERIOD: i64 = 10;
 const FAILURES: i64 = 3;
 
-/// As a query for the service, which judges it with the rest.
+/// Returns the manifest's settings as a query string, which the service includes in its audit.
 pub(super) fn query(file: &Path) -> Result<String, String> {
     let named = |why: String| format!("{}: {why}", file.display());
     let text = text::read(file).map_err(|error| named(format!("it cannot be read: {error}")))?;
@@ -53,7 +53,7 @@ fn of_text(text: &str) -> Result<String, String> {
     Ok(query)
 }
 
-/// The specification of the pods of a workload, or of a pod.
+/// Returns the pod specification of a workload or a pod.
 fn pod(document: &Yaml) -> Option<&Yaml> {
     let spec = &document["spec"];
     let of_template = &spec["template"]["spec"];
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_workload_with_our_probes_counts_and_what_it_leaves_out_is_as_in_kubernetes() {
+    fn workload_with_our_probes_is_used_with_kubernetes_defaults() {
         let manifest = "\
 kind: Service
 spec: {ports: [{port: 80}]}
@@ -104,7 +104,7 @@ spec:
     }
 
     #[test]
-    fn what_is_no_manifest_of_ours_is_told_with_its_line() {
+    fn invalid_manifest_is_reported_with_its_line() {
         for (text, why) in [
             ("a: [", "line 2"),
             ("", "no container in it"),

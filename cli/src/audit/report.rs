@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nodes_say_alike_is_told_once_and_the_worst_first() {
+    fn equal_findings_are_merged_and_sorted_worst_first() {
         let today = Date::from_calendar_date(2027, Month::June, 15).expect("a day");
         let report = Report::new(&answers(), &[], today);
         let text = report.to_text();
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn an_accepted_finding_is_new_again_after_its_last_day_and_one_that_is_gone_is_told() {
+    fn acceptance_expires_and_unused_entries_are_reported() {
         let today = Date::from_calendar_date(2027, Month::June, 15).expect("a day");
         let only_b = &answers()[1..];
         let report = |accepted| Report::new(only_b, &[accepted], today);

@@ -1,4 +1,4 @@
-//! The events of a store, journal by journal, as far as they are whole.
+//! Prints the intact events of a store, journal by journal.
 
 use std::io::{self, BufWriter, Write};
 use std::ops::ControlFlow;
@@ -10,7 +10,8 @@ use super::args::Wanted;
 use super::{Ended, StoreError, text};
 use crate::escape;
 
-/// Writes what is wanted. Where a journal cannot be read on, that is said, and the next one follows.
+/// Writes the selected events. If a journal cannot be read to its end, this reports the error and
+/// continues with the next journal.
 pub(super) fn write(
     look: &StoreView,
     wanted: &Wanted,
@@ -44,7 +45,7 @@ pub(super) fn write(
         .and_then(|()| dump.damages(look))
         .and_then(|()| dump.out.flush());
     match written {
-        // The reader, such as `head`, wants no more.
+        // The reader, such as `head`, has closed the pipe.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(dump.ended),
         written => Ok(written.map(|()| dump.ended)?),
     }

@@ -1,4 +1,4 @@
-//! Where a store is: in a directory, or in a schema of a PostgreSQL server.
+//! The location of a store: a directory, or a schema of a PostgreSQL server.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt;
@@ -10,17 +10,17 @@ use treewarden_postgres::Address;
 
 use super::{StoreError, must_be_directory_or_new, must_exist};
 
-/// The schema of a store that was given no other.
+/// The default schema.
 const SCHEMA: &str = "treewarden";
 
-/// How long PostgreSQL allows the name of a schema to be.
+/// PostgreSQL's limit on the length of a schema name.
 const SCHEMA_LENGTH_MAX: usize = 63;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum StoreLocation {
     Directory(PathBuf),
     Postgres {
-        /// With the password, if there is one.
+        /// The URL, including any password.
         url: String,
         schema: String,
         name: String,
@@ -102,7 +102,7 @@ impl StoreLocation {
         }
     }
 
-    /// For messages.
+    /// Returns the location for messages, without credentials.
     pub(super) fn shown(&self) -> &Path {
         match self {
             Self::Directory(directory) => directory,
@@ -110,7 +110,7 @@ impl StoreLocation {
         }
     }
 
-    /// The store that is there.
+    /// Returns the files of the store at this location.
     pub(super) fn files(&self) -> Result<StoreFiles, StoreError> {
         match self {
             Self::Directory(directory) => {
@@ -121,7 +121,7 @@ impl StoreLocation {
         }
     }
 
-    /// The backup that is there. None is in PostgreSQL.
+    /// Returns the backup at this location, or `None` for PostgreSQL, which cannot hold one.
     pub(super) fn backup(&self) -> Option<Backup> {
         match self {
             Self::Directory(directory) => Some(Backup::at(directory)),
@@ -129,7 +129,7 @@ impl StoreLocation {
         }
     }
 
-    /// Writes a store to here.
+    /// Restores a backup to this location.
     pub(super) fn restore(
         &self,
         mut from: Backup,
@@ -162,7 +162,7 @@ pub(super) fn is_address(argument: &OsStr) -> bool {
         || begins("postgresql:")
 }
 
-/// An argument, as a message can repeat it.
+/// Returns an argument in a form that is safe to quote in a message.
 pub(super) fn named(argument: &OsStr) -> String {
     match is_address(argument) {
         true => "an address".into(),
@@ -170,7 +170,7 @@ pub(super) fn named(argument: &OsStr) -> String {
     }
 }
 
-/// What [`Postgres::schema`] takes.
+/// Returns whether [`Postgres::schema`] accepts this name.
 fn is_schema(name: &str) -> bool {
     let is_allowed = |c: u8| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'_');
     (1..=SCHEMA_LENGTH_MAX).contains(&name.len())
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_said_without_a_password() {
+    fn invalid_location_is_reported_without_its_password() {
         for (given, schema, hint) in [
             ("data", Some("carts"), "--schema"),
             ("postgresqll://app:s3cret@db/shop", None, "postgres://"),

@@ -18,7 +18,7 @@ pub(super) struct Shown {
 const EVERY: Duration = Duration::from_millis(200);
 
 impl Shown {
-    /// `what` was done with the bytes that it counts.
+    /// Creates a progress line. `what` describes what has been done with the counted bytes.
     pub(super) fn new(what: &'static str) -> Self {
         Self {
             what,

@@ -1,4 +1,4 @@
-//! What was found out, for people and for programs.
+//! Formats the results of the store commands as text and as JSON.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -12,7 +12,7 @@ use treewarden_persistence::{Damage, DamageKind, History};
 
 use super::{Ended, text};
 
-/// One answer in both forms.
+/// The result of a command, in both formats.
 pub(super) struct Answer {
     pub(super) text: String,
     pub(super) json: Value,

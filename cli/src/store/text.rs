@@ -1,4 +1,4 @@
-//! Text of users, sizes and durations, as a terminal can show them.
+//! Formats user text, sizes and durations for a terminal.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -8,13 +8,13 @@ use serde_json::Value;
 use crate::escape::is_plain;
 pub(super) use crate::escape::line;
 
-/// One line of JSON, in which every character that is not plain is escaped.
+/// Returns one line of JSON, in which every character that could control a terminal is escaped.
 pub(super) fn json(value: &Value) -> String {
     let text = value.to_string();
     let mut shown = String::with_capacity(text.len());
     let mut units = [0; 2];
     for c in text.chars() {
-        // Backslashes are there already.
+        // Backslashes already belong to JSON's own escapes.
         if c == '\\' || is_plain(c) {
             shown.push(c);
             continue;
@@ -27,7 +27,7 @@ pub(super) fn json(value: &Value) -> String {
     shown
 }
 
-/// Bytes as text, if they are a text.
+/// Returns the bytes as text, if they are UTF-8 without control characters other than whitespace.
 pub(super) fn of_bytes(bytes: &[u8]) -> Option<&str> {
     let text = std::str::from_utf8(bytes).ok()?;
     let is_text = |c: char| matches!(c, '\n' | '\r' | '\t') || !c.is_control();
@@ -42,7 +42,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
     text
 }
 
-/// `1.5 GiB`.
+/// Formats a size, such as `1.5 GiB`.
 pub(crate) fn size(bytes: u64) -> String {
     let mut value = bytes as f64;
     let mut units = ["bytes", "KiB", "MiB", "GiB", "TiB"].into_iter();
@@ -58,7 +58,7 @@ pub(crate) fn size(bytes: u64) -> String {
     }
 }
 
-/// `1 file`, `2 files`.
+/// Formats a number of files, such as `1 file` or `2 files`.
 pub(super) fn files(count: usize) -> String {
     match count {
         1 => "1 file".into(),
@@ -66,7 +66,7 @@ pub(super) fn files(count: usize) -> String {
     }
 }
 
-/// `1.52 s`, `4 min 10 s`, `3 d 4 h`.
+/// Formats a duration, such as `1.52 s`, `4 min 10 s` or `3 d 4 h`.
 pub(crate) fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     match seconds {
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_of_users_does_nothing_to_a_terminal() {
+    fn user_text_cannot_control_a_terminal() {
         assert_eq!(line("cart \"7\" für Ada's"), "cart \"7\" für Ada's");
         assert_eq!(line("e\u{301}"), "e\u{301}");
         assert_eq!(line("a\u{1b}[2Jb\nc\\"), "a\\u{1b}[2Jb\\nc\\\\");

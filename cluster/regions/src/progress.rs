@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_store_that_was_replaced_is_noticed_also_if_the_new_one_has_taken_something_since() {
+    fn replaced_store_is_detected_even_after_it_accepted_a_state() {
         let mut progress = Progress::default();
         progress.taken("a", Replica(1));
         progress.taken("b", Replica(1));

@@ -1,4 +1,5 @@
-//! Regions as nodes on loopback, each in a runtime of its own, with simulated disks and cables that can be cut.
+//! Regions as nodes on loopback. Each has its own runtime, simulated disks, and links that can be
+//! cut.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,7 +94,7 @@ fn node(cluster: &str, name: &str) -> NodeConfig {
 }
 
 impl<const VERSION: u32> Process<VERSION> {
-    /// Its name begins with that of its region.
+    /// Starts a process. `name` must start with the name of its region.
     fn with(
         name: &str,
         seeds: &[&Regions],
@@ -175,7 +176,7 @@ fn start(name: &str, seeds: &[&Regions]) -> Process {
 }
 
 #[test]
-fn regions_that_are_cut_off_go_on_say_so_and_merge_when_they_meet() {
+fn partitioned_regions_keep_serving_report_it_and_merge_later() {
     let eu = start("eu", &[]);
     let us = start("us", &[&eu.regions]);
     eu.add(1, "a");
@@ -198,7 +199,7 @@ fn regions_that_are_cut_off_go_on_say_so_and_merge_when_they_meet() {
 }
 
 #[test]
-fn regions_that_cannot_reach_each_other_meet_through_a_third() {
+fn disconnected_regions_converge_through_a_third() {
     let eu = start("eu", &[]);
     let (us, ap) = (start("us", &[&eu.regions]), start("ap", &[&eu.regions]));
     us.cut(&ap);
@@ -207,7 +208,7 @@ fn regions_that_cannot_reach_each_other_meet_through_a_third() {
 }
 
 #[test]
-fn every_answered_change_counts_once_whichever_region_loses_power() {
+fn acknowledged_change_counts_once_despite_power_failures() {
     const NAMES: [&str; 3] = ["ap", "eu", "us"];
     let disks = NAMES.map(|_| disk());
     let mut all: Vec<Process> = Vec::new();
@@ -231,7 +232,7 @@ fn every_answered_change_counts_once_whichever_region_loses_power() {
 }
 
 #[test]
-fn a_region_that_has_lost_its_store_gets_everything_again_with_what_it_had_written() {
+fn region_that_lost_its_store_gets_all_states_including_its_own() {
     let eu = start("eu", &[]);
     let us = start("us", &[&eu.regions]);
     (0..20).for_each(|key| drop(us.add(key, "a")));
@@ -247,7 +248,7 @@ fn a_region_that_has_lost_its_store_gets_everything_again_with_what_it_had_writt
 }
 
 #[test]
-fn a_region_that_was_away_for_longer_than_the_log_reaches_gets_everything() {
+fn region_that_lags_beyond_the_log_gets_all_states() {
     let eu = start("eu", &[]);
     eu.add(0, "a");
     eu.sees("us", |us| us.trouble.is_some());
@@ -265,7 +266,7 @@ fn a_region_that_was_away_for_longer_than_the_log_reaches_gets_everything() {
 }
 
 #[test]
-fn a_region_that_was_restored_gets_back_what_came_after_its_backup_and_its_new_changes_count() {
+fn restored_region_catches_up_and_its_new_changes_count() {
     let (backup, restored) = (disk(), disk());
     let store = StoreOptions::new().open_blocking(disk().storage()).unwrap();
     let eu = start("eu", &[]);
@@ -284,7 +285,7 @@ fn a_region_that_was_restored_gets_back_what_came_after_its_backup_and_its_new_c
     Backup::on(backup.storage())
         .restore_to(restored.storage(), Moment::Newest)
         .unwrap();
-    // Alone, so that this change is made without knowing of the lost one.
+    // The region starts alone, so that it makes this change without knowing of the lost one.
     let us = Process::<1>::start("us", &restored, &[]);
     assert_eq!(us.add(1, "c"), "ac/2");
     restored.kill();
@@ -312,7 +313,7 @@ fn a_state_that_was_stored_in_format_1_is_read() {
 }
 
 #[test]
-fn newer_states_wait_for_a_region_that_was_not_updated_yet_and_the_report_says_why() {
+fn newer_states_wait_for_an_outdated_region_and_are_reported() {
     let (of_eu, of_us) = (disk(), disk());
     let eu = Process::<2>::start("eu", &of_eu, &[]);
     let us = Process::<1>::start("us", &of_us, &[&eu.regions]);
@@ -330,13 +331,13 @@ fn newer_states_wait_for_a_region_that_was_not_updated_yet_and_the_report_says_w
 }
 
 #[test]
-fn a_change_that_forgets_is_too_large_or_is_not_durable_is_not_answered() {
+fn invalid_oversized_or_unsynced_change_is_not_acknowledged() {
     let disk = disk();
     let eu = Process::<1>::start("eu", &disk, &[]);
     eu.add(1, "a");
     eu.ask(1, Do::Replace).unwrap_err();
     let bytes_max = STATE_BYTES_MAX as u32;
-    // More often than an entity may fail.
+    // This is more often than the entity's failure limit allows.
     for _ in 0..6 {
         let too_large = eu.ask(1, Do::Add("b".repeat(STATE_BYTES_MAX)));
         assert_eq!(too_large, Err(AskError::TooLarge { bytes_max }));
@@ -347,7 +348,7 @@ fn a_change_that_forgets_is_too_large_or_is_not_durable_is_not_answered() {
 }
 
 #[test]
-fn in_a_region_that_is_a_cluster_the_next_owner_sends_what_the_one_before_could_not() {
+fn next_owner_in_a_cluster_sends_the_unsent_changes() {
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(|_| disk()).collect());
     let leases = Memory::new();
     let mut seed = None;
@@ -387,7 +388,7 @@ fn in_a_region_that_is_a_cluster_the_next_owner_sends_what_the_one_before_could_
 }
 
 #[tokio::test]
-async fn a_region_that_is_not_among_all_or_has_a_bad_name_does_not_start() {
+async fn unlisted_or_invalid_region_name_fails_the_start() {
     for (region, all, says) in [("eu", "EU", "none of"), ("e/u", "e/u", "1 to 64 letters")] {
         let config = RegionsConfig::new(region, [all]);
         let error = Regions::join(&System::new("test"), node("world", "a"), config)

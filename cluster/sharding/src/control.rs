@@ -78,7 +78,8 @@ impl Status {
     }
 }
 
-/// Reads an optional trailing field. The encoding has no field tags, so its absence is an early end.
+/// Reads an optional trailing field. The encoding has no field tags, so its absence is an early
+/// end.
 fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     bytes: D,
 ) -> Result<Option<T>, D::Error> {

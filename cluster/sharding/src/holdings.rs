@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn the_old_owner_goes_on_until_the_next_one_asks() {
+    fn previous_owner_serves_until_the_next_one_requests_the_range() {
         let (a, b) = (owner("a", 1), owner("b", 2));
         let mut holdings = with_open(&a, 10);
         let moving = given(&b, &[&a], 11);
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_written_off_or_lost_its_session_closes_at_once() {
+    fn range_closes_at_once_if_its_owner_is_lost_or_has_no_session() {
         let (a, b) = (owner("a", 1), owner("b", 2));
         let close = Order::Close { range: R };
         let mut holdings = with_open(&a, 10);
@@ -211,7 +211,7 @@ mod tests {
         let mut holdings = with_open(&a, 10);
         assert_eq!(holdings.follow(&given(&a, &[], 10), None), [close]);
         holdings.closed(R);
-        // The same table, and another session.
+        // The assignment is unchanged, but the node has a new session.
         assert_eq!(
             holdings.follow(&given(&a, &[], 10), Some(&owner("a", 5))),
             []
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_table_gives_nothing_back_that_was_handed_over() {
+    fn stale_assignment_does_not_reopen_a_handed_off_range() {
         let a = owner("a", 1);
         let mut holdings = with_open(&a, 10);
         assert_eq!(holdings.ask(R, 11), Asked::Close);
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_back_by_another_right_is_closed_first() {
+    fn range_that_returns_with_a_new_token_is_closed_first() {
         let a = owner("a", 1);
         let mut holdings = with_open(&a, 10);
         let again = given(&a, &[&owner("b", 2)], 12);

@@ -1,7 +1,7 @@
 //! [`ShardedReminders`]: reminders that are kept in the store of their entity's range.
 //!
-//! Each range that has had a reminder has a scheduler on its owner. Commands are idempotent, so they
-//! are retried while the range moves.
+//! Each range that has had a reminder has a scheduler on its owner. Commands are idempotent, so
+//! they are retried while the range moves.
 
 use std::collections::HashMap;
 use std::fmt;

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_old_owner_passes_on_to_the_next_and_that_one_waits_until_it_has_the_range() {
+    fn previous_owner_forwards_and_next_owner_waits_for_the_range() {
         let (a, b) = (owner("a", 1), owner("b", 2));
         let moving = place(&b, &[&a], false);
         let next = |me, stage| Route::default().next(&moving, Some(me), stage);

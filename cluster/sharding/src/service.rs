@@ -374,7 +374,8 @@ fn count(table: &Table, me: &Owner) -> usize {
     table.places().filter(|(_, place)| is_mine(place)).count()
 }
 
-/// Sends the assignment to the other nodes, and waits until none has messages in flight to this node.
+/// Sends the assignment to the other nodes, and waits until none has messages in flight to this
+/// node.
 async fn say_farewell(shared: &Shared) {
     let state = &shared.state;
     let table = SharedBytes(state.table().encode().into());

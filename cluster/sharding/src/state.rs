@@ -134,7 +134,8 @@ impl NodeState {
         *self.coordinator.locked() = Some(coordinator);
     }
 
-    /// Asks the coordinator to poll the nodes now. It also polls periodically, so a nudge can be lost.
+    /// Asks the coordinator to poll the nodes now. It also polls periodically, so a nudge can be
+    /// lost.
     pub(crate) fn nudge(&self) {
         let coordinator = self.coordinator.locked().clone();
         match coordinator {

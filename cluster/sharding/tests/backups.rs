@@ -25,7 +25,7 @@ struct Member {
     tree: Tree,
 }
 
-/// What outlives the nodes.
+/// The state that outlives the nodes.
 struct Cluster {
     raft: Raft,
     disks: [Disks; 2],

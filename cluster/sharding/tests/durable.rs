@@ -1,4 +1,4 @@
-//! Persistent entities whose stores go from node to node.
+//! Persistent entities whose stores move between nodes.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -30,7 +30,7 @@ use treewarden_test_support::postgres as server;
 
 const KEYS: u64 = 4;
 
-/// Writes down numbers, on the node with this name.
+/// An entity that stores numbers. The field is the name of its node.
 pub(crate) struct Ledger(pub(crate) &'static str);
 
 #[derive(Serialize, Deserialize)]
@@ -101,7 +101,7 @@ pub(crate) async fn start<S: Storage>(
         .plaintext_links_on_loopback()
         .seeds(seed);
     let node = Arc::new(Node::start(&system, of_node).await.unwrap());
-    // No handler is cut off, however slow the disk is.
+    // No handler is cancelled, however slow the disk is.
     let sharding = Sharding::new(node.clone(), config.hand_over_within(SAFETY_NET)).unwrap();
     let stores = Stores::new(storage);
     let make = move |_: u64, _| async move { Ok(Ledger(name)) };
@@ -111,7 +111,7 @@ pub(crate) async fn start<S: Storage>(
     (node, sharding, ledgers, tree.start(&system).await.unwrap())
 }
 
-/// Writes before, while and after `a` gives everything to `b`.
+/// Writes before, during and after the move of all ranges from `a` to `b`.
 async fn writes_across_a_move<S: Storage>(
     storage: impl Fn(u16) -> S + Clone + Send + Sync + 'static,
 ) {
@@ -152,13 +152,13 @@ async fn writes_across_a_move<S: Storage>(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_persistent_entity_has_all_that_it_was_told_after_a_move() {
+async fn persistent_entity_keeps_all_its_events_after_a_move() {
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     writes_across_a_move(move |range| disks[usize::from(range)].storage()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn stores_in_volumes_go_from_node_to_node() {
+async fn stores_in_volumes_move_between_nodes() {
     let dir = temp_dir();
     let system = System::new("keeper");
     let config = NodeConfig::new("files", "keeper")
@@ -177,7 +177,7 @@ async fn stores_in_volumes_go_from_node_to_node() {
 
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn stores_in_postgresql_go_from_node_to_node() {
+async fn stores_in_postgresql_move_between_nodes() {
     let Some(server) = server::Server::shared() else {
         return;
     };
@@ -251,7 +251,7 @@ async fn postgresql_takes_fencing_tokens_of_all_sizes() {
     .await;
 }
 
-/// A storage that says where its bytes are, and tells when it is claimed.
+/// A storage that reports whether its data is local, and calls `claimed` when it is claimed.
 struct Placed {
     inner: SimulatedStorage,
     is_near: bool,
@@ -298,8 +298,8 @@ impl Storage for Placed {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_asks() {
-    // Without a preference the two would take turns.
+async fn range_moves_to_its_data_and_its_store_opens_in_advance() {
+    // Without the preference for local data, the ranges would alternate between the two nodes.
     let home = |range: u16| if range % 4 < 2 { "b" } else { "c" };
     let (lab, claims) = (Lab::calm(), Arc::new(Mutex::new(Vec::new())));
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
@@ -333,7 +333,7 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
 
     let ranges = sharding.report().ranges;
     let at_home = |place: &&EntityLocation| place.owner.as_deref() == Some(home(place.range));
-    // Some go elsewhere if a node is too slow to answer the planner.
+    // Some ranges go elsewhere if a node responds to the coordinator too slowly.
     let near = ranges.iter().filter(at_home).count();
     assert!(near > 200, "{near}");
     let EntityLocation { range, owner, .. } = sharding.locate(&7_u64);

@@ -30,7 +30,7 @@ async fn a_takeover_does_not_wait_for_a_paused_owner() {
     let _resume = a.pause().await;
     b.cut_off(false);
     assert_eq!(owner(&b, 7).await, "b");
-    // A node logs this when it has waited in vain.
+    // A node logs this when its wait has timed out.
     assert_eq!(b.logged("did not confirm its messages"), 0);
 }
 

@@ -1,4 +1,4 @@
-//! Keys that get more from other nodes than their entities handle.
+//! Keys that receive more messages from other nodes than their entities can handle.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ async fn count(from: &Part, key: u64, numbers: Range<u64>) {
     }
 }
 
-/// Asks another key of the same shard. When that answers, the host has seen all that it got before.
+/// Asks another key of the same shard. Its reply shows that the host has seen all earlier messages.
 async fn neighbour_answers(from: &Part, key: u64) {
     let is_neighbour = |other: &u64| ShardId::of(other) == ShardId::of(&key);
     let neighbour = (key + 1..).find(is_neighbour).unwrap();
@@ -28,7 +28,7 @@ async fn neighbour_answers(from: &Part, key: u64) {
     assert_eq!(soon(answer).await.as_deref(), Ok("a"));
 }
 
-/// A key on `a` whose handler hangs, with the numbers up to 256 in its queue, which is full.
+/// Returns a key on `a` whose handler hangs, and whose queue is full with 256 numbers.
 async fn stuck(a: &Part, b: &Part) -> u64 {
     let key = a.keys().next().unwrap();
     soon(b.counters.tell(&key, CounterMsg::Hang)).await.unwrap();
@@ -95,7 +95,7 @@ async fn a_range_without_credit_delays_no_other_range_and_loses_no_reply() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_queue_holds_up_neither_other_keys_nor_a_move_and_what_waits_goes_along() {
+async fn full_queue_delays_neither_other_keys_nor_its_own_move() {
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = stuck(&a, &b).await;
@@ -108,7 +108,7 @@ async fn a_full_queue_holds_up_neither_other_keys_nor_a_move_and_what_waits_goes
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_exceeds_the_room_for_an_entity_that_hangs_is_refused_and_counted() {
+async fn overflow_for_a_hung_entity_is_refused_and_counted() {
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = stuck(&a, &b).await;
@@ -120,7 +120,7 @@ async fn what_exceeds_the_room_for_an_entity_that_hangs_is_refused_and_counted()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_waits_for_an_entity_that_hangs_is_refused_when_the_patience_is_over() {
+async fn messages_parked_for_a_hung_entity_are_refused_at_the_timeout() {
     let lab = Lab::calm();
     let (a, b) = lab.pair(Duration::from_secs(1)).await;
     let key = stuck(&a, &b).await;
@@ -130,10 +130,10 @@ async fn what_waits_for_an_entity_that_hangs_is_refused_when_the_patience_is_ove
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_slow_entity_loses_nothing_of_a_flood_also_while_it_moves() {
+async fn slow_entity_loses_no_message_of_a_flood_during_a_move() {
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
-    // Of those that move first.
+    // The key is in one of the ranges that move first.
     let is_early = |key: &u64| a.sharding.locate(key).range < 32;
     let key = a.keys().find(is_early).unwrap();
     let flood = async {

@@ -1,4 +1,4 @@
-//! Nodes on loopback whose entities write down all that they handle.
+//! Test nodes on loopback, whose entities record every message that they handle.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -32,7 +32,7 @@ pub(crate) enum CounterMsg {
         sender: u32,
         number: u64,
     },
-    /// Where are you?
+    /// Replies with the name of the entity's node.
     Where(Reply<String>),
     /// Its handler never returns.
     Hang,
@@ -59,7 +59,7 @@ impl RemoteMessage for CounterMsg {
     const VERSION: u32 = 1;
 }
 
-/// What all entities of a test have handled, in this order.
+/// The messages that all entities of a test have handled, in order.
 #[derive(Clone, Default)]
 pub(crate) struct Record(Arc<Mutex<Inner>>);
 
@@ -69,7 +69,7 @@ struct Inner {
     numbers: HashMap<(u64, u32), Vec<u64>>,
     /// The token of the last effect for each key.
     tokens: HashMap<u64, Token>,
-    /// Where each key is awake now.
+    /// The node on which each key is currently active.
     awake: HashMap<u64, String>,
     twice: Vec<u64>,
     deferred: Vec<Reply<()>>,
@@ -91,7 +91,8 @@ impl Record {
         (deferred.len() == count).then(|| std::mem::take(deferred))
     }
 
-    /// Keys that were awake at two nodes at the same time, or had an effect by an older token than the one before.
+    /// Returns the keys that were active on two nodes at once, or had an effect under a lower token
+    /// than the previous effect.
     pub(crate) fn awake_twice(&self) -> Vec<u64> {
         self.0.lock().unwrap().twice.clone()
     }
@@ -209,7 +210,7 @@ impl std::io::Write for Log {
     }
 }
 
-/// What all nodes of a test share.
+/// The state that all nodes of a test share.
 #[derive(Clone)]
 pub(crate) struct Lab {
     pub(crate) leases: Memory,
@@ -227,17 +228,18 @@ pub(crate) struct Part {
     pub(crate) gate: Gate,
     log: Log,
     is_cut: Arc<AtomicBool>,
-    /// Everything of the node runs in it. So it can end as a process does.
+    /// The node's own runtime. Shutting it down is like killing a process.
     runtime: Option<Runtime>,
 }
 
 impl Lab {
-    /// Nobody loses a session, however slow the machine is.
+    /// Creates a lab in which no session expires, however slow the machine is.
     pub(crate) fn calm() -> Self {
         Self::with_session(2 * SAFETY_NET)
     }
 
-    /// Whoever is killed or cut off is soon replaced. On a machine that stands still others may be, too.
+    /// Creates a lab in which a killed or partitioned node is soon replaced. If the machine stalls,
+    /// other nodes may lose their sessions too.
     pub(crate) fn with_short_sessions() -> Self {
         Self::with_session(Duration::from_secs(1))
     }
@@ -262,14 +264,14 @@ impl Lab {
             .delivery_timeout(SAFETY_NET)
     }
 
-    /// Starts a node that knows the others.
+    /// Starts a node with these seeds.
     pub(crate) async fn start(&self, name: &'static str, seeds: &[&Part]) -> Part {
         let is_cut = Arc::new(AtomicBool::new(false));
         let config = self.config(&is_cut);
         self.start_with(name, seeds, config, is_cut).await
     }
 
-    /// The node `a` with all ranges, and `b`, which gets none unless `a` is drained.
+    /// Starts `a`, which has all ranges, and `b`, which gets none unless `a` is drained.
     pub(crate) async fn pair(&self, patience: Duration) -> (Part, Part) {
         let config = self.config(&Arc::default()).delivery_timeout(patience);
         let config = || config.clone().balance_after(100 * SAFETY_NET);
@@ -335,7 +337,7 @@ impl Lab {
 }
 
 impl Part {
-    /// As `kill -9`: nothing of it runs any more, and nobody was told.
+    /// Stops all tasks of the node without notifying other nodes, like `kill -9`.
     pub(crate) fn kill(mut self) {
         let runtime = self.runtime.take().unwrap();
         let end = std::thread::spawn(move || runtime.shutdown_timeout(SAFETY_NET));
@@ -354,14 +356,14 @@ impl Part {
         resume
     }
 
-    /// Leaves in order: others take over first.
+    /// Stops the node gracefully, after other nodes have taken over its ranges.
     pub(crate) async fn stop(&self) {
         soon(self.tree.shutdown()).await;
-        // What it has passed on is answered through it.
+        // The replies to the messages that this node has forwarded still pass through it.
         soon(self.node.retire(SAFETY_NET)).await;
     }
 
-    /// Whoever grants leases can't be reached from here any more, or can be again.
+    /// Cuts or restores this node's connection to the lease provider.
     pub(crate) fn cut_off(&self, is_cut: bool) {
         self.is_cut.store(is_cut, Ordering::Relaxed);
     }
@@ -385,13 +387,13 @@ impl Part {
         String::from_utf8_lossy(&log).matches(text).count()
     }
 
-    /// Keys that live on this node.
+    /// Returns the keys that this node owns.
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> {
         let name = self.node.id().name.to_string();
         (0..).filter(move |key| self.sharding.locate(key).owner.as_ref() == Some(&name))
     }
 
-    /// A figure, summed over its samples with these labels.
+    /// Returns the sum of a metric's samples that have these labels.
     pub(crate) fn figure(&self, name: &str, labels: &[(&str, &str)]) -> u64 {
         let families = self.node.system().metrics().read();
         let family = families.iter().find(|family| family.name == name);

@@ -1,4 +1,4 @@
-//! Entities while nodes come, leave, die and are cut off.
+//! Entities while nodes join, leave, die and are partitioned.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,7 +12,8 @@ use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, is_soak, soon, until};
 
 const KEYS: u64 = 40;
 
-/// Counts at all keys until it's told to end, and returns how far it came. Every message has to be taken.
+/// Sends increasing numbers to all keys until `ends` is set, and returns the count. Every message
+/// must be accepted.
 fn count(
     counters: &Entities<u64, CounterMsg>,
     sender: u32,
@@ -91,9 +92,10 @@ async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
     assert_eq!(lab.record.awake_twice(), Vec::<u64>::new());
 }
 
-/// The messages that `b` was sent go on to `c`, and `c` waits for `a`, which waits to hear that they have arrived.
+/// The messages that were sent to `b` are forwarded to `c`. In the meantime `c` waits for `a`,
+/// which waits for the confirmation that they have arrived.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
+async fn range_that_fails_to_open_moves_on_with_all_its_messages() {
     let lab = Lab::calm();
     let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
     let config = config
@@ -154,7 +156,7 @@ async fn callers_see_no_error_while_their_entities_move() {
             }
         })
     });
-    // Stopping it hands everything over first.
+    // A graceful stop first hands off all ranges.
     c.stop().await;
     a.sees(&["a", "b"]).await;
     ends.store(true, Ordering::Relaxed);
@@ -175,7 +177,7 @@ async fn the_keys_of_a_killed_node_answer_again_elsewhere() {
     for key in 0..KEYS {
         soon(owner(&a.counters, key)).await.unwrap();
     }
-    // It may be the one that plans, and its session is not over yet.
+    // The killed node may be the coordinator, and its session has not expired yet.
     a.kill();
     for key in 0..KEYS {
         let now = until(async || owner(&b.counters, key).await).await;
@@ -185,7 +187,7 @@ async fn the_keys_of_a_killed_node_answer_again_elsewhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_back() {
+async fn node_without_a_session_owns_nothing_still_sends_and_recovers() {
     let lab = Lab::with_short_sessions();
     let a = lab.start("a", &[]).await;
     let b = lab.start("b", &[&a]).await;
@@ -196,7 +198,7 @@ async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_ba
     b.cut_off(true);
     a.sees(&["a"]).await;
     for key in 0..KEYS {
-        // From there too: it only can't own anything.
+        // A node without a session can still send. It only cannot own ranges.
         for from in [&a, &b] {
             assert_eq!(until(async || owner(&from.counters, key).await).await, "a");
         }
@@ -206,12 +208,12 @@ async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_ba
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
+async fn overloaded_node_gives_busy_ranges_away() {
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     a.sees(&["a"]).await;
     let b = lab.start("b", &[&a]).await;
-    // By their numbers they are too close to be worth a move.
+    // From here on, the range counts are too close to cause further moves.
     until(async || {
         a.sharding
             .report()
@@ -220,7 +222,7 @@ async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
             .filter(|b| b.ranges >= 112)
     })
     .await;
-    // Of ranges that weigh the same, the last ones go.
+    // Of ranges with the same weight, the last ones move first.
     let stays = |key: &u64| a.sharding.locate(key).range < 64;
     let busy: Vec<u64> = a.keys().filter(stays).take(16).collect();
     let moved = until(async || {
@@ -237,7 +239,7 @@ async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() {
+async fn keys_respond_again_after_their_hosts_restart() {
     let (a, b) = Lab::calm().pair(SAFETY_NET).await;
     let sharding = a.tree.supervisor("sharding-test").unwrap();
     for from in [&b, &a] {
@@ -249,7 +251,8 @@ async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() 
     }
 }
 
-/// An ask looks where its entity is when it is made, and is queued when it is first polled: as a tell whose thread is held up in between.
+/// An ask chooses its route when it is created, and is queued when it is first polled. That
+/// simulates a tell whose thread is suspended between the two steps.
 #[tokio::test]
 async fn a_sender_that_is_held_up_for_a_whole_move_keeps_its_order() {
     let lab = Lab::calm();

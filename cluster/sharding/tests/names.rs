@@ -1,4 +1,4 @@
-//! What can't be a name is refused at once.
+//! Invalid names are rejected immediately.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -9,7 +9,7 @@ use treewarden_sharding::{Sharding, ShardingConfig};
 use crate::lab::{Counter, Lab};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn names_that_would_mix_things_up_are_refused_with_the_reason() {
+async fn ambiguous_names_are_rejected_with_the_reason() {
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     let leases = Arc::new(lab.leases.clone());

@@ -39,7 +39,7 @@ impl Stored for Over {
     }
 }
 
-/// Writes down what has happened to whom on its node.
+/// Records the events of the entities on one node, each with its key.
 #[derive(Clone, Default)]
 struct Trial(Arc<Mutex<BTreeSet<(&'static str, u64)>>>);
 
@@ -70,7 +70,7 @@ impl Entity for Trial {
 }
 
 #[tokio::test]
-async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_remembered_entities_do() {
+async fn reminders_and_remembered_entities_survive_a_cluster_restart() {
     const LATER: Duration = Duration::from_secs(600);
     let lab = Lab::calm();
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
@@ -117,7 +117,7 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     }
     reminders.forget(&101).await.unwrap();
 
-    // Nothing is left but what was durable.
+    // Only the durable data survives.
     disks.iter().for_each(SimulatedDisk::cut_power);
     soon(async { tokio::join!(tree_of_a.shutdown(), tree_of_b.shutdown()) }).await;
     tokio::join!(a.shutdown(), b.shutdown());
@@ -125,7 +125,7 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     let (_c, _, reminders, tree, seen) = start("c", None).await;
     until(async || seen.keys("started").pop()).await;
     for key in (0..20).chain([101]) {
-        // Its keeper is at work, once it answers.
+        // A reply shows that the scheduler of this key's range is running.
         assert!(!reminders.cancel(&key, "another one").await.unwrap());
     }
     assert_eq!(seen.keys("started"), [100]);

@@ -1,4 +1,4 @@
-//! The assignment in the cluster's replicated store.
+//! The assignment in the cluster's Raft store.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ async fn start(name: &'static str, dir: &std::path::Path, seeds: &[Part], record
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_agree_through_the_replicated_store_and_go_on_without_one_of_them() {
+async fn nodes_agree_through_raft_and_survive_the_loss_of_one() {
     let dir = temp_dir();
     let record = Record::default();
     let mut parts = Vec::new();

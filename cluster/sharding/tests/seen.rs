@@ -1,11 +1,11 @@
-//! What people see of a sharding.
+//! The metrics and reports of a sharding.
 
 use treewarden_entities::ShardId;
 use treewarden_runtime::ActionOrder;
 
 use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
-/// What `treewarden entities` prints for an action.
+/// Returns what `treewarden entities` prints for an action.
 async fn said(part: &Part, path: &str, verb: &str, value: &str) -> Result<String, String> {
     let actions = part.node.system().actions().all();
     let mut actions = actions.iter();
@@ -16,7 +16,7 @@ async fn said(part: &Part, path: &str, verb: &str, value: &str) -> Result<String
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn metrics_and_reports_say_who_has_what_and_where_a_key_lives() {
+async fn metrics_and_reports_show_the_owners_of_ranges_and_keys() {
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = a.keys().next().unwrap();

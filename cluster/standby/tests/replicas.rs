@@ -1,4 +1,4 @@
-//! A store on several nodes, over real links on loopback. Each test's name is the promise.
+//! A store that is replicated to several nodes, over real links on loopback.
 #![allow(missing_docs)]
 
 use std::io::{Seek, Write};
@@ -59,7 +59,7 @@ fn replica_system() -> System {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn by_hand_another_node_takes_over_with_all_that_was_answered_and_the_writer_before_ends() {
+async fn manual_failover_keeps_acknowledged_writes_and_fences_the_primary() {
     let directory = temp_dir();
     let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
@@ -87,7 +87,7 @@ async fn by_hand_another_node_takes_over_with_all_that_was_answered_and_the_writ
     let refused = soon(refused).await;
     assert!(refused.is_err(), "two write: {refused:?}");
 
-    // The node before becomes a copy, and the new writer's answers wait for it.
+    // The previous primary becomes a standby, and the new primary's acknowledgements wait for it.
     drop(store);
     append(&taken_over, 20).await;
     until_async("the first follows", async || {
@@ -98,7 +98,7 @@ async fn by_hand_another_node_takes_over_with_all_that_was_answered_and_the_writ
     taken_over.close().await.unwrap();
 }
 
-/// Appends what it is told, and says how much there is.
+/// An actor that appends numbers to a store, and returns all of them on request.
 struct Ledger(Store);
 
 enum Msg {
@@ -149,7 +149,7 @@ async fn ask<T: Send + 'static>(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_service_goes_on_elsewhere_with_its_state_when_its_node_leaves() {
+async fn service_fails_over_with_its_state_when_its_node_leaves() {
     let directory = temp_dir();
     let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
@@ -167,7 +167,7 @@ async fn a_service_goes_on_elsewhere_with_its_state_when_its_node_leaves() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a_lower_one() {
+async fn exclusive_service_uses_its_lease_token_and_fences_lower_ones() {
     let directory = temp_dir();
     let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let leases = Server::new();
@@ -191,7 +191,7 @@ async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a
     );
 }
 
-/// Waits until a node knows of so many replicas.
+/// Waits until a node can reach this many replicas.
 async fn knows(node: &Node, replicas: usize) {
     until_async("the replicas are known", async || {
         let found = node.groups().addresses("treewarden/standby/orders");
@@ -201,7 +201,7 @@ async fn knows(node: &Node, replicas: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_before() {
+async fn standby_that_knows_a_later_primary_confirms_no_older_writes() {
     let directory = temp_dir();
     let directories = ["a", "b", "c"].map(|name| directory.path().join(name));
     let (gate_a, gate_b) = (Gate::new(), Gate::new());
@@ -212,7 +212,7 @@ async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_bef
         let options = StoreOptions::new().standby(None);
         Replica::with(node.clone(), "orders", &directories[at], options)
     });
-    // The second has no files, so all that it will have comes from the third.
+    // The second replica has no files, so all its data must come from the third.
     let _following = (follow(&first).await, follow(&third).await);
     let store = first.open(1).await.unwrap();
     append(&store, 0).await;
@@ -237,7 +237,7 @@ async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_bef
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
+async fn failover_is_refused_without_data_that_another_replica_has() {
     let directory = temp_dir();
     let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
@@ -261,7 +261,8 @@ async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
     assert_eq!(numbers(&second.open(2).await.unwrap()).await, [0]);
 }
 
-/// Three nodes with a replica each, in a directory that also takes what is put aside. Nobody follows yet.
+/// Starts three nodes with one replica each, none of which follows yet. `directory` also receives
+/// any files that are set aside.
 async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
     let a = node("a", &[]).await;
     let (b, c) = (node("b", &[&a]).await, node("c", &[&a]).await);
@@ -270,7 +271,7 @@ async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
     ([a, b, c], replicas)
 }
 
-/// Copies all that the store has into a directory.
+/// Copies the whole store into a directory.
 async fn copy_to(store: &Store, directory: &Path) {
     let mut copy = StoreReplica::open(Files::at(directory)).unwrap();
     while copy.position() < store.position() {
@@ -279,7 +280,8 @@ async fn copy_to(store: &Store, directory: &Path) {
     }
 }
 
-/// The first replica has gone on alone, and has the longer log. The second has taken over without hearing of it.
+/// Creates diverged logs. The first replica has continued alone and has the longer log. The second
+/// has taken over without knowing of that.
 async fn two_writers(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3], Store) {
     let (nodes, replicas) = three(directory).await;
     let store = replicas[0].open(1).await.unwrap();
@@ -287,7 +289,7 @@ async fn two_writers(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3], Stor
     copy_to(&store, &directory.path().join("b")).await;
     store.close().await.unwrap();
     drop(store);
-    // How often files were opened says nothing about who wrote last.
+    // The number of times that the files were opened must not decide which writer was the latest.
     for _ in 0..10 {
         drop(StoreReplica::open(Files::at(directory.path().join("a"))).unwrap());
     }
@@ -302,7 +304,7 @@ async fn two_writers(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3], Stor
     (nodes, replicas, store)
 }
 
-/// Follows, and waits until its files are open, so that it answers a greeting at once.
+/// Starts a follower, and waits until its files are open, so that it responds to greetings at once.
 async fn follow_as_copy(replica: &Replica) -> Tree {
     let tree = follow(replica).await;
     until_async("it is a copy", async || {
@@ -332,7 +334,7 @@ async fn a_take_over_prefers_the_log_of_the_later_writer_to_a_longer_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_writer_that_went_on_alone_takes_over_with_the_log_of_the_later_one() {
+async fn diverged_primary_takes_over_with_the_later_primarys_log() {
     assert_eq!(take_over_after_two_writers(0).await, [0, 1]);
 }
 
@@ -340,7 +342,7 @@ async fn a_writer_that_went_on_alone_takes_over_with_the_log_of_the_later_one() 
 async fn a_replica_that_starts_learns_of_the_latest_writer_from_the_others() {
     let directory = temp_dir();
     let (nodes, [first, second, _]) = three(&directory).await;
-    // Nobody is told of this term, and its writer is gone.
+    // No other replica learns of this epoch, and its primary has closed the store.
     second.open(5).await.unwrap().close().await.unwrap();
     let _second = follow_as_copy(&second).await;
     knows(&nodes[0], 1).await;
@@ -398,7 +400,7 @@ async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_directory_that_is_named_with_a_slash_at_its_end_is_put_aside_too() {
+async fn directory_with_a_trailing_slash_is_set_aside_too() {
     let directory = temp_dir();
     let (nodes, replicas, _store) = two_writers(&directory).await;
     let _following = follow(&replicas[1]).await;

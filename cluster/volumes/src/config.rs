@@ -61,9 +61,10 @@ impl VolumesConfig {
     /// Sets the number of volumes over which the folders are spread. The minimum is 1. It cannot be
     /// changed later.
     ///
-    /// By default, a new set has three volumes, and a set that release 8f7e94e has created keeps its
-    /// 16. Each volume has one leader, so use one volume for each node that the cluster will have.
-    /// More volumes make the batches of writes smaller, and take about 2 MiB for each replica.
+    /// By default, a new set has three volumes, and a set that release 8f7e94e has created keeps
+    /// its 16. Each volume has one leader, so use one volume for each node that the cluster will
+    /// have. More volumes make the batches of writes smaller, and take about 2 MiB for each
+    /// replica.
     #[must_use]
     pub fn volumes(mut self, volumes: u16) -> Self {
         self.volumes = Some(volumes.max(1));

@@ -88,8 +88,8 @@ impl Volumes {
 
     /// Verifies all replicas of this node now, and returns how many bytes it has read.
     ///
-    /// It reads at the [transfer rate](VolumesConfig::transfer_rate). Damaged blocks are repaired in the
-    /// background; until then, the [report](Self::report) lists their replica as unhealthy.
+    /// It reads at the [transfer rate](VolumesConfig::transfer_rate). Damaged blocks are repaired
+    /// in the background; until then, the [report](Self::report) lists their replica as unhealthy.
     ///
     /// # Cancel safety
     ///
@@ -105,8 +105,8 @@ impl Volumes {
     /// # Errors
     ///
     /// Fails if a node is not reachable, does not run the volumes of this release, or takes longer
-    /// than `timeout`. It also fails while a replica is not open, or while a node keeps old replicas
-    /// in a `damaged-N` directory. A retry is safe.
+    /// than `timeout`. It also fails while a replica is not open, or while a node keeps old
+    /// replicas in a `damaged-N` directory. A retry is safe.
     pub async fn purge(&self, timeout: Duration) -> Result<(), Failure> {
         purge::everywhere(&self.shared, timeout).await
     }

@@ -51,7 +51,8 @@ pub(crate) struct Greeting {
     pub(crate) standing: Standing,
     /// The volumes that this node leads with a responding majority.
     pub(crate) leads: BTreeSet<u16>,
-    /// Whether this node decodes [`Call::Writes`]. Earlier releases neither send nor read this field.
+    /// Whether this node decodes [`Call::Writes`]. Earlier releases neither send nor read this
+    /// field.
     #[serde(deserialize_with = "false_if_absent")]
     pub(crate) accepts_batches: bool,
 }
@@ -83,8 +84,8 @@ pub(crate) enum Call {
         folder: String,
         floor: u64,
     },
-    /// Commits the writes of several folders together. Each has its own outcome. It is sent only to a
-    /// node that [accepts it](Greeting::accepts_batches).
+    /// Commits the writes of several folders together. Each has its own outcome. It is sent only to
+    /// a node that [accepts it](Greeting::accepts_batches).
     Writes(Vec<SharedCommand>),
 }
 

@@ -304,7 +304,7 @@ mod tests {
             }
         }
 
-        /// Plans until nothing changes, and has all changes take effect at once.
+        /// Plans until nothing changes, and completes each change immediately.
         fn settle(&mut self, nodes: &[Candidate]) {
             for _ in 0..200 {
                 for assignment in self.table.values_mut() {
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_begins_before_there_are_enough_nodes_and_then_all_have_alike() {
+    fn volumes_wait_for_enough_nodes_and_are_then_spread_evenly() {
         let mut world = World::new();
         let nodes: Vec<_> = (1..=5).map(|id| node(id, "")).collect();
         assert_eq!(world.plan(&nodes[..2]), 0);
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn no_zone_has_two_copies_while_there_are_enough_zones() {
+    fn no_zone_has_two_replicas_while_there_are_enough_zones() {
         let mut world = World::new();
         let zones = ["x", "x", "x", "y", "z"];
         let nodes: Vec<_> = (1..).zip(zones).map(|(id, zone)| node(id, zone)).collect();
@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_node_is_replaced_after_its_time_few_volumes_at_once() {
+    fn lost_node_is_replaced_after_a_delay_a_few_volumes_at_a_time() {
         let mut world = World::new();
         let nodes: Vec<_> = (1..=4).map(|id| node(id, "")).collect();
         world.settle(&nodes);
@@ -375,7 +375,7 @@ mod tests {
         assert_eq!(world.table, before);
         world.now += SECOND;
         assert_eq!(world.plan(&nodes[1..]), CHANGES_MAX);
-        // The old replicas count as members until the new ones have everything.
+        // The old replicas count as members until the new ones have all data.
         assert!(world.table.values().any(|one| one.leaving.contains_key(&1)));
         world.settle(&nodes[1..]);
         assert_eq!(world.load(1), 0);
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn volumes_that_have_lost_their_majority_keep_no_others_from_being_repaired() {
+    fn volumes_without_a_majority_do_not_block_other_repairs() {
         let mut world = World::new();
         let mut nodes: Vec<_> = (1..=5).map(|id| node(id, "")).collect();
         world.settle(&nodes);
@@ -391,7 +391,7 @@ mod tests {
         world.plan(&nodes);
         world.now += 60 * SECOND;
         assert_eq!(world.plan(&nodes), CHANGES_MAX);
-        // The two that have begun lose theirs, and stay as they are.
+        // The two volumes that have started to change lose their majority, and stay as they are.
         let is_changing = |(_, one): &(&u16, &Assignment)| one.stage == Stage::Changing;
         let stuck = world.table.iter().filter(is_changing);
         let stuck: BTreeMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_that_began_in_one_zone_are_spread_when_there_are_others() {
+    fn replicas_in_one_zone_spread_when_other_zones_appear() {
         let (mut world, nodes) = (World::new(), uneven_zones());
         world.settle(&nodes[..3]);
         world.settle(&nodes);
@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_that_was_lost_gets_its_copies_back() {
+    fn returning_zone_gets_its_replicas_back() {
         let (mut world, nodes) = (World::new(), uneven_zones());
         world.settle(&nodes);
         world.settle(&nodes[..4]);
@@ -485,14 +485,14 @@ mod tests {
     }
 
     #[test]
-    fn no_copy_moves_while_another_one_of_its_volume_is_silent() {
+    fn no_replica_moves_while_another_of_its_volume_is_silent() {
         let (mut world, nodes) = (World::new(), uneven_zones());
         world.settle(&nodes[..3]);
         assert_eq!(world.plan(&nodes[1..]), 0);
     }
 
     #[test]
-    fn moving_ends_with_copies_in_all_zones_in_whatever_order_nodes_come() {
+    fn replicas_end_up_in_all_zones_for_any_join_order() {
         for seed in 0..200 {
             let mut random = treewarden_base::random::Random::new(seed);
             let (mut world, mut nodes) = (World::new(), Vec::new());

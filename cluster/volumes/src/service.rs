@@ -709,7 +709,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn an_attempt_that_hangs_gives_way_to_the_next_plan_for_its_volume_alone() {
+    async fn new_plan_cancels_a_hung_attempt_only_for_its_volume() {
         let table = watch::Sender::new(BTreeMap::new());
         let plan = |volume: u16, stage, revision: u64| {
             let known = Assignment {

@@ -701,7 +701,7 @@ mod tests {
     }
 
     #[test]
-    fn who_only_looks_sees_all_that_was_synced_and_does_not_disturb_the_writer() {
+    fn reader_sees_all_synced_data_and_does_not_fence_the_writer() {
         let steps = Arc::default();
         let (mut writer, mut looker) = (storage(&steps), storage(&steps));
         assert!(looker.list().unwrap().is_empty());
@@ -717,7 +717,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_read_from_any_copy_that_has_its_last_bytes_whatever_was_written_since() {
+    fn file_is_read_from_any_replica_that_has_its_last_write() {
         let mut writer = storage(&Arc::default());
         writer.claim(Epoch(0)).unwrap();
         let [old, new] = ["1.log", "2.log"].map(|name| FileName::new(name).unwrap());
@@ -737,7 +737,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_file_of_a_store_is_on_the_copies_before_anything_is_written_to_it() {
+    fn next_file_of_a_store_is_replicated_before_its_first_write() {
         use treewarden_persistence::{Expected, NewEvent, StoreOptions};
 
         let steps = Arc::default();

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_is_removed_only_when_others_have_its_volume() {
+    fn replica_is_deleted_only_if_its_volume_has_other_replicas() {
         let known = Assignment {
             group: 7,
             count: None,
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn an_assignment_is_read_as_it_was_written_and_later_formats_are_named() {
+    fn assignment_round_trips_and_later_formats_are_reported() {
         let assignment = Assignment {
             group: 7,
             count: None,

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_busy_long_ago_is_forgotten() {
+    fn formerly_hot_key_is_forgotten() {
         let mut busiest = Busiest::default();
         for key in [1u64, 2] {
             for _ in 0..4 * HALVED_AFTER / 64 {

@@ -37,8 +37,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// the other entities of that host.
     ///
     /// The entity gets a task and a mailbox, and takes about 2 KB until it is passivated, once it
-    /// uses its address. It does so if the factory keeps its [`Init`] or [`Init::myself`], if it has
-    /// durable `Timers`, or if a handler uses the timers, monitors, streams, tasks or stash of
+    /// uses its address. It does so if the factory keeps its [`Init`] or [`Init::myself`], if it
+    /// has durable `Timers`, or if a handler uses the timers, monitors, streams, tasks or stash of
     /// [`Effects::context`](treewarden_persistence::actor::Effects::context). An entity whose
     /// restart after a crash has failed also gets a task.
     ///

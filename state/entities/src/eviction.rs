@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_over_all_keys_leaves_those_awake_that_are_needed_all_the_time() {
+    fn scan_over_all_keys_does_not_evict_hot_entities() {
         let mut limited = Limited::to(100);
         for _ in 0..5 {
             for key in 0..50 {
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn with_skewed_keys_it_finds_more_awake_than_a_plain_queue() {
+    fn hit_rate_beats_fifo_with_skewed_keys() {
         let mut random = Random::new(7);
         let mut limited = Limited::to(200);
         let (mut queue, mut found, mut found_by_queue) = (VecDeque::new(), 0, 0);
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn busy_ones_stay_and_if_all_are_busy_nobody_goes() {
+    fn busy_entities_are_never_evicted() {
         let mut entities = Entities::default();
         let mut eviction = Eviction::default();
         for hash in 0..10 {
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn those_who_ended_by_themselves_are_forgotten() {
+    fn entities_that_stopped_themselves_are_forgotten() {
         let mut entities = Entities::default();
         let mut eviction = Eviction::default();
         for hash in 0..10_000 {

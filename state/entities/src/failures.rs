@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn one_failure_too_many_within_the_time_takes_it_down() {
+    fn exceeding_the_failure_limit_takes_the_entity_down() {
         use Recovery::{Down, Restart};
         let down = Down(LIMIT.within);
         assert_eq!(verdicts(&[0, 1, 9], false), [Restart, Restart, down]);
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn failed_starts_are_tried_again_less_and_less_often() {
+    fn failed_starts_are_retried_with_backoff() {
         let pause = |millis| Recovery::RetryAfter(Duration::from_millis(millis));
         assert_eq!(
             verdicts(&[0, 5, 10], true),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_another_attempt_would_meet_again_takes_it_down_at_once() {
+    fn permanent_failure_takes_the_entity_down_immediately() {
         let verdict = Failures::default().note(Instant::now(), LIMIT, true, true);
         assert_eq!(verdict, Recovery::Down(LIMIT.within));
     }

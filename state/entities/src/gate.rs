@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_is_let_in_one_by_one_and_before_those_who_try() {
+    fn waiters_are_admitted_one_by_one_before_new_senders() {
         let gates = Gates::default();
         gates.close(1);
         assert!(gates.any());
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_for_an_entity_that_goes_down_is_told() {
+    fn waiters_are_rejected_when_their_entity_goes_down() {
         let gates = Gates::default();
         gates.close(1);
         let mut waiting = pin!(gates.pass(1));
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_host_holds_up_everybody_until_it_opens() {
+    fn closed_host_gate_blocks_all_senders_until_it_opens() {
         let gates = Gates::default();
         gates.close_host();
         gates.close_host();

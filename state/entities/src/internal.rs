@@ -213,8 +213,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 }
 
 impl<K: Key, M: Send + 'static> Shards<K, M> {
-    /// Opens a shard in this process, and [collects](RemoteShards::opened) its buffered messages, even
-    /// if the shard is already open with this token.
+    /// Opens a shard in this process, and [collects](RemoteShards::opened) its buffered messages,
+    /// even if the shard is already open with this token.
     ///
     /// # Errors
     ///
@@ -227,8 +227,8 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
 
     /// Closes a shard, and returns when none of its entities runs here any more.
     ///
-    /// From this call on, its messages go to [`RemoteShards`]. Handlers are cancelled at `deadline`.
-    /// Closing continues if the future is dropped after it was polled.
+    /// From this call on, its messages go to [`RemoteShards`]. Handlers are cancelled at
+    /// `deadline`. Closing continues if the future is dropped after it was polled.
     pub async fn close(&self, shard: ShardId, deadline: Instant) -> ShardClosed {
         self.0.inner.mark_closed(shard);
         let Some(host) = self.0.inner.host_of(shard) else {

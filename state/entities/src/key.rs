@@ -310,7 +310,7 @@ mod tests {
     /// The values come from another implementation of SipHash. If this test fails, entities would
     /// be active twice during a rolling upgrade.
     #[test]
-    fn keys_are_found_where_every_version_finds_them() {
+    fn key_to_shard_mapping_is_stable_across_versions() {
         assert_eq!(HASH_VERSION, 1);
         assert_eq!(found(""), (0xd1fb_a762_150c_532c, 3359));
         assert_eq!(found("a"), (0x4074_48d2_b89b_1813, 1031));
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_the_same_key_however_it_is_held() {
+    fn all_string_types_map_to_the_same_key() {
         let shard = ShardId::of(&"cart-7");
         assert_eq!(ShardId::of(&String::from("cart-7")), shard);
         assert_eq!(ShardId::of(&Arc::<str>::from("cart-7")), shard);
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_as_many_shards_as_numbers() {
+    fn shard_ids_cover_exactly_the_shard_count() {
         assert_eq!(ShardId::all().len(), SHARDS);
         assert_eq!(ShardId::new(4095).map(ShardId::get), Some(4095));
         assert_eq!(ShardId::new(4096), None);

@@ -1,4 +1,4 @@
-//! Whole actors as entities: when they sleep, and what moves with them.
+//! Full actors as entities: when they are passivated, and which messages move with their shard.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use treewarden_runtime::{Actor, Context, Failure, MessageContext, Receipt};
 use crate::common::{Log, Msg, Puppets, SECOND, start};
 use crate::shards::Others;
 
-/// A puppet that is an actor.
+/// The actor version of `Puppet`.
 struct Player(u32, Log);
 
 impl Actor for Player {
@@ -42,7 +42,7 @@ fn players(log: &Log) -> Kind<WholeActor<u32, Player>> {
     })
 }
 
-/// Players of which the one with the key 1 is here, and can move.
+/// Starts sharded players, and opens the shard of the key 1 in this process.
 async fn movable() -> (Puppets, Others) {
     let (log, others) = (Log::default(), Others::default());
     let (entities, child) = players(&log).child_with(Arc::new(others.clone()));
@@ -54,7 +54,7 @@ async fn movable() -> (Puppets, Others) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
+async fn actor_that_waits_or_has_a_stash_is_not_passivated() {
     let log = Log::default();
     let (entities, child) = players(&log).idle_after(SECOND).child();
     let players = start(log, entities, child).await;
@@ -71,7 +71,7 @@ async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_goes_to_sleep_when_its_timer_has_fired_and_not_before() {
+async fn actor_is_passivated_only_after_its_timer_has_fired() {
     let log = Log::default();
     let (entities, child) = players(&log).idle_after(SECOND).child();
     let players = start(log, entities, child).await;
@@ -85,7 +85,7 @@ async fn an_actor_goes_to_sleep_when_its_timer_has_fired_and_not_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_waits_for_an_actor_is_handed_over_also_if_its_handler_hangs() {
+async fn queued_messages_are_handed_off_even_if_the_handler_hangs() {
     let (players, others) = movable().await;
     let _never = players.hold(1).await;
     for number in 0..100 {
@@ -99,7 +99,7 @@ async fn what_waits_for_an_actor_is_handed_over_also_if_its_handler_hangs() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_that_can_move_goes_on_whatever_becomes_of_a_message_and_receipts_are_told() {
+async fn sharded_actor_continues_and_reports_receipts_for_any_outcome() {
     let (players, _) = movable().await;
     let tell = async |name: &'static str, msg| {
         let log = players.log.clone();

@@ -1,4 +1,4 @@
-//! An entity that does what it is told, and writes down what happens to it.
+//! A scripted entity that logs its lifecycle and its messages.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use treewarden_supervisor::{Child, Supervisor, Tree};
 
 pub(crate) const SECOND: Duration = Duration::from_secs(1);
 
-/// What happened, in order.
+/// The log of the entities, in order.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<String>>>);
 
@@ -32,21 +32,21 @@ pub(crate) struct Puppet {
     key: u32,
     log: Log,
     handled: u32,
-    /// How many starts fail before one does not.
+    /// The number of upcoming starts that fail.
     failing_starts: Arc<Mutex<u32>>,
 }
 
 pub(crate) enum Msg {
     Note(u32),
-    /// How many messages this incarnation has handled before.
+    /// Replies with the number of messages that this incarnation has handled before.
     Count(Reply<u32>),
-    /// Keeps its thread busy before it notes.
+    /// Blocks its thread for a while, and then logs the number.
     Compute(u32),
     /// Waits in the handler.
     Wait(Arc<Notify>),
-    /// Asks another one, and passes on its count.
+    /// Asks another entity for its count, and replies with the result.
     AskOther(Entities<u32, Msg>, u32, Reply<Result<u32, AskError>>),
-    /// Tells another one so many notes, and says how many were taken.
+    /// Sends another entity this many notes, and replies with how many were accepted.
     TellOther(Entities<u32, Msg>, u32, u32, Reply<u32>),
     Fail,
     Panic(Option<Reply<()>>),
@@ -106,7 +106,7 @@ impl Entity for Puppet {
             Msg::TellOther(entities, other, count, reply) => {
                 let mut taken = 0;
                 for number in 0..count {
-                    // The host learns how many wait.
+                    // Lets the host move the messages to the entity's queue.
                     tokio::task::yield_now().await;
                     taken += u32::from(entities.tell(&other, Msg::Note(number)).await.is_ok());
                 }
@@ -153,7 +153,7 @@ impl Entity for Puppet {
     }
 }
 
-/// Puppets, and all that belongs to them.
+/// The running puppets, with their log, system and tree.
 pub(crate) struct Puppets {
     pub(crate) entities: Entities<u32, Msg>,
     pub(crate) log: Log,
@@ -171,7 +171,7 @@ pub(crate) fn kind(log: &Log, failing_starts: u32) -> Kind<Puppet> {
     })
 }
 
-/// Starts them, with settings of the test.
+/// Starts the puppets with the test's settings.
 pub(crate) async fn puppets(settings: impl FnOnce(Kind<Puppet>) -> Kind<Puppet>) -> Puppets {
     let log = Log::default();
     let (entities, child) = settings(kind(&log, 0)).child();
@@ -191,7 +191,7 @@ pub(crate) async fn start(log: Log, entities: Entities<u32, Msg>, child: Child) 
 }
 
 impl Puppets {
-    /// Has an entity wait in its handler until it is released.
+    /// Makes an entity wait in its handler until the returned `Notify` is notified.
     pub(crate) async fn hold(&self, key: u32) -> Arc<Notify> {
         let release = Arc::new(Notify::new());
         self.entities
@@ -215,7 +215,7 @@ impl Puppets {
         count.await.expect("it answers")
     }
 
-    /// A figure, summed over its samples.
+    /// Returns the sum of the samples of a metric.
     pub(crate) fn figure(&self, name: &str) -> f64 {
         metric(&self.system, name)
     }

@@ -1,4 +1,4 @@
-//! Whole actors as entities, state that outlives the process, and reminders.
+//! Full actors as entities, persistent state, and reminders.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -82,7 +82,7 @@ async fn an_actor_can_be_an_entity_and_its_mailbox_outlives_its_crashes() {
     assert_eq!(greet().await.as_deref(), Ok("/app/greeters/alice alice 1"));
     tell(Greet::Stop).await;
     assert_eq!(greet().await.as_deref(), Ok("/app/greeters/alice alice 1"));
-    // It stays awake for a handler that takes long, and sleeps after it.
+    // The entity stays active during a long handler, and is passivated afterwards.
     tell(Greet::Wait(60 * SECOND)).await;
     let early = greet();
     sleep(40 * SECOND).await;
@@ -92,7 +92,7 @@ async fn an_actor_can_be_an_entity_and_its_mailbox_outlives_its_crashes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_that_cannot_be_made_takes_down_its_own_entity_alone() {
+async fn factory_failure_takes_down_only_its_own_entity() {
     let (greeters, child) = greeters().child();
     let (_system, _tree) = start([child]).await;
     let (nobody, alice) = ("nobody".to_owned(), "alice".to_owned());
@@ -155,7 +155,7 @@ async fn pay(accounts: &Entities<u32, Pay>, key: u32, cents: u64) -> u64 {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_an_entity_has_written_is_there_when_it_wakes_also_in_the_next_process() {
+async fn events_survive_passivation_and_a_process_restart() {
     let disk = SimulatedDisk::seeded(1);
     for process in 1..=3 {
         let store = open(&disk).await;
@@ -184,7 +184,7 @@ async fn what_an_entity_has_written_is_there_when_it_wakes_also_in_the_next_proc
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receipt_is_told_only_when_the_events_of_its_message_are_durable() {
+async fn receipt_is_reported_only_when_the_events_are_durable() {
     let disk = SimulatedDisk::seeded(1);
     let kind = Kind::persistent("accounts", &open(&disk).await, |_: u32, _| async {
         Ok(Account)
@@ -205,10 +205,10 @@ async fn a_receipt_is_told_only_when_the_events_of_its_message_are_durable() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn persistent_entities_take_no_more_memory_than_they_may_and_wake_with_their_state() {
+async fn persistent_entities_obey_the_memory_limit_and_keep_their_state() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let kind = Kind::persistent("accounts", &store, |_: u32, _| async { Ok(Account) });
-    // A byte for each cent.
+    // Each cent counts as one byte.
     let kind = kind.memory_of(|account| *account.state() as usize);
     let (accounts, child) = kind.hosts(1).memory_max(3_500_000).child();
     let (system, _tree) = start([child]).await;
@@ -231,7 +231,7 @@ async fn persistent_entities_take_no_more_memory_than_they_may_and_wake_with_the
     assert!((3e6..3.5e6).contains(&figure("entities_memory_bytes")));
 }
 
-/// Writes all that was paid so far.
+/// A state-stored actor whose state is the total of all payments.
 pub(crate) struct Purse;
 
 impl StateStored for Purse {
@@ -252,7 +252,7 @@ impl StateStored for Purse {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_state_that_is_stored_whole_is_there_when_its_entity_wakes_also_in_the_next_process() {
+async fn stored_state_survives_passivation_and_a_process_restart() {
     let disk = SimulatedDisk::seeded(1);
     for before in [0, 2] {
         let store = open(&disk).await;
@@ -270,7 +270,7 @@ async fn a_state_that_is_stored_whole_is_there_when_its_entity_wakes_also_in_the
     }
 }
 
-/// How far the wall clock is, which nobody reads but at a start.
+/// The simulated wall clock in milliseconds, which the scheduler reads only when it starts.
 static WALL_MS: AtomicU64 = AtomicU64::new(1_800_000_000_000);
 
 fn wall_clock() -> SystemTime {
@@ -321,7 +321,7 @@ impl Entity for Trial {
 }
 
 #[tokio::test(start_paused = true)]
-async fn reminders_come_in_time_and_once_also_in_the_next_process_and_wake_whom_they_are_for() {
+async fn reminders_activate_their_entity_on_time_across_a_restart() {
     const DAY: Duration = Duration::from_secs(24 * 3600);
     let disk = SimulatedDisk::seeded(1);
     let heard = Arc::new(Mutex::new(Vec::new()));
@@ -354,7 +354,7 @@ async fn reminders_come_in_time_and_once_also_in_the_next_process_and_wake_whom_
     sleep(2 * DAY - SECOND).await;
     assert_eq!(take(), [], "the first was replaced");
     sleep(60 * SECOND).await;
-    // The first attempt failed, so it came once more.
+    // The first attempt failed, so the reminder was delivered again.
     assert_eq!(take(), [(1, 0), (1, 0), (1, 2)]);
     tree.shutdown().await;
     store.close().await.unwrap();
@@ -371,7 +371,7 @@ async fn reminders_come_in_time_and_once_also_in_the_next_process_and_wake_whom_
 }
 
 #[tokio::test(start_paused = true)]
-async fn reminders_that_came_before_a_later_one_leave_no_timers_behind() {
+async fn earlier_reminders_leave_no_timers_behind() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let heard = Arc::new(Mutex::new(Vec::new()));
     let hearing = heard.clone();

@@ -1,4 +1,4 @@
-//! What becomes of an entity that fails, and of those around it.
+//! The effects of an entity's failure on that entity and on others.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use treewarden_testkit::LogCapture;
 use crate::common::{Log, Msg, SECOND, kind, puppets, start};
 
 #[tokio::test(start_paused = true)]
-async fn a_panic_ends_one_entity_alone_and_the_next_message_starts_it_anew() {
+async fn panic_stops_only_one_entity_and_the_next_message_restarts_it() {
     let log = LogCapture::start(tracing::Level::WARN);
     let puppets = puppets(|kind| kind.hosts(1)).await;
     puppets.note(1, 0).await;
@@ -27,7 +27,7 @@ async fn a_panic_ends_one_entity_alone_and_the_next_message_starts_it_anew() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_entity_that_fails_says_so_at_its_end_and_keeps_its_queue() {
+async fn failed_entity_gets_its_end_reason_and_keeps_its_queue() {
     let puppets = puppets(|kind| kind).await;
     let release = puppets.hold(1).await;
     puppets.entities.tell(&1, Msg::Fail).await.unwrap();
@@ -39,7 +39,7 @@ async fn an_entity_that_fails_says_so_at_its_end_and_keeps_its_queue() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_entity_that_fails_too_often_takes_nothing_for_a_time_and_others_do_not_notice() {
+async fn entity_over_its_failure_limit_rejects_messages_for_a_while() {
     let puppets = puppets(|kind| kind.hosts(1).failures_max(2, 10 * SECOND)).await;
     let release = puppets.hold(1).await;
     for _ in 0..3 {
@@ -66,7 +66,7 @@ async fn an_entity_that_fails_too_often_takes_nothing_for_a_time_and_others_do_n
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_start_that_fails_is_tried_again_and_the_messages_wait() {
+async fn failed_start_is_retried_while_messages_wait() {
     let log = Log::default();
     let (entities, child) = kind(&log, 2).child();
     let puppets = start(log, entities, child).await;

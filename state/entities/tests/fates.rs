@@ -1,4 +1,5 @@
-//! Random senders, entities that wait, fail, stop and sleep, and shards that move: each message has one fate, and each sender's order holds.
+//! A randomized test in which entities wait, fail, stop and are passivated while shards move. Each
+//! message must have exactly one outcome, and each sender's order must hold.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -13,14 +14,14 @@ use treewarden_runtime::{Failure, MessageContext, Receipt, TellError};
 use treewarden_supervisor::Supervisor;
 use treewarden_testkit::Env;
 
-/// What was handled, by key: sender and number.
+/// The handled messages of each key, as sender and number.
 type Handled = Arc<Mutex<HashMap<u32, Vec<(u32, u32)>>>>;
 
 struct Erratic {
     key: u32,
     handled: Handled,
     random: Random,
-    /// Whether a handler of this key runs just now.
+    /// Whether a handler is currently running for each key.
     is_busy: Arc<Mutex<HashMap<u32, bool>>>,
 }
 
@@ -59,14 +60,14 @@ impl Entity for Erratic {
     }
 }
 
-/// Keeps messages for shards that are away, as whoever spreads entities does.
+/// Buffers the messages for closed shards, as sharding does.
 #[derive(Default)]
 struct Away {
     kept: Mutex<HashMap<ShardId, Kept>>,
     shards: OnceLock<Shards<u32, Msg>>,
 }
 
-/// For a shard that is not here.
+/// The buffered messages of one closed shard.
 #[derive(Default)]
 struct Kept {
     handed_over: Vec<Envelope<u32, Msg>>,
@@ -128,7 +129,7 @@ async fn run(env: Env) {
     let away = Arc::new(Away::default());
     let seen = handled.clone();
     let (entities, child) = Kind::new("erratic", move |key: &u32| {
-        // Each incarnation is erratic in another way.
+        // Each incarnation gets a different seed.
         let before = seen.lock().unwrap().get(key).map_or(0, Vec::len) as u64;
         Erratic {
             key: *key,
@@ -153,7 +154,7 @@ async fn run(env: Env) {
         shards.open(*shard, Token(1)).await.unwrap();
     }
 
-    // What the receipts said: handled, or not.
+    // Whether each receipt reported its message as handled.
     let told = Arc::new(Mutex::new(Vec::new()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|sender| {
@@ -218,6 +219,6 @@ async fn run(env: Env) {
 }
 
 #[test]
-fn whatever_happens_each_message_has_one_fate_and_each_senders_order_holds() {
+fn each_message_has_one_outcome_and_sender_order_holds() {
     treewarden_testkit::run(10, run);
 }

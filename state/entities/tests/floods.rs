@@ -1,4 +1,4 @@
-//! What a flood for one key does to others.
+//! The effect of a flood for one key on other keys.
 
 use tokio::time::timeout;
 use treewarden_runtime::{AskError, TellError};
@@ -7,13 +7,13 @@ use treewarden_testkit::LogCapture;
 use crate::common::{Msg, SECOND, puppets};
 
 #[tokio::test(start_paused = true)]
-async fn a_flood_fills_the_queue_of_its_own_entity_and_others_have_room() {
+async fn flood_fills_only_the_queue_of_its_own_entity() {
     let puppets = puppets(|kind| kind.hosts(1).queue(10)).await;
     let release = puppets.hold(1).await;
     for number in 0..10 {
         puppets.note(1, number).await;
     }
-    // The host learns how many there are.
+    // After this round trip, the host has queued all earlier messages.
     puppets.count(2).await;
     let refused = puppets.entities.try_tell(&1, Msg::Note(10));
     assert!(matches!(refused, Err(TellError::Full(Msg::Note(10)))));
@@ -28,10 +28,10 @@ async fn a_flood_fills_the_queue_of_its_own_entity_and_others_have_room() {
 }
 
 #[tokio::test]
-async fn a_key_that_floods_its_host_with_long_work_takes_turns_with_others() {
+async fn key_that_floods_its_host_with_slow_work_takes_turns() {
     let puppets = puppets(|kind| kind.hosts(1)).await;
     for number in 0..600 {
-        // The host does not run in between: all of them stand before the question.
+        // The host does not run during this loop, so all these messages precede the other key's.
         let told = puppets.entities.try_tell(&1, Msg::Compute(number));
         told.expect("there is room");
     }
@@ -58,7 +58,7 @@ async fn entity_on_a_slow_host_stops_without_a_further_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn senders_that_wait_for_room_get_in_one_after_the_other() {
+async fn waiting_senders_are_admitted_one_by_one() {
     let puppets = puppets(|kind| kind.queue(1)).await;
     let release = puppets.hold(1).await;
     puppets.note(1, 0).await;
@@ -78,7 +78,7 @@ async fn senders_that_wait_for_room_get_in_one_after_the_other() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn entities_that_wait_for_room_at_each_other_do_not_wait_for_ever() {
+async fn entities_waiting_for_each_others_capacity_do_not_deadlock() {
     let puppets = puppets(|kind| kind.queue(1)).await;
     let held = [puppets.hold(1).await, puppets.hold(2).await];
     let tell = |key, other| {
@@ -99,7 +99,7 @@ async fn entities_that_wait_for_room_at_each_other_do_not_wait_for_ever() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn entities_that_ask_each_other_in_a_circle_do_not_wait_for_ever() {
+async fn cycle_of_asks_does_not_deadlock() {
     let log = LogCapture::start(tracing::Level::WARN);
     let puppets = puppets(|kind| kind).await;
     let held = [puppets.hold(1).await, puppets.hold(2).await];
@@ -124,7 +124,7 @@ async fn entities_that_ask_each_other_in_a_circle_do_not_wait_for_ever() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn when_many_handlers_wait_further_entities_have_their_turn_later_and_lose_nothing() {
+async fn entities_beyond_the_waiting_limit_run_later_without_loss() {
     let puppets = puppets(|kind| kind.hosts(1).waiting_max(2)).await;
     let held = [puppets.hold(1).await, puppets.hold(2).await];
     for key in 3..100 {

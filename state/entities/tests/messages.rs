@@ -1,4 +1,4 @@
-//! What becomes of a message for an entity.
+//! The delivery of messages to entities.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -19,7 +19,7 @@ async fn an_entity_starts_with_its_first_message_and_is_found_by_its_key() {
 }
 
 #[tokio::test]
-async fn the_messages_of_a_sender_are_handled_in_order_also_if_some_have_to_wait() {
+async fn sender_order_holds_even_if_messages_are_queued() {
     let puppets = puppets(|kind| kind.queue(8)).await;
     let release = puppets.hold(1).await;
     puppets.log.take();
@@ -40,7 +40,7 @@ async fn the_messages_of_a_sender_are_handled_in_order_also_if_some_have_to_wait
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_handler_that_waits_holds_up_nobody_but_its_own_entity() {
+async fn waiting_handler_delays_only_its_own_entity() {
     let puppets = puppets(|kind| kind.hosts(1)).await;
     let release = puppets.hold(1).await;
     puppets.note(1, 7).await;
@@ -84,7 +84,7 @@ async fn a_message_that_expires_in_the_queue_of_its_entity_is_not_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receipt_is_told_when_the_entity_has_handled_its_message_and_not_before() {
+async fn receipt_is_reported_only_after_the_message_is_handled() {
     let puppets = puppets(|kind| kind).await;
     let release = puppets.hold(1).await;
     let (handled, failed) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicU32::new(0)));
@@ -132,7 +132,7 @@ async fn an_ask_in_a_handler_inherits_the_deadline_of_its_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn timers_come_in_time_and_end_with_their_entity() {
+async fn timers_fire_on_time_and_end_with_their_entity() {
     let puppets = puppets(|kind| kind).await;
     let tell = async |msg| puppets.entities.tell(&1, msg).await.unwrap();
     tell(Msg::SendAfter(3 * SECOND, 3)).await;
@@ -148,7 +148,7 @@ async fn timers_come_in_time_and_end_with_their_entity() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_unstashed_is_handled_in_order_and_before_what_waits() {
+async fn unstashed_messages_run_in_order_before_queued_ones() {
     let puppets = puppets(|kind| kind).await;
     let tell = async |msg| puppets.entities.tell(&1, msg).await.unwrap();
     tell(Msg::Stash(1)).await;
@@ -164,7 +164,7 @@ async fn what_is_unstashed_is_handled_in_order_and_before_what_waits() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_entity_can_be_told_by_those_who_do_not_know_it() {
+async fn entity_can_be_used_as_a_recipient() {
     let puppets = puppets(|kind| kind).await;
     let recipient = puppets.entities.recipient::<u32>(&1);
     recipient.tell(5).await.unwrap();
@@ -175,7 +175,7 @@ async fn an_entity_can_be_told_by_those_who_do_not_know_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_entity_that_stops_begins_anew_with_the_next_message() {
+async fn stopped_entity_is_activated_by_the_next_message() {
     let puppets = puppets(|kind| kind).await;
     let release = puppets.hold(1).await;
     puppets.entities.tell(&1, Msg::Stop).await.unwrap();
@@ -187,7 +187,7 @@ async fn an_entity_that_stops_begins_anew_with_the_next_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_comes_back_while_the_tree_does_not_run() {
+async fn message_is_returned_while_the_tree_is_not_running() {
     let (entities, child) = kind(&Log::default(), 0).child();
     let told = entities.tell(&1, Msg::Note(1)).await;
     assert!(matches!(told, Err(TellError::Stopped(Msg::Note(1)))));
@@ -203,7 +203,7 @@ async fn a_message_comes_back_while_the_tree_does_not_run() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn at_a_shutdown_entities_finish_what_they_have_accepted() {
+async fn shutdown_lets_entities_finish_their_accepted_messages() {
     let puppets = puppets(|kind| kind).await;
     let release = puppets.hold(1).await;
     puppets.note(1, 8).await;

@@ -1,4 +1,4 @@
-//! What is seen of entities from outside.
+//! The information about entities that operators can get.
 
 use treewarden_entities::Kind;
 use treewarden_runtime::{ActionOrder, System};
@@ -7,7 +7,7 @@ use treewarden_supervisor::Supervisor;
 use crate::common::{Log, Puppet, kind, puppets};
 
 #[tokio::test(start_paused = true)]
-async fn people_can_find_out_where_a_key_lives_and_how_its_entity_is() {
+async fn operator_can_locate_a_key_and_see_its_state() {
     let puppets = puppets(|kind| kind.hosts(4)).await;
     let _held = puppets.hold(1).await;
     puppets.note(1, 0).await;
@@ -18,7 +18,7 @@ async fn people_can_find_out_where_a_key_lives_and_how_its_entity_is() {
         assert_eq!(&*find.path, "entities/puppets");
         find.act(ActionOrder::by("eve").value(key)).await
     };
-    // As the hash of 1u32 says.
+    // The shard and the host follow from the hash of `1u32`.
     let found = find("1").await.unwrap();
     let expected =
         "/app/puppets/1: shard 386 of 4096, in /app/puppets/2; waiting in a handler, 1 queued";
@@ -31,7 +31,7 @@ async fn people_can_find_out_where_a_key_lives_and_how_its_entity_is() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_that_has_most_of_the_messages_is_named() {
+async fn hot_key_is_reported() {
     let puppets = puppets(|kind| kind).await;
     for number in 0..10_000 {
         let key = if number % 2 == 0 { 7 } else { 100 + number };
@@ -50,7 +50,7 @@ async fn a_key_that_has_most_of_the_messages_is_named() {
 }
 
 #[tokio::test]
-async fn a_setting_that_makes_no_sense_is_named_when_the_tree_starts() {
+async fn invalid_setting_is_named_when_the_tree_starts() {
     type Set = fn(Kind<Puppet>) -> Kind<Puppet>;
     let system = System::new("test");
     let wrong: [(&str, Set); 3] = [

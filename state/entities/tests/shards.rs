@@ -1,4 +1,4 @@
-//! Shards that come and go: what whoever spreads entities over several processes builds on.
+//! Opening and closing shards: the internal API on which sharding is built.
 
 use std::sync::{Arc, Mutex};
 
@@ -13,7 +13,7 @@ use treewarden_runtime::{AskError, TellError};
 
 use crate::common::{Log, Msg, Puppets, SECOND, kind, start};
 
-/// Keeps what was not for this process.
+/// Collects the messages for shards that are not open in this process.
 pub(crate) struct Others<M = Msg>(Arc<Mutex<Vec<Envelope<u32, M>>>>);
 
 impl<M: Send + 'static> RemoteShards<u32, M> for Others<M> {
@@ -89,7 +89,7 @@ async fn shared() -> (
 const TOKEN: Token = Token(7);
 
 #[tokio::test(start_paused = true)]
-async fn messages_go_elsewhere_until_their_shard_is_here() {
+async fn messages_go_to_remote_shards_until_their_shard_opens() {
     let (puppets, others, shards, changes) = shared().await;
     let shard = ShardId::of(&1u32);
     puppets.note(1, 5).await;
@@ -108,7 +108,7 @@ async fn messages_go_elsewhere_until_their_shard_is_here() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_shows_a_lower_token_than_before_does_not_get_the_shard() {
+async fn shard_does_not_open_with_a_lower_token() {
     let (puppets, others, shards, _) = shared().await;
     let shard = ShardId::of(&1u32);
     shards.open(shard, TOKEN).await.unwrap();
@@ -126,7 +126,7 @@ async fn who_shows_a_lower_token_than_before_does_not_get_the_shard() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_comes_with_a_shard_is_handled_before_everything_else() {
+async fn buffered_messages_are_handled_first_when_a_shard_opens() {
     let (puppets, _, shards, _) = shared().await;
     for number in 0..600 {
         puppets.note(1, number).await;
@@ -143,7 +143,7 @@ async fn what_comes_with_a_shard_is_handled_before_everything_else() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_comes_with_a_shard_is_not_lost_if_its_opening_is_given_up() {
+async fn buffered_messages_survive_a_cancelled_open() {
     let (puppets, _, shards, _) = shared().await;
     for number in 0..3 {
         puppets.note(1, number).await;
@@ -155,7 +155,7 @@ async fn what_comes_with_a_shard_is_not_lost_if_its_opening_is_given_up() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handlers_have() {
+async fn closing_shard_hands_off_its_queues_and_waits_for_handlers() {
     let (puppets, others, shards, changes) = shared().await;
     let shard = ShardId::of(&1u32);
     shards.open(shard, TOKEN).await.unwrap();
@@ -188,9 +188,9 @@ async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handle
     assert!(matches!(delivered, Err(Undelivered::NotHere(_))));
 }
 
-/// Through the host it could come back behind the next message of its sender.
+/// If the message went through the host, the same sender's next message could overtake it.
 #[tokio::test(start_paused = true)]
-async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
+async fn waiting_sender_keeps_its_message_when_the_shard_closes() {
     let (log, others) = (Log::default(), Others::default());
     let (entities, child) = kind(&log, 0).queue(2).child_with(Arc::new(others.clone()));
     let puppets = start(log, entities, child).await;
@@ -212,12 +212,12 @@ async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_handler_that_has_not_ended_at_the_deadline_is_cut_off_and_its_asker_told() {
+async fn handler_is_cancelled_at_the_deadline_and_its_ask_fails() {
     let (puppets, _, shards, _) = shared().await;
     let shard = ShardId::of(&1u32);
     shards.open(shard, TOKEN).await.unwrap();
     let (other, entities) = (4_000, puppets.entities.clone());
-    // Nobody answers there.
+    // That key's shard is not open, so the ask gets no reply.
     let ask = puppets
         .entities
         .ask(&1, |reply| Msg::AskOther(entities, other, reply));

@@ -1,4 +1,4 @@
-//! Who goes to sleep, and when.
+//! Passivation and eviction of entities.
 
 use tokio::time::sleep;
 use treewarden_entities::{EndReason, Entity, EntityContext, Kind};
@@ -8,7 +8,7 @@ use treewarden_supervisor::Supervisor;
 use crate::common::{Msg, SECOND, puppets};
 
 #[tokio::test(start_paused = true)]
-async fn whom_nobody_needs_goes_to_sleep_and_wakes_with_the_next_message() {
+async fn idle_entity_is_passivated_and_the_next_message_activates_it() {
     let puppets = puppets(|kind| kind.idle_after(8 * SECOND)).await;
     puppets.note(1, 0).await;
     for _ in 0..10 {
@@ -24,7 +24,7 @@ async fn whom_nobody_needs_goes_to_sleep_and_wakes_with_the_next_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_or_has_a_timer_does_not_go_to_sleep() {
+async fn entity_that_waits_or_has_a_timer_is_not_passivated() {
     let puppets = puppets(|kind| kind.idle_after(SECOND).active_max(1).hosts(1)).await;
     let release = puppets.hold(1).await;
     let timer = Msg::SendAfter(100 * SECOND, 5);
@@ -38,7 +38,7 @@ async fn who_waits_or_has_a_timer_does_not_go_to_sleep() {
     assert!(lines.contains(&"2 notes 5".to_owned()), "{lines:?}");
 }
 
-/// Stores what it has at its end, which takes a while.
+/// An entity that takes a while to store its state when it stops.
 struct Slow(u32);
 
 impl Entity for Slow {
@@ -62,7 +62,7 @@ impl Entity for Slow {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_that_comes_while_an_entity_goes_to_sleep_is_handled_by_the_next_one() {
+async fn message_during_passivation_goes_to_the_next_incarnation() {
     let (entities, child) = Kind::new("slow", |_: &u32| Slow(0))
         .idle_after(4 * SECOND)
         .child();
@@ -71,7 +71,7 @@ async fn a_message_that_comes_while_an_entity_goes_to_sleep_is_handled_by_the_ne
     let _tree = tree.start(&system).await.unwrap();
     assert_eq!(entities.ask(&1, |reply| reply).await, Ok(1));
     assert_eq!(entities.ask(&1, |reply| reply).await, Ok(2));
-    // By now it is storing what it has.
+    // The entity is now in the middle of storing its state.
     sleep(6 * SECOND).await;
     let answers = [0; 3].map(|_| entities.ask(&1, |reply| reply));
     let mut counts = Vec::new();
@@ -82,7 +82,7 @@ async fn a_message_that_comes_while_an_entity_goes_to_sleep_is_handled_by_the_ne
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_more_are_awake_than_may_be_and_those_that_are_needed_stay() {
+async fn active_limit_is_enforced_and_hot_entities_stay() {
     let puppets = puppets(|kind| kind.hosts(1).active_max(20)).await;
     for _ in 0..3 {
         for key in 0..10 {
@@ -100,8 +100,8 @@ async fn no_more_are_awake_than_may_be_and_those_that_are_needed_stay() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn entities_take_no_more_memory_than_they_may() {
-    // Each says that it takes 1000 bytes.
+async fn memory_limit_is_enforced() {
+    // Each entity reports 1000 bytes.
     let puppets = puppets(|kind| kind.hosts(1).memory_max(30_000)).await;
     for key in 0..500 {
         puppets.note(key, 0).await;
@@ -112,7 +112,7 @@ async fn entities_take_no_more_memory_than_they_may() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn those_that_were_not_needed_again_make_room_and_the_oldest_of_them_first() {
+async fn entities_used_once_are_evicted_oldest_first() {
     let puppets = puppets(|kind| kind.hosts(1).active_max(10)).await;
     for key in (0..10).chain([8, 6, 4, 2, 0]).chain(100..105) {
         puppets.count(key).await;

@@ -1,4 +1,5 @@
-//! A sender is held up after it has seen that a shard is here, and the shard leaves meanwhile.
+//! A sender is suspended after it has found a shard to be local, and the shard moves in the
+//! meantime.
 
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -14,7 +15,8 @@ use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::common::SECOND;
 
-/// A sender clones its key between the look at the shard and the mailbox. If this has the entities, their shard leaves just then.
+/// A key that closes its shard when it is cloned, if it holds the entities. A sender clones its key
+/// between the shard check and the mailbox.
 #[derive(Debug)]
 struct OnlyKey(Option<Entities<OnlyKey, u32>>);
 
@@ -61,7 +63,7 @@ impl Entity for Sink {
     }
 }
 
-/// Has the shard as soon as it has left, and takes everything at once.
+/// The next owner, which has the shard as soon as it has left, and accepts every message.
 #[derive(Default)]
 struct NextOwner(Mutex<Vec<u32>>);
 
@@ -96,7 +98,7 @@ enum How {
     TellWith,
     TryTell,
     Ask,
-    /// As messages of other nodes come.
+    /// The path that messages from other nodes take.
     Offer,
 }
 
@@ -149,14 +151,14 @@ impl Scene {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_that_is_queued_just_after_its_shard_has_left_is_not_overtaken() {
+async fn straggler_is_not_overtaken_by_the_next_message() {
     use How::{Ask, Offer, Tell, TellWith, TryTell};
     let mut overtaken = Vec::new();
     for first in [Tell, TellWith, TryTell, Ask] {
         for second in [Tell, TellWith, TryTell, Ask, Offer] {
             let scene = Scene::with_the_shard_here().await;
             let leaves = OnlyKey(Some(scene.entities.clone()));
-            // The host gets no turn between the two.
+            // The host does not run between the two sends.
             let _ = scene.send(first, &leaves, 1).now_or_never();
             scene.send(second, &KEY, 2).await;
             sleep(SECOND).await;
@@ -169,7 +171,7 @@ async fn a_message_that_is_queued_just_after_its_shard_has_left_is_not_overtaken
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_is_refused_for_such_a_message_once_it_was_passed_on() {
+async fn forwarded_straggler_does_not_make_try_tell_fail() {
     let scene = Scene::with_the_shard_here().await;
     let leaves = OnlyKey(Some(scene.entities.clone()));
     scene.send(How::Tell, &leaves, 1).await;

@@ -63,7 +63,8 @@ impl LeaseTimers {
         self.leader_term
     }
 
-    /// Starts the timers of all leases with their full TTL, if `leader_term` is newer than the last one.
+    /// Starts the timers of all leases with their full TTL, if `leader_term` is newer than the last
+    /// one.
     pub(super) fn begin(
         &mut self,
         leader_term: LeaderTerm,
@@ -82,8 +83,8 @@ impl LeaseTimers {
         }
     }
 
-    /// Discards the timers if `leader_term`, which belongs to a leader or a candidate, is newer than
-    /// theirs.
+    /// Discards the timers if `leader_term`, which belongs to a leader or a candidate, is newer
+    /// than theirs.
     pub(super) fn observe_term(&mut self, leader_term: LeaderTerm) {
         if leader_term > self.leader_term && self.is_current {
             self.is_current = false;

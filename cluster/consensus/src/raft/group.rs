@@ -269,7 +269,8 @@ impl<R: AsyncRuntime> Group<R> {
     /// That timer wakes each member five times per interval. It is started at most two intervals
     /// after the leader's last request, which is before the shortest election timeout ends.
     ///
-    /// `machine` identifies the operation of the state machine that is waiting for the disk, if any.
+    /// `machine` identifies the operation of the state machine that is waiting for the disk, if
+    /// any.
     pub async fn beat(&self, machine: Option<u64>) {
         self.watch_disk(machine).await;
         self.watch_network().await;

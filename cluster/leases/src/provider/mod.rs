@@ -207,7 +207,8 @@ impl Tries {
     }
 }
 
-/// Implements [`Lease`](treewarden_base::lease::Lease) for a type with a [`Provider`] in its field `provider`.
+/// Implements [`Lease`](treewarden_base::lease::Lease) for a type with a [`Provider`] in its field
+/// `provider`.
 macro_rules! impl_lease {
     ($name:ty) => {
         impl treewarden_base::lease::Lease for $name {

@@ -127,7 +127,8 @@ macro_rules! impl_entries {
             #[doc = concat!("Sets the offset that is added to ", $revisions, " to form fencing tokens.")]
             ///
             /// The default is [`TOKENS_FROM`](crate::TOKENS_FROM). All processes that share leases
-            /// need the same value. After restoring a backup, raise it by more than the tokens fell.
+            /// need the same value. After restoring a backup, raise it by more than the tokens
+            /// fell.
             #[must_use]
             pub fn tokens_from(mut self, number: u64) -> Self {
                 self.provider.server.tokens_from = number;

@@ -233,7 +233,7 @@ async fn missing_privileges_are_named_and_minimal_ones_suffice() {
 }
 
 #[tokio::test]
-async fn wrong_password_is_reported_at_once_and_not_repeated() {
+async fn wrong_password_error_has_a_remedy_and_omits_the_password() {
     let Some(server) = Server::shared() else {
         return;
     };

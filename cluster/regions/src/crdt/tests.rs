@@ -14,7 +14,7 @@ fn merged<C: Convergent>(one: &C, other: &C) -> C {
 }
 
 #[test]
-fn an_insertion_wins_over_a_removal_that_did_not_know_of_it() {
+fn insertion_wins_over_a_concurrent_removal() {
     let mut eu = Set::default();
     eu.insert(EU, "apples");
     eu.insert(EU, "pears");
@@ -26,7 +26,7 @@ fn an_insertion_wins_over_a_removal_that_did_not_know_of_it() {
 }
 
 #[test]
-fn writes_that_knew_nothing_of_each_other_stay_until_the_next_one() {
+fn concurrent_writes_are_kept_until_the_next_write() {
     let (mut eu, mut us) = (Register::default(), Register::default());
     eu.set(EU, "Berlin");
     us.set(US, "Boston");
@@ -38,7 +38,7 @@ fn writes_that_knew_nothing_of_each_other_stay_until_the_next_one() {
 }
 
 #[test]
-fn what_was_removed_takes_no_room() {
+fn removed_items_leave_no_tombstones() {
     let mut set = Set::default();
     for item in 0..10_000 {
         set.insert(EU, item);
@@ -48,7 +48,7 @@ fn what_was_removed_takes_no_room() {
 }
 
 #[test]
-fn format_1_stays_as_it_is() {
+fn encoding_of_format_1_is_stable() {
     let mut all: (Counter, Register<u8>, Set<u8>, Map<u8, u8>) = Default::default();
     all.0.add(EU, 5);
     all.0.add(US, -3);
@@ -65,7 +65,7 @@ fn format_1_stays_as_it_is() {
     assert_eq!(postcard::from_bytes(&bytes.concat()), Ok(all));
 }
 
-/// The types, beside a model that remembers everything that ever happened.
+/// The CRDTs, together with a model that remembers every operation.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Checked {
     map: Map<u64, u64>,
@@ -114,7 +114,7 @@ impl Checked {
 }
 
 #[test]
-fn replicas_converge_though_states_come_late_twice_and_in_any_order() {
+fn replicas_converge_with_late_duplicate_and_reordered_states() {
     for seed in 0..300 {
         let mut random = Random::new(seed);
         let mut replicas: [Checked; 3] = Default::default();

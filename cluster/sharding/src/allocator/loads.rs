@@ -4,8 +4,8 @@
 //! therefore spread by number in an idle cluster, and also by traffic in a busy one. A node's load
 //! is relative to its health, so a node at 50% gets half the weight.
 //!
-//! The [primary](View::primary) of a range is preferred, and then any node that has the range's data
-//! on its own disk, within the limit of [`NEAR`].
+//! The [primary](View::primary) of a range is preferred, and then any node that has the range's
+//! data on its own disk, within the limit of [`NEAR`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -291,8 +291,8 @@ impl Allocator {
     }
 }
 
-/// Returns whether a planned move only waits for its previous owner. Another node would have to wait
-/// just as long, and a redirection can reorder messages.
+/// Returns whether a planned move only waits for its previous owner. Another node would have to
+/// wait just as long, and a redirection can reorder messages.
 fn awaits_handoff(view: &View, range: Range, place: &Ownership) -> bool {
     let next = place.owner.as_ref().and_then(|owner| view.member(owner));
     matches!(place.why, Why::Drain | Why::Balance)

@@ -116,7 +116,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_node_that_joins_gets_its_part_with_few_moves_at_a_time() {
+fn joining_node_gets_its_share_with_few_concurrent_moves() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.join("b", "1");
@@ -139,7 +139,7 @@ fn a_node_that_joins_gets_its_part_with_few_moves_at_a_time() {
 }
 
 #[test]
-fn what_a_lost_node_had_goes_to_the_others_at_once_and_nothing_else_moves() {
+fn only_the_ranges_of_a_lost_node_move_and_all_at_once() {
     let mut cluster = Cluster::new();
     for name in ["a", "b", "c", "d"] {
         cluster.join(name, "1");
@@ -183,7 +183,7 @@ fn a_draining_node_is_emptied_and_a_cordoned_one_gets_nothing() {
 }
 
 #[test]
-fn the_last_node_keeps_what_it_has_while_it_drains() {
+fn last_node_keeps_its_ranges_while_it_drains() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.rest();
@@ -208,7 +208,8 @@ fn in_a_rolling_update_each_range_moves_at_most_twice() {
         cluster.join(name, "2");
         cluster.rest();
         if name != "a" && name != "e" {
-            // Whatever was on an old node has gone to a new one, and stays.
+            // The ranges of the stopped node have moved to a node with the new version, and stay
+            // there.
             let old = cluster
                 .members
                 .values()
@@ -226,7 +227,7 @@ fn in_a_rolling_update_each_range_moves_at_most_twice() {
 }
 
 #[test]
-fn a_step_that_takes_too_long_goes_to_another_node() {
+fn overdue_move_goes_to_another_node() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.rest();
@@ -281,13 +282,13 @@ fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
 }
 
 #[test]
-fn each_attempt_at_a_move_has_twice_the_time_of_the_one_before_up_to_a_limit() {
+fn move_timeout_doubles_with_each_attempt_up_to_a_limit() {
     let times: Vec<u64> = attempts(&["b", "c"], 7).iter().map(|(at, _)| *at).collect();
     assert_eq!(times, [0, 5, 15, 35, 75, 155, 235]);
 }
 
 #[test]
-fn a_move_that_fails_is_tried_by_others_first_and_then_by_each_in_turn() {
+fn failed_move_goes_to_untried_nodes_and_then_rotates() {
     let attempts = attempts(&["b", "c", "d", "e"], 9);
     let names: Vec<&str> = attempts.iter().map(|(_, name)| &**name).collect();
     assert_eq!(BTreeSet::from_iter(&names[..3]).len(), 3, "{names:?}");
@@ -301,7 +302,7 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     cluster.join("b", "1");
     cluster.rest();
     let of_a: Vec<Range> = cluster.member("a").open.keys().copied().collect();
-    // Less than a fifth more: not worth a move.
+    // A difference of less than 20% causes no move.
     cluster.member("a").busy = of_a.iter().map(|range| (*range, 11.0)).collect();
     cluster.member("b").busy = cluster
         .member("b")
@@ -311,7 +312,7 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
         .collect();
     cluster.rest();
     assert_eq!(cluster.moves, 0);
-    // All the work is at one node.
+    // One node has all the traffic.
     cluster.member("a").busy = of_a.iter().map(|range| (*range, 1000.0)).collect();
     cluster.member("b").busy.clear();
     cluster.now += Duration::from_secs(1);
@@ -324,9 +325,9 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
 }
 
 #[test]
-fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() {
+fn ranges_prefer_nodes_with_their_data_and_stay_balanced() {
     const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
-    // Sixteen volumes, each on three nodes in a row.
+    // There are sixteen volumes, each on three consecutive nodes.
     let join = |cluster: &mut Cluster, at: usize| {
         cluster.join(NAMES[at], "1");
         let has_copy = |range: &Range| (range.index() % 16 + at) % 5 < 3;
@@ -336,7 +337,7 @@ fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() 
         cluster.rest();
         let is_far = |member: &Member, range: &Range| !member.near.contains(range);
         let far = |member: &Member| member.open.keys().filter(|at| is_far(member, at)).count();
-        // By chance it would be two of five.
+        // With random placement, two of five ranges would lack local data.
         let far: usize = cluster.members.values().map(far).sum();
         assert!(far <= RANGES / 10, "{after}: {far}");
         let counts = cluster.counts();
@@ -445,7 +446,7 @@ fn an_unstable_primary_causes_few_moves() {
 }
 
 #[test]
-fn a_node_with_all_state_on_its_disk_gets_little_more_than_others() {
+fn node_with_all_the_data_gets_only_slightly_more_ranges() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.join("b", "1");
@@ -456,7 +457,7 @@ fn a_node_with_all_state_on_its_disk_gets_little_more_than_others() {
 }
 
 #[test]
-fn zones_and_health_decide_among_those_who_have_room() {
+fn zones_and_health_affect_the_choice_of_an_owner() {
     let mut cluster = Cluster::new();
     for (name, zone, health_percent) in [("a", "x", 100), ("b", "x", 100), ("c", "y", 50)] {
         cluster.join(name, "1");

@@ -37,7 +37,8 @@ pub(crate) struct Member {
     /// start such a range empty. It is sent in a trailing field of the status.
     #[serde(skip)]
     pub(crate) refused: Option<BTreeSet<Range>>,
-    /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the status.
+    /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the
+    /// status.
     #[serde(skip)]
     pub(crate) awaited: BTreeSet<Range>,
     /// The ranges whose writes pass through this node, regardless of their owner. It is sent in a

@@ -24,8 +24,8 @@ use crate::state::NodeState;
 use crate::stores::Registry;
 use crate::table::Range;
 
-/// The most concurrent calls of one node to the Raft store. When all ranges open at once, more calls
-/// would delay the renewals of the sessions, and an expired session opens all ranges again.
+/// The most concurrent calls of one node to the Raft store. When all ranges open at once, more
+/// calls would delay the renewals of the sessions, and an expired session opens all ranges again.
 const RAFT_CALLS_MAX: usize = 4;
 
 /// The name of a `Stores`, which is that of its first entity type, and one of its ranges.

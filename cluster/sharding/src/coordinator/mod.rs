@@ -212,7 +212,8 @@ impl Term<'_> {
 
     /// Returns whether a cluster on volumes is still starting, and should assign no range yet.
     ///
-    /// Otherwise the first node with a session would open all stores, only to hand most of them over.
+    /// Otherwise the first node with a session would open all stores, only to hand most of them
+    /// over.
     fn is_premature(&self, table: &Table, view: &View, changes: &[Change]) -> bool {
         let waited = match table.version() {
             0 => self.since.elapsed(),

@@ -33,7 +33,8 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 const ATTEMPTS_MAX: u32 = 12;
 
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
-    /// Makes one attempt to flush `old` on behalf of `asker`. Returns `false` if it must be repeated.
+    /// Makes one attempt to flush `old` on behalf of `asker`. Returns `false` if it must be
+    /// repeated.
     pub(super) async fn flush(
         &self,
         range: Range,

@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_line_makes_senders_wait_while_its_entity_goes_on_and_refuses_when_it_does_not() {
+    fn full_queue_blocks_senders_and_refuses_them_once_it_stalls() {
         let mut parking = parking();
         assert_eq!(fill(&mut parking, 1, false), QUEUE_MAX);
         let mut check = |has_progressed| {
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_overtakes_a_message_that_is_on_its_way() {
+    fn message_in_delivery_is_not_overtaken() {
         let mut parking = parking();
         assert!(parking.park(1, 10));
         assert_eq!(parking.next(&1), Some(10));
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_is_bounded_and_has_more_room_before_it_moves() {
+    fn parking_is_bounded_with_a_higher_bound_during_a_move() {
         let mut parking = parking();
         let parked: usize = (0..BEGIN_MAX)
             .map(|key| fill(&mut parking, key, false))

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_renewed_at_an_eighth_and_counts_from_when_the_request_was_sent() {
+    fn session_renews_after_an_eighth_of_the_ttl_from_the_request() {
         let mut machine = with_session();
         assert_eq!(machine.next(ms(1050)), Next::Sleep(ms(250)));
         assert_eq!(machine.next(ms(1300)), Next::Ask(ms(800)));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn it_outlives_the_time_in_which_a_store_has_no_leader() {
+    fn session_outlasts_an_election_of_the_store() {
         let mut machine = with_session();
         let away = || {
             let why = "no leader".into();
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_over_when_somebody_else_had_it() {
+    fn session_ends_if_its_lease_had_another_holder() {
         for answer in [Ok(Token(8)), Err(LeaseError::Held)] {
             let mut machine = with_session();
             machine.next(ms(1300));
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_grant_that_came_too_late_is_none() {
+    fn late_grant_starts_no_session() {
         let mut machine = Machine::new(TTL);
         machine.next(ms(0));
         assert_eq!(machine.answered(ms(2100), Some(Ok(Token(7)))), Change::None);

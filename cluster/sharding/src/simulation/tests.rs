@@ -29,7 +29,7 @@ fn a_range_is_never_open_twice_while_nodes_crash_drain_and_lose_messages() {
 }
 
 #[test]
-fn effects_are_one_line_also_when_nodes_stand_still_past_their_session() {
+fn writes_stay_linear_when_nodes_pause_past_their_session() {
     let refused = AtomicU64::new(0);
     for_seeds(4, |seed| {
         let trouble = Trouble {

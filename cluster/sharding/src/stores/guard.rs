@@ -245,7 +245,8 @@ impl Stores {
                 continue;
             }
             let is_routine = earlier.is_none() && !learned.contains(&slot);
-            // The owners of an app open and check all its stores, and each node would find the same.
+            // The owners of an app open and check all its stores, and each node would find the
+            // same.
             if is_routine && is_checked_by_owners {
                 local.is_audited.store(true, Ordering::Relaxed);
                 continue;

@@ -554,7 +554,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_store_that_can_not_be_opened_is_trouble_until_it_can() {
+    async fn store_that_fails_to_open_is_a_problem_until_it_opens() {
         let disk = SimulatedDisk::seeded(1);
         let stores = on(&disk);
         disk.inject(Operation::Sync, 0, Fault::Fails);
@@ -565,7 +565,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_range_goes_only_when_an_opening_that_nobody_waits_for_has_ended() {
+    async fn range_leaves_only_after_an_abandoned_open_has_finished() {
         let stores = on(&SimulatedDisk::seeded(1));
         assert!(stores.warm(Range(3), Token(5)).now_or_never().is_none());
         assert!(stores.close(Range(3), Duration::from_secs(60)).await);
@@ -588,7 +588,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_comes_with_an_old_token_closes_nothing() {
+    async fn stale_token_does_not_close_the_open_store() {
         let stores = on(&SimulatedDisk::seeded(1));
         let journal = stores.journal(&7_u64, Token(5)).await.unwrap();
         let late = stores.journal(&7_u64, Token(4)).await;
@@ -598,7 +598,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn work_is_begun_again_after_a_failure_and_ends_before_its_range_goes() {
+    async fn work_restarts_after_a_failure_and_stops_before_its_range_leaves() {
         let stores = on(&SimulatedDisk::seeded(1));
         let (begins, mut begun) = mpsc::unbounded_channel();
         stores.for_each_range("waiting", move |_, _| {

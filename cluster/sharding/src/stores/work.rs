@@ -224,7 +224,8 @@ impl Stores {
             };
             let mut pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
             let is_unopened = error.downcast_ref::<OpenError>().is_some();
-            // One task of the range retries a store that does not open, and its success ends the pause.
+            // One task of the range retries a store that does not open, and its success ends the
+            // pause.
             if !is_unopened && error.chain().any(Store::is_outage) {
                 pause = pause.min(REOPEN_BACKOFF.1);
             }

@@ -46,7 +46,7 @@ fn a_new_owner_has_a_higher_token_and_a_finished_move_changes_none() {
 }
 
 #[test]
-fn bytes_are_read_as_they_were_written() {
+fn table_round_trips_through_its_encoding() {
     for seed in 0..50 {
         let mut random = Random::new(seed);
         let mut table = Table::default();
@@ -75,7 +75,7 @@ fn bytes_are_read_as_they_were_written() {
 }
 
 #[test]
-fn the_worst_table_fits_into_an_entry_of_the_store() {
+fn largest_table_fits_into_a_raft_store_entry() {
     let mut table = Table::default();
     for range in Range::all() {
         let from = (0..3)
@@ -94,7 +94,7 @@ fn the_worst_table_fits_into_an_entry_of_the_store() {
 }
 
 #[test]
-fn another_format_is_refused_with_what_to_do() {
+fn unknown_format_is_rejected_with_a_remedy() {
     let mut bytes = Table::default().encode();
     bytes[0] = 9;
     let error = Table::decode(&bytes).unwrap_err().to_string();

@@ -1,8 +1,9 @@
 //! The files of one replica, in a [`Storage`] that belongs to this replica alone.
 //!
 //! Appends are buffered in memory and are not synced one by one, because the Raft log has them. A
-//! [`flush`](Disk::flush) and a [`sync`](Disk::sync) precede each checkpoint. After a crash, the files
-//! may contain any part of what was written since the checkpoint, and the replica replays the log:
+//! [`flush`](Disk::flush) and a [`sync`](Disk::sync) precede each checkpoint. After a crash, the
+//! files may contain any part of what was written since the checkpoint, and the replica replays the
+//! log:
 //!
 //! - Bytes have a fixed position, so writing them again changes nothing.
 //! - Bytes beyond the length in the [state](super::state) are never read.

@@ -13,8 +13,8 @@ use smol_str::SmolStr;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::raft;
 
-/// The size limit of a [`Command::Batch`]. The log keeps a fixed number of entries for replicas that
-/// lag, and they must fit into its memory. Larger writes gain nothing from sharing an entry.
+/// The size limit of a [`Command::Batch`]. The log keeps a fixed number of entries for replicas
+/// that lag, and they must fit into its memory. Larger writes gain nothing from sharing an entry.
 const BATCH_BYTES: usize = 8 << 10;
 
 /// A command in the Raft log. Stored and sent between nodes: add new variants at the end.
@@ -459,7 +459,7 @@ mod tests {
     }
 
     #[test]
-    fn only_whoever_claimed_a_folder_last_writes_to_it() {
+    fn only_the_latest_claim_can_write_to_a_folder() {
         let mut state = State::default();
         let first = claim(&mut state, 0);
         let second = claim(&mut state, 70);
@@ -487,7 +487,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_write_that_makes_no_sense_nothing_is_written_until_the_next_claim() {
+    fn invalid_write_blocks_all_writes_until_the_next_claim() {
         let mut state = State::default();
         let epoch = claim(&mut state, 0);
         let gap = || vec![create("f"), append("f", 5, b"!")];
@@ -509,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_the_same_name_is_another_one() {
+    fn recreated_file_is_distinct_from_its_predecessor() {
         let mut state = State::default();
         let epoch = claim(&mut state, 0);
         write(&mut state, epoch, 1, vec![create("f")]);

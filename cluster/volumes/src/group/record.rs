@@ -271,8 +271,9 @@ mod tests {
     }
 
     #[test]
-    fn a_log_whose_beginning_was_deleted_has_what_comes_after_the_purge() {
-        // Events before these are gone: the first entries of a batch had been purged already.
+    fn log_with_a_deleted_start_keeps_the_entries_after_the_purge() {
+        // The earlier events were deleted. The first entries of this batch have already been
+        // purged.
         let events = [
             entries(7..10),
             Record::Purge(at(8)),
@@ -293,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_from_another_copy_replaces_a_log_that_ends_before_it() {
+    fn installed_checkpoint_replaces_a_log_that_ends_before_it() {
         let events = [
             entries(0..5),
             checkpoint(100, None),
@@ -304,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn what_this_version_wrote_is_read_for_ever() {
+    fn stored_record_format_stays_readable() {
         let command = Command::Claim {
             folder: "a".into(),
             floor: 7,

@@ -1,5 +1,5 @@
-//! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a
-//! process does.
+//! Volumes on nodes that run on loopback. Each node has its own runtime, so that it can be killed
+//! like a process.
 
 mod damage;
 mod disks;
@@ -25,12 +25,12 @@ use treewarden_volumes::{Report, Volumes, VolumesConfig};
 
 const VOLUMES: u16 = 4;
 
-/// What differs from node to node, or from test to test.
+/// The settings that differ between nodes or tests.
 #[derive(Clone, Copy)]
 struct Setup {
     replace_after: Duration,
     zone: &'static str,
-    /// Whether its tree has the child of the volumes.
+    /// Whether the node's tree runs the child of the volumes.
     has_copies: bool,
     copies: usize,
 }
@@ -110,7 +110,7 @@ impl Part {
         runtime.block_on(soon(what))
     }
 
-    /// Waits until the volumes are as they should be.
+    /// Waits until the report satisfies `what`, and returns it.
     fn sees(&self, what: impl Fn(&Report) -> bool) -> Report {
         let begun = Instant::now();
         loop {
@@ -123,7 +123,7 @@ impl Part {
         }
     }
 
-    /// Nobody hears of it.
+    /// Stops the node without notifying other nodes.
     fn kill(mut self) {
         self.runtime.take().unwrap().shutdown_timeout(DEADLINE);
     }
@@ -150,7 +150,7 @@ fn start_with(scratch: &TempDir, names: &[&'static str], setup: Setup) -> Vec<Pa
     parts
 }
 
-/// All replicas are there, and no more is changing.
+/// Returns whether every volume has a leader and all its replicas, and is not changing.
 fn is_well(report: &Report) -> bool {
     report.volumes.len() == usize::from(VOLUMES)
         && report.volumes.values().all(|volume| {
@@ -162,9 +162,8 @@ fn is_well(report: &Report) -> bool {
 }
 
 #[test]
-fn a_folder_of_a_volume_does_what_every_storage_must_do() {
+fn volume_storage_passes_the_conformance_suite() {
     let scratch = temp_dir();
-    // The last one has no replicas: everything goes over the network.
     let parts = start(&scratch, &["a", "b", "c"]);
     parts[0].sees(is_well);
     let volumes = parts[1].volumes.clone();
@@ -211,7 +210,7 @@ fn append(store: &Store, from: u64, count: u64) {
 }
 
 #[test]
-fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
+fn acknowledged_writes_survive_a_node_loss_and_replicas_rebuild() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]);
     let report = parts[3].sees(is_well);
@@ -222,7 +221,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     let store = open(&parts[3]);
     append(&store, 0, 10);
 
-    // The replica that leads is lost with its node, in the middle of the work.
+    // A node that leads a volume is lost while the store is in use.
     let of_shop = report.volumes.values();
     let leaders: Vec<&String> = of_shop
         .filter_map(|volume| volume.leader.as_ref())
@@ -235,7 +234,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     lost.kill();
     append(&store, 10, 10);
 
-    // Its replicas are made again on the node that had fewest.
+    // Its replicas are rebuilt on the node that had the fewest.
     let client = parts.last().unwrap();
     let report = client.sees(is_well);
     let has_lost = report
@@ -244,7 +243,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
         .any(|volume| volume.copies.contains_key(name));
     assert!(!has_lost, "{report}");
 
-    // Another node goes on where this one was, and this one writes no more.
+    // Another node continues from the same position, and the previous writer is fenced.
     let other = open(&parts[0]);
     assert_eq!(other.journal("orders").last_sequence(), 20);
     append(&other, 20, 1);
@@ -267,11 +266,11 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     parts[0].run(parts[0].tree.shutdown());
 }
 
-/// An entry of the table as it is stored: format, group, replicas, those that leave, stage.
+/// A stored entry of the table: format, group, replicas, leaving replicas and stage.
 type Assignment = (u32, u64, BTreeMap<u64, String>, BTreeMap<u64, String>, u32);
 const CHANGING: u32 = 1;
 
-/// Plans other replicas for each volume.
+/// Applies `change` to the assignment of each volume, and marks it as changing.
 fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
     for volume in 0..VOLUMES {
         let key = format!("volumes/test/{volume:05}");
@@ -285,11 +284,11 @@ fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
 }
 
 #[test]
-fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
+fn writers_find_a_leader_whose_replica_is_leaving() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     let report = parts[0].sees(is_well);
-    // The replicas that lead are to move to a node that has just died.
+    // The leading replicas are assigned to a node that has just died.
     assign(&parts[0], |volume, (_, _, copies, leaving, _)| {
         let leader = report.volumes[&volume].leader.as_ref();
         leaving.extend(copies.extract_if(.., |_, node| Some(&*node) == leader));
@@ -300,7 +299,7 @@ fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
     let store = StoreOptions::new().open_blocking(storage).unwrap();
     append(&store, 0, 1);
 
-    // The move has not taken effect, and is given up.
+    // The move has not taken effect, and is reverted.
     assign(&parts[0], |_, (_, _, copies, leaving, _)| {
         assert_eq!(leaving.len(), 1, "a copy has left for one that has nothing");
         copies.append(leaving);
@@ -310,7 +309,7 @@ fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
     append(&store, 1, 1);
 }
 
-/// One in each volume.
+/// One folder in each volume.
 const FOLDERS: [&str; VOLUMES as usize] = ["shop/2", "shop/0", "shop/1", "shop/11"];
 
 fn open(part: &Part, folder: &str) -> Store {
@@ -331,7 +330,7 @@ fn fill(part: &Part) {
 }
 
 #[test]
-fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_there() {
+fn zone_loss_loses_nothing_even_if_zones_joined_late() {
     let scratch = temp_dir();
     let mut parts = Vec::new();
     for (name, zone) in [("a", "x"), ("b", "y"), ("c", "z"), ("d", "x"), ("e", "y")] {
@@ -385,7 +384,7 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
 }
 
 #[test]
-fn all_copies_of_a_node_write_to_one_log() {
+fn all_replicas_of_a_node_write_to_one_log() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
@@ -414,11 +413,11 @@ fn all_copies_of_a_node_write_to_one_log() {
 }
 
 #[test]
-fn the_next_writer_reads_its_own_copy() {
+fn next_writer_reads_from_its_local_replica() {
     let scratch = temp_dir();
     let mut parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
-    // Too long to come with the claim.
+    // The file is too large to be returned with the claim.
     let payload = vec![7; 100 << 10];
     let open = |part: &Part| StoreOptions::new().open_blocking(part.volumes.storage("shop"));
     let store = open(&parts[0]).unwrap();
@@ -445,7 +444,7 @@ fn the_next_writer_reads_its_own_copy() {
 }
 
 #[test]
-fn with_five_copies_two_nodes_can_be_lost_at_once() {
+fn five_replicas_tolerate_the_loss_of_two_nodes() {
     let scratch = temp_dir();
     let five = Setup {
         copies: 5,

@@ -127,7 +127,8 @@ impl Activity {
         }
     }
 
-    /// Returns since when the server has waited for the client, or `None` if it is the server's turn.
+    /// Returns since when the server has waited for the client, or `None` if it is the server's
+    /// turn.
     fn waiting_since(&self) -> Option<Instant> {
         // A response that streams in the meantime shows that the client is still there.
         let body_since = self.body_since.map(|since| since.max(self.idle_since));
@@ -165,7 +166,8 @@ mod tests {
 
     const STARTED: Event = RequestStarted { is_http_1: true };
 
-    /// Records one event every 10 seconds, and returns the second in which the connection times out.
+    /// Records one event every 10 seconds, and returns the second in which the connection times
+    /// out.
     fn timeout_after(events: &[Event]) -> Option<(u64, Reason)> {
         let start = Instant::now();
         let (mut activity, mut events) = (Activity::new(start), events.iter());

@@ -28,8 +28,8 @@
 //!    [`drain_timeout`](Edge::drain_timeout). Closing an idle connection could lose a request in
 //!    transit, so a proxy must close idle connections sooner. Those in `ops/operate/deploy` do.
 //!
-//! [`Edge::child`] runs a server in a tree, and takes these steps when the child is stopped. A route
-//! that streams should end at its [`ShutdownSignal`].
+//! [`Edge::child`] runs a server in a tree, and takes these steps when the child is stopped. A
+//! route that streams should end at its [`ShutdownSignal`].
 //!
 //! # Requests
 //!

@@ -17,19 +17,19 @@ use super::{Edge, EdgeListener, clients::descriptor_share, tracking::Tracking};
 pub(super) const LAST_ANSWERS: Duration = Duration::from_secs(10);
 
 impl Edge {
-    /// Sets how long a client of a [`child`](Self::child) may take to send the headers of a request,
-    /// from their first byte. The default is 30 seconds.
+    /// Sets how long a client of a [`child`](Self::child) may take to send the headers of a
+    /// request, from their first byte. The default is 30 seconds.
     #[must_use]
     pub fn header_timeout(mut self, timeout: Duration) -> Self {
         self.limits.header_timeout = timeout;
         self
     }
 
-    /// Sets how long a [`child`](Self::child) waits for a client to start a request, to continue its
-    /// body, or to read the response. The default is 75 seconds.
+    /// Sets how long a [`child`](Self::child) waits for a client to start a request, to continue
+    /// its body, or to read the response. The default is 75 seconds.
     ///
-    /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, or quiet
-    /// streams and WebSockets.
+    /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, or
+    /// quiet streams and WebSockets.
     #[must_use]
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {
         self.limits.idle_timeout = timeout;

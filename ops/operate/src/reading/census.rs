@@ -31,7 +31,8 @@ impl Census {
         self.running_trees.contains(path)
     }
 
-    /// Returns `false` if the child is running or no longer exists. A trailing `*` matches any name.
+    /// Returns `false` if the child is running or no longer exists. A trailing `*` matches any
+    /// name.
     pub(crate) fn may_be_down(&self, path: &str) -> bool {
         self.not_running.len() >= PATHS_MAX
             || match path.strip_suffix('*') {

@@ -9,9 +9,9 @@
 //! A new or slow host measures every message. Each fast measurement doubles the sampling interval,
 //! so a fast host reads the clock only twice in [`SAMPLE_INTERVAL_MAX`] messages.
 //!
-//! The host of a protected entity type also measures whole turns. Tokio polls its sockets and timers
-//! only once in 61 polls of busy tasks, so long turns would delay heartbeats until the node loses its
-//! session. After a long turn, the following ones hand their worker to another thread.
+//! The host of a protected entity type also measures whole turns. Tokio polls its sockets and
+//! timers only once in 61 polls of busy tasks, so long turns would delay heartbeats until the node
+//! loses its session. After a long turn, the following ones hand their worker to another thread.
 
 use std::time::Duration;
 
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entities_take_turns_from_the_second_long_handler_on_until_they_are_quick_again() {
+    fn entities_take_turns_from_the_second_slow_handler_until_fast() {
         let mut pace = Pace::default();
         let mut note = |micros| {
             pace.note(Duration::from_micros(micros));
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quick_host_is_looked_at_seldom_and_a_slow_one_after_each_message() {
+    fn fast_host_is_sampled_rarely_and_slow_host_on_each_message() {
         let mut pace = Pace::default();
         let mut samples = Vec::new();
         for message in 0..300 {

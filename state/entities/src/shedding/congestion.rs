@@ -1,8 +1,8 @@
 //! Tells overload from a burst.
 //!
 //! The adaptive mailbox's detector decides whether a queue is congested. That alone is no reason to
-//! refuse a durable command: a batch job, or a fixed number of callers, also keeps a queue long, and
-//! all its calls succeed. A queue is overloaded only if it keeps growing while it is congested.
+//! refuse a durable command: a batch job, or a fixed number of callers, also keeps a queue long,
+//! and all its calls succeed. A queue is overloaded only if it keeps growing while it is congested.
 
 use std::time::{Duration, Instant};
 

@@ -1,8 +1,8 @@
 //! Load shedding for the queue of one entity. Sans-I/O.
 //!
-//! This applies the rules of the [adaptive mailbox](treewarden_runtime::Shedding::adaptive) to calls:
-//! the more critical class goes first, a congested class serves its newest call first, and an
-//! overloaded one refuses the calls that have waited too long. Durable work adds three rules:
+//! This applies the rules of the [adaptive mailbox](treewarden_runtime::Shedding::adaptive) to
+//! calls: the more critical class goes first, a congested class serves its newest call first, and
+//! an overloaded one refuses the calls that have waited too long. Durable work adds three rules:
 //!
 //! - Deliveries keep their order, take turns with calls, and are not refused because of overload.
 //! - A request that has not started shortly before its deadline is refused, so that its sender

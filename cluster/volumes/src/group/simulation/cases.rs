@@ -4,7 +4,7 @@ use treewarden_persistence::storage::{Fault, Operation};
 
 use super::*;
 
-/// A volume with one writer, and nothing else that happens in it.
+/// A volume with one writer and no other activity.
 pub(super) struct Case {
     pub(super) world: World,
     epoch: u64,
@@ -14,8 +14,8 @@ pub(super) struct Case {
 }
 
 impl Case {
-    /// Each replica has a checkpoint with `FILE`, so many ones long, and the log no longer reaches
-    /// back to its bytes.
+    /// Creates a volume in which each replica has a checkpoint where `FILE` has `length` bytes of
+    /// value 1. The entries that wrote them have been purged from the log.
     pub(super) async fn with_checkpoint(length: usize) -> Self {
         let world = World::begin(7, false).await;
         let claim = Command::Claim {
@@ -61,7 +61,8 @@ impl Case {
         (self.seen, self.leader) = (seen, leader);
     }
 
-    /// The power fails when the system has just written all files back.
+    /// Restarts replicas after a power failure that comes just after all their files were written
+    /// back.
     pub(super) async fn restart(&self, ids: &[u64]) {
         for id in ids {
             if let Some((replica, _)) = self.world.running(*id) {
@@ -83,8 +84,8 @@ impl Case {
         }
     }
 
-    /// A replica that follows is lost with its disk. Returns the one that is to take its place, which
-    /// doesn't run yet.
+    /// Destroys a follower with its disk. Returns the ID of its replacement, which is not running
+    /// yet.
     pub(super) fn lose_one(&self) -> u64 {
         let lost = self.world.ids().into_iter().rfind(|id| *id != self.leader);
         self.world.stop(lost.unwrap(), true);
@@ -114,13 +115,13 @@ pub(super) fn simulate(case: impl Future<Output = ()> + Send) {
     SimRuntime::with_seed(7).block_on(case);
 }
 
-/// What a store does that takes over: the file ends up as `[1, 1, 2]`.
+/// Returns the changes that a store makes when it takes over. The file ends up as `[1, 1, 2]`.
 fn shorten() -> Vec<Change> {
     vec![cut(FILE, 2), append(FILE, 2, vec![2])]
 }
 
 #[test]
-fn copies_open_again_when_a_file_has_become_shorter_since_their_checkpoint() {
+fn replicas_reopen_after_a_truncation_since_their_checkpoint() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
@@ -133,13 +134,13 @@ fn copies_open_again_when_a_file_has_become_shorter_since_their_checkpoint() {
 }
 
 #[test]
-fn a_copy_shortens_no_file_before_its_own_log_has_the_cut() {
+fn replica_truncates_a_file_only_after_logging_the_truncation() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         let leader = case.leader;
         let log = case.world.lock().machines[&leader].log.clone();
         log.inject(Operation::Append, 0, Fault::IsFull);
-        // The others are a majority without it.
+        // The other replicas form a majority without this one.
         let (replica, _) = case.world.running(leader).unwrap();
         let write = replica.write(case.command(shorten()));
         let _ = SimRuntime::timeout(Duration::from_millis(300), write).await;
@@ -150,7 +151,7 @@ fn a_copy_shortens_no_file_before_its_own_log_has_the_cut() {
 }
 
 #[test]
-fn a_file_that_is_shorter_than_any_cut_made_it_is_repaired() {
+fn file_shorter_than_any_logged_truncation_is_repaired() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
@@ -168,7 +169,7 @@ fn a_file_that_is_shorter_than_any_cut_made_it_is_repaired() {
 }
 
 #[test]
-fn a_copy_is_made_again_when_a_file_has_become_shorter_since_the_checkpoint() {
+fn replica_is_rebuilt_after_a_truncation_since_the_checkpoint() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
@@ -182,7 +183,7 @@ fn a_copy_is_made_again_when_a_file_has_become_shorter_since_the_checkpoint() {
 }
 
 #[test]
-fn a_copy_is_made_again_when_a_file_was_removed_since_the_checkpoint() {
+fn replica_is_rebuilt_after_a_removal_since_the_checkpoint() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(vec![remove(FILE), create(SIDE), append(SIDE, 0, vec![3])])
@@ -195,10 +196,10 @@ fn a_copy_is_made_again_when_a_file_was_removed_since_the_checkpoint() {
 }
 
 #[test]
-fn a_new_copy_that_dies_gives_way_to_another_one() {
+fn new_replica_that_dies_is_replaced_by_another() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
-        // More than a replica may be behind.
+        // This is more entries than a replica may lag behind.
         for _ in 0..20 {
             case.write(Vec::new()).await;
         }
@@ -213,7 +214,7 @@ fn a_new_copy_that_dies_gives_way_to_another_one() {
 }
 
 #[test]
-fn an_old_copy_stays_until_the_new_one_has_everything_however_short_the_log() {
+fn old_replica_stays_until_the_new_one_has_caught_up() {
     simulate(async {
         let case = Case::with_checkpoint(20_000).await;
         let old = case
@@ -233,7 +234,7 @@ fn an_old_copy_stays_until_the_new_one_has_everything_however_short_the_log() {
 }
 
 #[test]
-fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
+fn rebuild_of_a_lost_replica_obeys_the_transfer_rate() {
     simulate(async {
         let length = 4 * RATE;
         let case = Case::with_checkpoint(length as usize).await;
@@ -243,7 +244,7 @@ fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
         case.world.start(new).await;
         while !case.world.is_whole().await {
             let seconds = (SimInstant::now() - begun).as_secs_f64();
-            // The pause comes after each piece, of half a second here.
+            // The sender pauses after each piece, and a piece is worth half a second here.
             let allowed = (seconds + 0.5) * RATE as f64;
             assert!(
                 files.used() as f64 <= allowed,

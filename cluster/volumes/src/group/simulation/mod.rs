@@ -38,13 +38,13 @@ const LASTS: Duration = Duration::from_secs(40);
 const RECOVERS: Duration = Duration::from_secs(40);
 const FOLDER: &str = "accounts";
 const FILE: &str = "log";
-/// Has a record of the other file several times, and is replaced now and then.
+/// A second file, which holds several copies of a record of `FILE` and is occasionally replaced.
 const SIDE: &str = "side";
-/// Bytes of a record.
+/// The size of a record in bytes.
 const RECORD: u64 = 8;
-/// Follows the last record at times, as the table of a store does, until it is cut off.
+/// A value that sometimes follows the last record until it is truncated, like the table of a store.
 const FILLER: u64 = u64::MAX;
-/// Bytes a second for a replica that is rebuilt.
+/// The transfer rate to a replica that is being rebuilt, in bytes per second.
 const RATE: u64 = 1 << 20;
 
 #[derive(Clone)]
@@ -83,7 +83,7 @@ struct Machine {
 }
 
 impl World {
-    /// Three replicas, which have founded a volume.
+    /// Bootstraps a volume with three replicas.
     async fn begin(seed: u64, prints: bool) -> Self {
         let world = Self(Arc::new(Mutex::new(Inner {
             random: Random::new(seed),
@@ -172,7 +172,7 @@ impl World {
             }),
             timing: Timing::default(),
             rate: RATE,
-            // So that some replicas are too late for the log.
+            // The log is short, so that some lagging replicas need a snapshot.
             bounds: LogBounds {
                 snapshot_every: 40,
                 bytes: 16 << 10,
@@ -242,7 +242,7 @@ impl World {
                 if let Some((replica, _)) = self.running(id)
                     && replica.leads()
                 {
-                    // While it works, others may lead. Nothing ends it from outside.
+                    // The attempt is never cancelled, even if another replica becomes the leader.
                     let world = self.clone();
                     SimRuntime::spawn(async move {
                         if let Ok(true) = replica.reconfigure(&wanted).await {
@@ -315,7 +315,7 @@ impl World {
         }
     }
 
-    /// Whether all replicas that there should be are members, and run.
+    /// Returns whether all intended replicas are members and are running.
     async fn is_whole(&self) -> bool {
         for id in self.ids() {
             if let Some((replica, _)) = self.running(id)
@@ -543,7 +543,7 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
             writer.await.unwrap();
         }
         SimRuntime::sleep(Duration::from_secs(3)).await;
-        // Each replica has it all, and not only the one that leads.
+        // Every replica must have all records, and not only the leader.
         let seen = world.ids().into_iter();
         let seen = seen.map(|id| world.running(id).unwrap().0.applied()).max();
         for id in world.ids() {
@@ -563,7 +563,7 @@ fn number(name: &str) -> Option<u64> {
 }
 
 #[test]
-fn what_was_written_is_on_every_copy_once_and_in_order_whatever_fails() {
+fn acknowledged_writes_are_on_every_replica_once_and_in_order() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
         println!("{} records", run(seed, true)[0]);
         return;
@@ -581,13 +581,13 @@ fn what_was_written_is_on_every_copy_once_and_in_order_whatever_fails() {
         repaired += counts[1];
         set_aside += counts[2];
     }
-    // Writers that never succeed would show nothing.
+    // The checks would be vacuous if the writers never succeeded.
     assert!(told > 50 * seeds, "{told} records in {seeds} runs");
     println!("{repaired} blocks repaired, {set_aside} logs set aside");
     assert!(repaired > 0 && set_aside > 0, "no damage was exercised");
 }
 
-/// What a replica sees of the others.
+/// One replica's connection to the other replicas.
 struct Network {
     world: World,
     me: u64,
@@ -598,7 +598,7 @@ impl Peers for Network {
     fn call(&self, to: VoterId, request: Vec<u8>, limit: Duration) -> Call<'_> {
         let (send, answer) = oneshot::channel();
         let (world, me, is_alive) = (self.world.clone(), self.me, self.is_alive.clone());
-        // The other side goes on if this one gives up.
+        // The receiver keeps handling the request even if the sender times out.
         SimRuntime::spawn(async move {
             let passes = |from, to| {
                 let mut inner = world.lock();

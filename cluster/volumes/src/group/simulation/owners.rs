@@ -16,30 +16,30 @@ use super::stores::{Question, ask_any, storage};
 use super::*;
 
 const SEEDS: u64 = 4;
-/// So many ranges have an entity.
+/// The number of ranges that have an entity.
 const RANGES: u16 = 8;
 /// How long a call waits for a majority.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// An entity that is awake.
+/// An active entity.
 struct Awake {
     store: Store,
     token: u64,
-    /// Of its last event.
+    /// The sequence number of its last event.
     sequence: u64,
-    /// Its process. When that has crashed, nothing more leaves it.
+    /// Whether its process is alive. A crashed process sends no more calls.
     is_alive: Arc<AtomicBool>,
 }
 
 #[derive(Default)]
 struct Books {
-    /// The events whose writers were told that they are durable, by sequence.
+    /// The events that were acknowledged as durable, by sequence number.
     told: BTreeMap<u64, Vec<u8>>,
     /// The highest token with which the store was opened.
     opened_by: u64,
 }
 
-/// What shows that a run has tried something.
+/// Counters that show that a run has exercised the faults.
 #[derive(Clone, Copy, Debug, Default)]
 struct Counts {
     told: u64,
@@ -57,8 +57,8 @@ struct Accounts {
 }
 
 impl Accounts {
-    /// Opens the store of a range, and reads the events as an entity does. `None`: the storage has
-    /// refused or failed.
+    /// Opens the store of a range, and reads its events as an entity does. Returns `None` if the
+    /// storage is fenced or has failed.
     fn wake(&mut self, range: u16, token: u64) -> Option<Awake> {
         let is_alive = Arc::new(AtomicBool::new(true));
         let storage = storage(&self.questions, &range.to_string(), is_alive.clone());
@@ -89,7 +89,7 @@ impl Accounts {
         for (sequence, event) in &books.told {
             assert_eq!(found.get(sequence), Some(event), "{range}: {sequence}");
         }
-        // Each begins with the token of its writer.
+        // Each event starts with the token of its writer.
         let tokens = found.values().map(|event| &event[..8]);
         assert!(tokens.is_sorted(), "the events of {range} are not one line");
         Some(Awake {
@@ -166,7 +166,7 @@ fn live(seed: u64, questions: Sender<Question>) -> Counts {
     counts
 }
 
-/// Answers until the thread has ended. A call that is given up may still be done.
+/// Serves calls until the thread has exited. A call that times out may still take effect.
 async fn serve(world: World, questions: Receiver<Question>) {
     while let Ok((call, answer)) = questions.recv() {
         let patience = {
@@ -200,7 +200,7 @@ fn run(seed: u64, prints: bool) -> Counts {
 }
 
 #[test]
-fn no_answered_event_is_lost_and_no_stale_owner_writes_while_owners_and_copies_fail_at_once() {
+fn no_event_is_lost_or_stale_while_owners_and_replicas_fail() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
         println!("{:?}", run(seed, true));
         return;

@@ -18,7 +18,7 @@ const SEEDS: u64 = 1;
 
 pub(super) type Question = (Call, Sender<Result<Served, StorageError>>);
 
-/// A folder for a process, whose calls leave it as long as it is alive.
+/// Returns the storage of a folder for one process. Its calls fail once `is_alive` is cleared.
 pub(super) fn storage(
     questions: &Sender<Question>,
     folder: &str,
@@ -45,8 +45,8 @@ fn payload(sequence: u64) -> Vec<u8> {
     sequence.to_le_bytes().repeat(1 + sequence as usize % 40)
 }
 
-/// Opens the store, finds all that was written, and writes on; again and again, and once more when
-/// all is repaired. Returns how many events there are.
+/// Repeatedly opens the store, checks that it has all acknowledged events, and appends more. The
+/// last round runs after all faults have ended. Returns the number of events.
 fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool) -> u64 {
     let mut random = Random::new(seed);
     let (mut told, mut before) = (0, None::<Store>);
@@ -83,7 +83,7 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
     }
 }
 
-/// Answers until the thread has ended. Returns how many files were cut, and the last step.
+/// Serves calls until the thread has exited. Returns the number of truncations, and the last step.
 async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
     let (mut cuts, mut last) = (0, 0);
     while let Ok((call, answer)) = questions.recv() {
@@ -105,7 +105,7 @@ async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
     (cuts, last)
 }
 
-/// Asks replicas at random, until one has done it and its answer arrives.
+/// Sends a call to random replicas until one has served it and its response arrives.
 pub(super) async fn ask_any(world: &World, call: Call) -> Result<Served, StorageError> {
     loop {
         let mut ids = world.ids();
@@ -126,7 +126,7 @@ pub(super) async fn ask_any(world: &World, call: Call) -> Result<Served, Storage
     }
 }
 
-/// Returns how many events were written, and how many files were cut.
+/// Returns the numbers of written events and of truncations.
 fn run(seed: u64, prints: bool) -> (u64, usize) {
     let (questions, asked) = channel();
     let is_repaired = Arc::new(AtomicBool::new(false));
@@ -158,7 +158,7 @@ fn run(seed: u64, prints: bool) -> (u64, usize) {
 }
 
 #[test]
-fn each_store_that_takes_over_finds_what_the_ones_before_were_told_whatever_fails() {
+fn each_new_writer_finds_all_acknowledged_events_under_faults() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
         println!("{} events", run(seed, true).0);
         return;
