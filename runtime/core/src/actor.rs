@@ -6,8 +6,8 @@ use crate::{context::Context, exit::ExitReason, failure::Failure};
 
 /// State, and the handler for the messages that change it.
 ///
-/// An actor has one message type, usually an enum. Messages are stored inline in the mailbox, and handler futures are
-/// not boxed.
+/// An actor has one message type, usually an enum. Messages are stored inline in the mailbox, and
+/// handler futures are not boxed.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -64,9 +64,9 @@ pub trait Actor: Sized + Send + 'static {
 
     /// Handles one message. The next one waits until this returns.
     ///
-    /// An error ends the incarnation with [`ExitReason::Failed`], a panic with [`ExitReason::Panicked`]. The message is
-    /// not retried; it is recorded as the suspect. The messages behind it wait for the next incarnation, if there is
-    /// one.
+    /// An error ends the incarnation with [`ExitReason::Failed`], a panic with
+    /// [`ExitReason::Panicked`]. The message is not retried; it is recorded as the suspect. The
+    /// messages behind it wait for the next incarnation, if there is one.
     ///
     /// A kill drops this future at its next await.
     fn handle(
@@ -75,10 +75,11 @@ pub trait Actor: Sized + Send + 'static {
         cx: &mut Context<Self>,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// Runs once, after the last message: for cleanup. The next incarnation starts only when this is done.
+    /// Runs once, after the last message: for cleanup. The next incarnation starts only when this
+    /// is done.
     ///
-    /// It runs after an orderly stop and after a handler returned an error. It does not run after a panic, a kill or a
-    /// failed start, because the state cannot be trusted then.
+    /// It runs after an orderly stop and after a handler returned an error. It does not run after a
+    /// panic, a kill or a failed start, because the state cannot be trusted then.
     fn stopped(
         &mut self,
         reason: &ExitReason,
@@ -88,8 +89,8 @@ pub trait Actor: Sized + Send + 'static {
         async {}
     }
 
-    /// A name for the message in reports, used if the actor crashes while handling it: the name of the enum variant,
-    /// for example.
+    /// A name for the message in reports, used if the actor crashes while handling it: the name of
+    /// the enum variant, for example.
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;
         type_name::<Self::Msg>()

@@ -22,7 +22,8 @@ use crate::{
     scope,
 };
 
-/// Why an ask got no answer. [`is_safe_to_retry`](Self::is_safe_to_retry) tells whether you can send it again.
+/// Why an ask got no answer. [`is_safe_to_retry`](Self::is_safe_to_retry) tells whether you can
+/// send it again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum AskError {
@@ -37,10 +38,11 @@ pub enum AskError {
     Timeout,
     /// The address is stopped or gone. The request was not handled.
     Dead,
-    /// The request was in the mailbox when the actor crashed or its group was restarted, and was discarded. It was not
-    /// handled.
+    /// The request was in the mailbox when the actor crashed or its group was restarted, and was
+    /// discarded. It was not handled.
     CrashedBeforeHandling,
-    /// The actor crashed or was killed while handling this request. It may have been partly handled.
+    /// The actor crashed or was killed while handling this request. It may have been partly
+    /// handled.
     CrashedWhileHandling,
     /// The overloaded mailbox discarded the request after it had been queued: it had waited too
     /// long, or a more critical message needed its slot. It was not handled. Retrying at once adds
@@ -136,10 +138,12 @@ impl fmt::Display for AskError {
 
 impl std::error::Error for AskError {}
 
-/// The future of an answer, created by [`ActorRef::ask`]. Nothing is sent before it is first polled.
+/// The future of an answer, created by [`ActorRef::ask`]. Nothing is sent before it is first
+/// polled.
 ///
-/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an answer, or until
-/// there can be none: because the actor ended, crashed in the handler, or dropped the reply.
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an
+/// answer, or until there can be none: because the actor ended, crashed in the handler, or dropped
+/// the reply.
 ///
 /// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
 /// you drop it later, the request is still handled, and its answer discarded and counted
@@ -210,7 +214,8 @@ where
         }
     }
 
-    /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is dropped there too.
+    /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is
+    /// dropped there too.
     pub fn timeout(self, timeout: Duration) -> Self {
         // A timeout that overflows means no deadline.
         match Instant::now().checked_add(timeout) {
@@ -219,7 +224,8 @@ where
         }
     }
 
-    /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there too.
+    /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there
+    /// too.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.more.get_or_insert_default().deadline = Some(deadline);
         self
@@ -227,10 +233,11 @@ where
 
     /// Sends `context` along. If it has a deadline, that also applies to the ask.
     ///
-    /// Without this, an ask that is first polled inside a handler inherits the context of the current message:
-    /// deadline, criticality, attempt, request id and trace parent. It then gives up at the inherited deadline, or at
-    /// its own if that is earlier. To inherit nothing, pass an empty context. Asks in separately spawned tasks inherit
-    /// nothing, unless they run in a [`MessageContext::scope`].
+    /// Without this, an ask that is first polled inside a handler inherits the context of the
+    /// current message: deadline, criticality, attempt, request id and trace parent. It then gives
+    /// up at the inherited deadline, or at its own if that is earlier. To inherit nothing, pass an
+    /// empty context. Asks in separately spawned tasks inherit nothing, unless they run in a
+    /// [`MessageContext::scope`].
     pub fn context(mut self, context: MessageContext) -> Self {
         let more = self.more.get_or_insert_default();
         more.deadline = more.deadline.or(context.deadline());

@@ -80,13 +80,14 @@ impl<A: Actor> Context<A> {
         self.cell.core.incarnation()
     }
 
-    /// The context that was sent with the current message: deadline, criticality, request id and so on.
+    /// The context that was sent with the current message: deadline, criticality, request id and so
+    /// on.
     pub fn message(&self) -> Option<&MessageContext> {
         self.message.as_deref()
     }
 
-    /// Stops this actor after the current message, with [`ExitReason::Normal`]. Queued messages stay in the mailbox for
-    /// the next incarnation, if the supervisor starts one.
+    /// Stops this actor after the current message, with [`ExitReason::Normal`]. Queued messages
+    /// stay in the mailbox for the next incarnation, if the supervisor starts one.
     pub fn stop(&self) {
         if scope::is_given_up() {
             return;
@@ -102,12 +103,13 @@ impl<A: Actor> Context<A> {
         self.cell.drain(0);
     }
 
-    /// Monitors `subject`. Each time it ends, this actor receives the message that `message` returns, after everything
-    /// that the subject had sent to this actor before.
+    /// Monitors `subject`. Each time it ends, this actor receives the message that `message`
+    /// returns, after everything that the subject had sent to this actor before.
     ///
-    /// Each monitor reserves one mailbox slot beyond the capacity, so its message neither waits nor gets lost. Events
-    /// that arrive while the previous one is still queued are merged (see [`MonitorEvent`]). A monitor ends with the
-    /// incarnation that created it. `message` must not block; if it panics, the monitor ends.
+    /// Each monitor reserves one mailbox slot beyond the capacity, so its message neither waits nor
+    /// gets lost. Events that arrive while the previous one is still queued are merged (see
+    /// [`MonitorEvent`]). A monitor ends with the incarnation that created it. `message` must not
+    /// block; if it panics, the monitor ends.
     pub fn monitor<N, F>(&self, subject: &ActorRef<N>, message: F) -> MonitorHandle
     where
         N: Send + 'static,
@@ -179,7 +181,8 @@ impl<M: Send + 'static> Init<M> {
         self.myself.clone()
     }
 
-    /// The system in which it will run. Use it to look up other actors: `init.system().actor("/app/store")`.
+    /// The system in which it will run. Use it to look up other actors:
+    /// `init.system().actor("/app/store")`.
     pub fn system(&self) -> &System {
         self.myself.system()
     }

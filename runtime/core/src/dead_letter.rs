@@ -161,8 +161,9 @@ impl DeadLetters {
             .sum()
     }
 
-    /// A feed of the dead letters from now on. A subscriber that is more than 1024 behind misses the oldest, and is told
-    /// how many ([`broadcast::error::RecvError::Lagged`]); the counters miss none.
+    /// A feed of the dead letters from now on. A subscriber that is more than 1024 behind misses
+    /// the oldest, and is told how many ([`broadcast::error::RecvError::Lagged`]); the counters
+    /// miss none.
     pub fn subscribe(&self) -> broadcast::Receiver<DeadLetter> {
         self.feed
             .get_or_init(|| broadcast::channel(FEED_CAPACITY).0)

@@ -50,10 +50,11 @@ impl<M> From<M> for Envelope<M> {
     }
 }
 
-/// Optional metadata of a message: deadline, criticality, attempt number, request id, trace parent, receipt.
+/// Optional metadata of a message: deadline, criticality, attempt number, request id, trace parent,
+/// receipt.
 ///
-/// A message without it costs one null word. Asks made in a handler inherit the context of the current message, unless
-/// you give them their own; see [`Ask::context`](crate::Ask::context).
+/// A message without it costs one null word. Asks made in a handler inherit the context of the
+/// current message, unless you give them their own; see [`Ask::context`](crate::Ask::context).
 #[derive(Default)]
 pub struct MessageContext {
     deadline: Option<Instant>,

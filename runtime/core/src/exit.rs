@@ -7,8 +7,8 @@ use crate::{envelope::MessageContext, failure::Failure};
 
 /// Why an incarnation of a child ended.
 ///
-/// After [`Normal`](Self::Normal) and [`Shutdown`](Self::Shutdown), a transient child is not restarted. Everything else
-/// is a crash. The names are OTP's where it has one.
+/// After [`Normal`](Self::Normal) and [`Shutdown`](Self::Shutdown), a transient child is not
+/// restarted. Everything else is a crash. The names are OTP's where it has one.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum ExitReason {
@@ -47,8 +47,8 @@ impl ExitReason {
         }
     }
 
-    /// One word for logs and metric labels: `normal`, `shutdown`, `failed`, `panicked`, `killed`, `hung`, `escalated`,
-    /// `node_down`, `unreachable`.
+    /// One word for logs and metric labels: `normal`, `shutdown`, `failed`, `panicked`, `killed`,
+    /// `hung`, `escalated`, `node_down`, `unreachable`.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Normal => "normal",

@@ -50,7 +50,8 @@ impl<M: Send + 'static> Init<M> {
 }
 
 impl<M: Send + 'static> FailureHandle<M> {
-    /// Ends the incarnation with [`ExitReason::Failed`](crate::ExitReason::Failed), unless it has ended already.
+    /// Ends the incarnation with [`ExitReason::Failed`](crate::ExitReason::Failed), unless it has
+    /// ended already.
     pub fn fail(&self, failure: Failure) {
         let Some(cell) = self.cell.upgrade() else {
             return;

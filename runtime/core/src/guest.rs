@@ -1,11 +1,13 @@
-//! Guests: small actors that live in an ordinary one, which polls their handlers within its own.
+//! Guests: lightweight actors whose handlers are polled inside the handler of an ordinary actor,
+//! their host.
 //!
-//! To the runtime each of them is somebody else than its host while it is polled. So one guest can ask another of the same host, which would be an ask
-//! to oneself otherwise; its panic ends nothing but its own handler; replies that it drops are settled by what became of that handler; and its asks
-//! inherit the context of its own message.
+//! While a guest is polled, the runtime treats it as distinct from its host. A guest can therefore
+//! ask another guest of the same host without causing a self-ask. Its panic ends only its own
+//! handler, replies that it drops are settled by the outcome of that handler, and its asks inherit
+//! the context of its own message.
 //!
-//! The host takes what travelled with a message out of its own context ([`Travelling::take`]), because the message is handled when the guest has
-//! handled it, and not when the host has put it aside.
+//! The host moves a message's context out of its own `Context` ([`Travelling::take`]), because the
+//! message counts as handled when the guest has handled it, not when the host has deferred it.
 
 use std::{
     any::type_name,
@@ -30,12 +32,13 @@ use crate::{
     system::System,
 };
 
-/// What travels with a message, in the hands of whoever has yet to handle it. If it is dropped, its receipt hears that the message was not handled.
+/// The context of a message that has not been handled yet. Dropping it settles its receipt as
+/// unhandled.
 #[derive(Default)]
 pub struct Travelling(pub(crate) Option<Arc<MessageContext>>);
 
 impl Travelling {
-    /// What came with the message that `host` handles just now.
+    /// Takes the context of the message that `host` is handling.
     #[inline]
     pub fn take<A: Actor>(host: &mut Context<A>) -> Self {
         match &host.message {
@@ -56,14 +59,14 @@ impl Travelling {
         self.get().is_some_and(MessageContext::has_receipt)
     }
 
-    /// Whether the message is worth nothing any more.
+    /// Returns whether the message's deadline has passed.
     #[inline]
     pub fn is_expired(&self) -> bool {
         let deadline = self.get().and_then(MessageContext::deadline);
         deadline.is_some_and(|deadline| deadline <= Instant::now())
     }
 
-    /// The message has been handled.
+    /// Settles the receipt as handled.
     #[inline]
     pub fn handled(self) {
         if let Some(context) = self.0 {
@@ -71,7 +74,7 @@ impl Travelling {
         }
     }
 
-    /// To be sent on with the message, receipt included.
+    /// Returns the context, including the receipt, for forwarding the message.
     pub fn into_context(self) -> Option<MessageContext> {
         self.0
             .map(|context| Arc::unwrap_or_clone(context.put_aside()))
@@ -90,7 +93,7 @@ impl fmt::Debug for Travelling {
     }
 }
 
-/// A guest while it handles one message.
+/// The identity and inherited context of a guest while it handles one message.
 #[derive(Debug)]
 pub struct Guest {
     id: usize,
@@ -98,8 +101,8 @@ pub struct Guest {
 }
 
 impl Guest {
-    /// The number has to be odd, and different from those of other guests: addresses of actors are even.
-    /// With 0, the code runs as if it were outside any actor.
+    /// Creates a guest. `id` must be unique among guests, and odd, because the addresses of actors
+    /// are even. With 0, the code runs as if it were outside any actor.
     #[inline]
     pub fn new(id: usize, travelling: &Travelling) -> Self {
         let inherited = travelling.0.as_ref();
@@ -109,7 +112,8 @@ impl Guest {
         }
     }
 
-    /// Polls its future, which is dropped when it has ended, before this returns. `has_failed` looks at what it returned.
+    /// Polls the guest's future. A finished future is dropped before this returns. `has_failed`
+    /// decides whether its output is a failure.
     #[inline]
     pub fn poll<F: Future>(
         &self,
@@ -149,7 +153,7 @@ impl Guest {
         polled
     }
 
-    /// Drops the future of a handler that is cut off.
+    /// Drops the future of a cancelled handler.
     pub fn cut_off<F>(&self, future: Pin<&mut Option<F>>) {
         let _scope = scope::enter_guest(self.id, None);
         self.drop_quietly(future);
@@ -158,7 +162,8 @@ impl Guest {
         }
     }
 
-    /// Its destructors are the user's. What ended it matters more than what happens in them.
+    /// Drops the future and only logs a panic in its destructors, because the original exit reason
+    /// takes precedence.
     #[cold]
     fn drop_quietly<F>(&self, mut future: Pin<&mut Option<F>>) {
         if let Err(payload) = catch_unwind(AssertUnwindSafe(|| future.set(None))) {
@@ -168,7 +173,8 @@ impl Guest {
     }
 }
 
-/// The number of the guest, or the address of the actor, that is polled on this thread; 0 outside.
+/// Returns the ID of the guest, or the address of the actor, that this thread is polling. Returns 0
+/// if there is none.
 #[inline]
 pub fn current() -> usize {
     scope::current()
@@ -190,7 +196,8 @@ pub fn refuse<M>(error: AskError, message: M) {
     scope::discarding(error, || drop(message));
 }
 
-/// Drops a message that nobody will handle: counts it, and tells its asker. `path` says for whom it was.
+/// Drops a message that will not be handled, counts it as a dead letter and fails its ask. `path`
+/// returns the path of the intended recipient.
 #[cold]
 pub fn discard<M>(
     system: &System,
@@ -240,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_ends_the_guest_alone_and_tells_its_asker() {
+    fn panic_ends_only_the_guest_and_fails_its_ask() {
         let fate = fate_of(|reply| {
             let polled = poll(async move {
                 let _reply = reply;
@@ -256,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reply_that_a_guest_forgot_says_so_when_its_poll_ends() {
+    fn reply_dropped_by_a_guest_fails_the_ask_after_the_poll() {
         let fate = fate_of(|reply| {
             let polled = poll(async move {
                 drop(reply);

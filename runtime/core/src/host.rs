@@ -1,15 +1,21 @@
-//! Hosting: addresses whose incarnations somebody else starts. For those who build supervisors.
+//! Hosted addresses, whose incarnations a supervisor starts. This is the API for building
+//! supervisors.
 //!
-//! [`System::host`](crate::System::host) makes an address and its task, and starts nothing. The owner of the
-//! [`HostHandle`] gives orders; the [`Observer`] hears what became of them. The calling order for one incarnation:
+//! [`System::host`](crate::System::host) creates an address and its task, but starts no
+//! incarnation. The owner of the [`HostHandle`] makes requests, and the [`Observer`] receives the
+//! results. The sequence for one incarnation is:
 //!
-//! 1. [`start`](HostHandle::start), answered by [`Life::Started`], [`Life::Ignored`] or [`Life::StartFailed`];
-//! 2. at most once [`stop`](HostHandle::stop), and [`kill`](HostHandle::kill) at any time, also during the start;
-//! 3. after `Started`: [`Life::Exited`], once, when the instance has been cleaned up and dropped;
-//! 4. [`mark`](HostHandle::mark): whether another incarnation follows. Those who monitor the address hear of the exit now;
-//! 5. `start` again, or [`retire`](HostHandle::retire).
+//! 1. Call [`start`](HostHandle::start). The result is [`Life::Started`], [`Life::Ignored`] or
+//!    [`Life::StartFailed`].
+//! 2. Call [`stop`](HostHandle::stop) at most once. [`kill`](HostHandle::kill) is allowed at any
+//!    time, even during the start.
+//! 3. After `Started`, [`Life::Exited`] is reported once, when the instance has been cleaned up and
+//!    dropped.
+//! 4. Call [`mark`](HostHandle::mark) to declare whether another incarnation follows. This notifies
+//!    the monitors of the exit.
+//! 5. Call `start` again, or [`retire`](HostHandle::retire).
 //!
-//! The queue stays through all of it unless it is discarded.
+//! Queued messages are kept throughout, unless they are explicitly discarded.
 
 use std::{any::Any, fmt, panic::Location, sync::Arc};
 
@@ -26,7 +32,7 @@ use crate::{
     watchdog::{HandlerBudget, Overrun},
 };
 
-/// What is to be hosted.
+/// The specification of a hosted address.
 #[derive(Clone, Debug)]
 pub struct HostSpec {
     pub(crate) path: Arc<str>,
@@ -36,7 +42,7 @@ pub struct HostSpec {
 }
 
 impl HostSpec {
-    /// An address with this path, for example `/app/counter`, and the default mailbox.
+    /// Creates a specification with this path, for example `/app/counter`, and the default mailbox.
     pub fn new(path: impl Into<Arc<str>>) -> Self {
         Self {
             path: path.into(),
@@ -46,13 +52,13 @@ impl HostSpec {
         }
     }
 
-    /// The same with another mailbox.
+    /// Sets the mailbox.
     pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
         self.mailbox = mailbox;
         self
     }
 
-    /// The same with a limit to how long a handler may take, and the line at which it was specified, for the reports.
+    /// Sets the time limit for handlers. Reports name `specified_at` as the source of the limit.
     pub fn budget(
         mut self,
         budget: HandlerBudget,
@@ -62,7 +68,8 @@ impl HostSpec {
         self
     }
 
-    /// The same on another runtime than the caller's, or on a thread of its own.
+    /// Sets the runtime or dedicated thread on which the address runs, instead of the caller's
+    /// runtime.
     pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
         self.dispatcher = dispatcher;
         self
@@ -76,57 +83,59 @@ impl HostSpec {
     }
 }
 
-/// What happened to an incarnation.
+/// A lifecycle event of an incarnation.
 #[derive(Clone, Debug)]
 pub enum Life {
-    /// It handles messages.
+    /// The incarnation has started and handles messages.
     Started {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
     },
-    /// Its factory said that there is to be none (OTP's `ignore`).
+    /// The factory returned no instance (OTP's `ignore`).
     Ignored {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
     },
     /// Its factory, or [`Actor::started`](crate::Actor::started), failed, panicked or was killed.
     StartFailed {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
         /// The reason.
         reason: ExitReason,
     },
-    /// It ended. Its state has been cleaned up and dropped.
+    /// The incarnation has ended. Its state has been cleaned up and dropped.
     Exited {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
         /// The reason.
         reason: ExitReason,
-        /// What is known of the message that was in the handler, if it ended there.
+        /// The message that was being handled, if the incarnation ended in a handler.
         suspect: Option<Suspect>,
     },
-    /// A handler takes longer than its budget. If it was given up, [`Exited`](Self::Exited) follows.
+    /// A handler has exceeded its budget. If it was abandoned, [`Exited`](Self::Exited) follows.
     Overran {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
-        /// In which handler, for how long, and what was done about it.
+        /// The handler, its duration and the action that the watchdog took.
         overrun: Overrun,
     },
 }
 
-/// Hears of the incarnations of a hosted address.
+/// Receives the lifecycle events of a hosted address.
 pub trait Observer: Send + Sync + 'static {
-    /// Called in the task of the address, or by the watchdog, so it must not block; it may give orders to the same address.
+    /// Receives an event on the task of the address, or on the watchdog's thread. It must not
+    /// block, and may make requests to the same address.
     fn on_life(&self, event: Life);
 
-    /// The same, called by a run loop that runs nothing of the user's and reads its orders as soon as this returns. So whoever decides
-    /// here what follows spares the address and itself a switch of tasks. Calls [`on_life`](Self::on_life) unless it is written out.
+    /// Receives an event from a run loop that is outside user code and checks for requests as soon
+    /// as this returns. Deciding the next step here saves a task switch for both the address and
+    /// the observer. The default calls [`on_life`](Self::on_life).
     fn on_life_at_rest(&self, event: Life) {
         self.on_life(event);
     }
 }
 
-/// The control of a hosted address, whatever the type of its messages. Dropping it changes nothing.
+/// A type-erased handle that controls a hosted address. Dropping it has no effect.
 #[derive(Clone)]
 pub struct HostHandle {
     target: Arc<dyn Hosted>,
@@ -137,55 +146,58 @@ impl HostHandle {
         Self { target }
     }
 
-    /// Orders the next incarnation, in the same task and with the same mailbox. The mailbox accepts messages again.
+    /// Starts the next incarnation, in the same task and with the same mailbox. The mailbox accepts
+    /// messages again.
     pub fn start(&self) {
         self.target.start();
     }
 
-    /// Orders an orderly end with [`ExitReason::Shutdown`], after the message in the handler. With `drain`, new messages
-    /// are refused from now on, and what is queued is handled first.
+    /// Requests an orderly stop with [`ExitReason::Shutdown`] after the current message. With
+    /// `drain`, new messages are refused from now on, and queued messages are handled first.
     pub fn stop(&self, drain: bool) {
         self.target.stop(drain);
     }
 
-    /// Orders an orderly end because the next incarnation is to follow: it has what this one leaves, also what is stashed and the results of tasks.
+    /// Requests an orderly stop before a planned restart. The next incarnation receives all
+    /// unhandled messages, including stashed messages and task results.
     pub fn renew(&self) {
         self.target.renew();
     }
 
-    /// Orders an end at the next await point, also of a start or of the clean-up.
+    /// Kills the incarnation at its next await point, even during its start or cleanup.
     pub fn kill(&self) {
         self.target.kill();
     }
 
-    /// Has the [injector](crate::injection::Injector) of the system asked about each message from now on, or no longer.
+    /// Sets whether the system's [injector](crate::injection::Injector) is consulted about each
+    /// message.
     #[doc(hidden)]
     pub fn inject(&self, is_on: bool) {
         self.target.inject(is_on);
     }
 
-    /// Says what follows an exit: [`AddressState::Restarting`] (messages wait) or [`AddressState::Stopped`] (the mailbox
-    /// refuses messages, and what is queued becomes dead letters). The monitors of the address hear of the exit, from the task of
-    /// the address.
+    /// Sets the state after an exit: [`AddressState::Restarting`] (messages wait) or
+    /// [`AddressState::Stopped`] (the mailbox refuses messages, and queued ones become dead
+    /// letters). The task of the address then notifies the monitors of the exit.
     ///
-    /// [`AddressState::Running`] and [`AddressState::Gone`] cannot be said, and are ignored.
+    /// [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
     pub fn mark(&self, state: AddressState) {
         self.target.mark(state);
     }
 
-    /// Makes dead letters of what is queued, before the next start: [`DeadLetterReason::GroupRestart`], or
-    /// [`DeadLetterReason::Stopped`] for every other reason that is given.
+    /// Turns the queued messages into dead letters before the next start. Any `reason` other than
+    /// [`DeadLetterReason::GroupRestart`] is recorded as [`DeadLetterReason::Stopped`].
     pub fn discard_queue(&self, reason: DeadLetterReason) {
         self.target.discard_queue(reason);
     }
 
-    /// Ends the address between two incarnations: what is queued becomes dead letters, monitors hear that it is gone, its
-    /// task ends.
+    /// Ends the address between incarnations. Queued messages become dead letters, monitors are
+    /// notified that the address is gone, and its task exits.
     pub fn retire(&self) {
         self.target.retire();
     }
 
-    /// What senders meet.
+    /// Returns the state of the address, as senders see it.
     pub fn state(&self) -> AddressState {
         self.target.state()
     }
@@ -195,7 +207,7 @@ impl HostHandle {
         self.target.queue_depth()
     }
 
-    /// How full the mailbox is, and what it refused and shed.
+    /// Returns the mailbox's fill level, and its counts of refused and shed messages.
     pub fn mailbox_load(&self) -> MailboxLoad {
         self.target.mailbox_load()
     }
@@ -210,7 +222,7 @@ impl HostHandle {
         self.target.has_timers()
     }
 
-    /// The address itself, an [`ActorRef`] for the type of its messages.
+    /// Returns a boxed [`ActorRef`] with the message type of the address.
     pub fn reference(&self) -> Box<dyn Any + Send> {
         self.target.clone().reference()
     }
@@ -232,7 +244,7 @@ impl fmt::Debug for HostHandle {
     }
 }
 
-/// A cell without the type of its messages.
+/// A cell with its message type erased.
 pub(crate) trait Hosted: Send + Sync {
     fn start(&self);
     fn stop(&self, drain: bool);
@@ -315,7 +327,8 @@ impl<M: Send + 'static> Hosted for Cell<M> {
             self.queue.close();
             return;
         }
-        // The watchers are told by the task of the address: what they do is the user's, and whoever marks may hold locks.
+        // The task of the address notifies the watchers, because they run user code and this caller
+        // may hold locks.
         self.order(match restart_follows {
             true => order::TELL_RESTARTING,
             false => order::TELL_STOPPED | order::DISCARD_STOPPED,

@@ -1,4 +1,4 @@
-//! Numbers that name things within one [`System`](crate::System).
+//! Identifiers that are unique within one [`System`](crate::System).
 
 use std::fmt;
 

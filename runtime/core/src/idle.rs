@@ -1,10 +1,11 @@
-//! Giving back memory that is kept because it may be needed again at once, and was not.
+//! Frees memory that was kept for immediate reuse and has stayed unused.
 //!
-//! A mailbox takes its first block at its first message and keeps it between messages, because an actor that is asked one
-//! question after the other would otherwise allocate for each. An actor that parks with a block gets on the list of its
-//! system; so do its [roots](crate::roots) when one has ended and left the memory of its address. Every
-//! [`SWEEP_INTERVAL`] the list is gone through: who has handled nothing since the sweep before gives its memory back, and
-//! leaves the list. There is a sweeping task only while there is a list.
+//! A mailbox allocates its first block for its first message and keeps it between messages.
+//! Otherwise an actor that receives one request at a time would allocate for each. An actor that
+//! parks with a block joins its system's idle list. The [roots](crate::roots) table also joins when
+//! a root has ended and the memory of its address remains. The list is swept every
+//! [`SWEEP_INTERVAL`]: an entry that has handled no message since the previous sweep frees its
+//! memory and leaves the list. The sweeper task runs only while the list is not empty.
 
 use std::{
     sync::{Arc, Mutex, Weak},
@@ -16,10 +17,10 @@ use treewarden_base::sync::MutexExt;
 
 use crate::cell::{Cell, order};
 
-/// Who has become idle gives its memory back after two intervals at most.
+/// An idle actor frees its memory after at most two intervals.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Those of one system who may have memory to give back.
+/// The memory holders of one system that may have memory to free.
 #[derive(Default)]
 pub(crate) struct IdleList {
     state: Mutex<IdleState>,
@@ -37,13 +38,14 @@ struct Listed {
     handled: u64,
 }
 
-/// Who holds memory that may not be needed.
+/// An owner of memory that may no longer be needed.
 pub(crate) trait MemoryHolder: Send + Sync {
-    /// Unchanged since the last sweep: it is idle.
+    /// Returns a count of activity. The holder is idle if it is unchanged since the last sweep.
     fn handled(&self) -> u64;
-    /// It is off the list from here on, and gets on it again when it next holds memory.
+    /// Records that the holder has left the list. It rejoins when it next holds memory.
     fn leave_list(&self);
-    /// Gives memory back. False: there is more, and others have their turn before it is called again.
+    /// Frees memory. Returns `false` if more remains, in which case the sweeper yields and calls it
+    /// again.
     fn trim(&self) -> bool;
 }
 
@@ -56,7 +58,7 @@ impl<M: Send + 'static> MemoryHolder for Cell<M> {
         self.core.set_listed(false);
     }
 
-    /// The block is its run loop's to give back.
+    /// Asks the run loop to free the block, which the run loop owns.
     fn trim(&self) -> bool {
         self.core.give_order(order::TRIM);
         self.queue.signal().wake();
@@ -65,8 +67,8 @@ impl<M: Send + 'static> MemoryHolder for Cell<M> {
 }
 
 impl IdleList {
-    /// Puts somebody on the list. The caller has made sure that it is not on it. If nobody sweeps and there is no tokio runtime here to
-    /// do so, it stays off it.
+    /// Adds a holder, which must not be listed already. If no sweeper is running and there is no
+    /// tokio runtime to start one, the holder stays unlisted.
     pub(crate) fn add<H: MemoryHolder + 'static>(self: &Arc<Self>, holder: &Arc<H>) {
         let listed = Listed {
             holder: Arc::downgrade(holder) as Weak<dyn MemoryHolder>,
@@ -78,7 +80,8 @@ impl IdleList {
         } else if let Ok(runtime) = Handle::try_current() {
             state.listed.push(listed);
             state.is_swept = true;
-            // A runtime that shuts down drops the task at once, and the sweeper's drop takes the lock.
+            // A runtime that shuts down drops the task at once, and the sweeper's drop takes the
+            // lock.
             drop(state);
             let sweeper = Sweeper {
                 list: Arc::downgrade(self),
@@ -89,7 +92,7 @@ impl IdleList {
         }
     }
 
-    /// Takes those off the list who are idle. True: somebody is still on it.
+    /// Moves idle holders from the list into `idle`. Returns whether any holders remain.
     fn sweep(&self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
         let mut state = self.state.locked();
         state.listed.retain_mut(|listed| {
@@ -113,7 +116,7 @@ impl IdleList {
     }
 }
 
-/// The sweeping task. If its runtime is dropped, the next one that gets on the list starts another task.
+/// The sweeper task. If its runtime is dropped, the next holder that is added starts a new task.
 struct Sweeper {
     list: Weak<IdleList>,
 }
@@ -124,7 +127,7 @@ impl Sweeper {
             tokio::time::sleep(SWEEP_INTERVAL).await;
             let mut idle = Vec::new();
             let goes_on = self.sweep(&mut idle);
-            // Outside the lock: waking is the executor's code.
+            // Trim outside the lock, because waking runs the executor's code.
             for holder in idle {
                 while !holder.trim() {
                     tokio::task::yield_now().await;
@@ -136,7 +139,8 @@ impl Sweeper {
         }
     }
 
-    /// False: there is no list any more. The next one may have its own task already, so this one lets go of it.
+    /// Returns `false` if the list is empty or gone. This task then detaches from it, because a new
+    /// entry may already have started another task.
     fn sweep(&mut self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
         let goes_on = self.list.upgrade().is_some_and(|list| list.sweep(idle));
         if !goes_on {
@@ -189,10 +193,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_actor_that_parks_while_its_runtime_shuts_down_gets_on_the_list_and_goes_on() {
+    async fn adding_during_runtime_shutdown_does_not_deadlock() {
         let system = System::new("test");
         let actor = system.spawn(Idle);
-        // From outside, as on a thread of its own: a runtime cannot be dropped inside another one.
+        // Use another thread, like an actor on a dedicated one, because a runtime cannot be dropped
+        // inside another runtime.
         let added = std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().build();
             let runtime = runtime.expect("one thread");
@@ -207,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nobody_can_sweep_one_stays_off_the_list_and_can_get_on_it_later() {
+    fn holder_stays_unlisted_without_a_runtime() {
         let system = System::new("test");
         let holder = Arc::new(IsListed(AtomicBool::new(true)));
         system.idle_list().add(&holder);
@@ -216,7 +221,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_actor_that_parks_while_the_last_task_ends_has_one_that_goes_on() {
+    async fn exiting_sweeper_does_not_disable_its_successor() {
         let system = System::new("test");
         let (list, actor) = (system.idle_list(), system.spawn(Idle));
         list.add(&actor.cell);

@@ -1,7 +1,8 @@
-//! Where messages go wrong on purpose: the seam for experiments with faults.
+//! The extension point for injecting faults into messages, for chaos experiments.
 //!
-//! Whoever experiments gives the system an [`Injector`], and [marks](crate::host::HostHandle::inject) the actors that it is asked about. The mark is
-//! a bit among their orders, which a run loop reads before each message anyway: an actor without it pays nothing.
+//! An experiment installs an [`Injector`] in the system and
+//! [marks](crate::host::HostHandle::inject) the actors that it applies to. The mark is a bit in the
+//! control word, which a run loop reads before each message anyway, so unmarked actors pay nothing.
 
 use std::{
     any::Any,
@@ -16,26 +17,27 @@ use crate::{
     system::{Inner, System},
 };
 
-/// What becomes of a message that an [`Injector`] was asked about.
+/// The decision of an [`Injector`] about a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fate {
-    /// It is handled.
+    /// The message is handled normally.
     Handled,
-    /// It is dropped before its handler. An asker is told that there is no reply.
+    /// The message is dropped before its handler runs. An ask fails with `NoReply`.
     Dropped,
-    /// It is taken away, and its asker hears nothing.
+    /// The injector keeps the message, and an asker gets no response.
     Lost,
     /// The incarnation panics with this text.
     Panics(String),
 }
 
-/// What is asked before a message: resolves when it has waited for as long as it is to wait.
+/// The future of an injector's decision. It resolves after any injected delay.
 pub type Injecting = Pin<Box<dyn Future<Output = Fate> + Send>>;
 
-/// Says what goes wrong with the messages of marked actors.
+/// Decides which faults to inject into the messages of marked actors.
 pub trait Injector: Any + Send + Sync {
-    /// Asked before each message of a marked actor. The time until it resolves counts as that of the handler.
+    /// Called before each message of a marked actor. The time until the future resolves counts as
+    /// handler time.
     fn inject(
         &self,
         path: Arc<str>,
@@ -43,16 +45,16 @@ pub trait Injector: Any + Send + Sync {
         context: Option<&MessageContext>,
     ) -> Injecting;
 
-    /// Takes a message that is [lost](Fate::Lost). Its asker waits for as long as it is kept.
+    /// Takes a [lost](Fate::Lost) message. Its asker waits for as long as the injector keeps it.
     fn keep(&self, path: &str, message: Box<dyn Any + Send>);
 }
 
-/// A [`System`] that ends when nobody else holds it.
+/// A weak reference to a [`System`].
 #[derive(Clone)]
 pub struct WeakSystem(Weak<Inner>);
 
 impl WeakSystem {
-    /// The system, if somebody holds it.
+    /// Returns the system if it still exists.
     pub fn upgrade(&self) -> Option<System> {
         let inner = self.0.upgrade()?;
         Some(System { inner })
@@ -66,28 +68,29 @@ impl std::fmt::Debug for WeakSystem {
 }
 
 impl System {
-    /// Asks the injector that `make` returns about marked actors, unless there is one already. Returns the one that the system has: it keeps the
-    /// first for good.
+    /// Installs the injector that `make` returns, unless the system already has one. Returns the
+    /// installed injector, which is never replaced.
     #[doc(hidden)]
     pub fn injector_or(&self, make: impl FnOnce() -> Arc<dyn Injector>) -> &Arc<dyn Injector> {
         self.injector().get_or_init(make)
     }
 
-    /// The orders of the actor at this path.
+    /// Returns the handle that controls the actor at this path.
     #[doc(hidden)]
     pub fn host_at(&self, path: &str) -> Option<HostHandle> {
         let roots = self.inner.roots.that_may_have(path);
         roots.into_iter().find_map(|root| root.host(path))
     }
 
-    /// Ends what runs at this path as a crash would, whatever kind of child it is. False: there is nothing.
+    /// Kills the child at this path, of any type, as if it had crashed. Returns `false` if there is
+    /// none.
     #[doc(hidden)]
     pub fn kill_at(&self, path: &str) -> bool {
         let roots = self.inner.roots.that_may_have(path);
         roots.into_iter().any(|root| root.kill(path))
     }
 
-    /// The system, for those whom it holds itself.
+    /// Returns a weak reference, for components that the system itself owns.
     #[doc(hidden)]
     pub fn downgrade(&self) -> WeakSystem {
         WeakSystem(Arc::downgrade(&self.inner))

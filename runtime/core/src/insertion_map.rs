@@ -1,4 +1,4 @@
-//! A map that keeps the order of insertion, and removes by key in the logarithm of its length.
+//! A map that keeps insertion order and removes by key in logarithmic time.
 
 use std::collections::{BTreeMap, HashMap, hash_map::Entry};
 use std::hash::Hash;
@@ -21,7 +21,7 @@ impl<K, V> Default for InsertionMap<K, V> {
 }
 
 impl<K: Copy + Eq + Hash, V> InsertionMap<K, V> {
-    /// Adds a value at the end. False: the key is there, and `value` is not called.
+    /// Appends a value. If the key exists, returns `false` without calling `value`.
     pub(crate) fn add(&mut self, key: K, value: impl FnOnce() -> V) -> bool {
         let Entry::Vacant(vacant) = self.positions.entry(key) else {
             return false;
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_leaves_leaves_the_others_in_their_order() {
+    fn removal_keeps_the_order_of_other_entries() {
         let mut map = InsertionMap::default();
         for key in [3, 1, 4, 5, 9] {
             assert!(map.add(key, || key * 10));

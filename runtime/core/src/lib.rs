@@ -4,14 +4,15 @@
 //!
 //! - An [`Actor`] has one message type and handles one message at a time.
 //! - A [`System`] spawns actors and owns what they share: names, groups, dead letters.
-//! - An [`ActorRef`] sends messages: [`tell`](ActorRef::tell), [`ask`](ActorRef::ask). It stays valid across restarts.
+//! - An [`ActorRef`] sends messages: [`tell`](ActorRef::tell), [`ask`](ActorRef::ask). It stays
+//!   valid across restarts.
 //!
-//! Mailboxes are bounded unless you say otherwise. Stop and kill never wait behind messages. No message is lost
-//! silently: it is handled, handed back, or counted in [`DeadLetters`].
+//! Mailboxes are bounded unless you say otherwise. Stop and kill never wait behind messages. No
+//! message is lost silently: it is handled, handed back, or counted in [`DeadLetters`].
 //!
-//! This crate restarts nothing; `treewarden-supervisor` does. It installs nothing process-wide unless you call
-//! [`record_panic_locations`]. Panics are isolated only if they unwind: with `panic = "abort"` the first one ends the
-//! process.
+//! This crate restarts nothing; `treewarden-supervisor` does. It installs nothing process-wide
+//! unless you call [`record_panic_locations`]. Panics are isolated only if they unwind: with
+//! `panic = "abort"` the first one ends the process.
 //!
 //! # Features
 //!
@@ -134,17 +135,18 @@ pub use topic::{Published, SlowSubscriber, Subscription, Topic};
 pub use watchdog::{HandlerBudget, HandlerOverran, Measure, Overrun, OverrunLocation};
 pub use work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilder};
 
-/// Plumbing under the paths where it was before; see [`plumbing`].
+/// Internal API, re-exported under its old paths; see [`plumbing`].
 #[doc(hidden)]
 pub use plumbing::{
     Root, RootAttachment, Task, TaskScheduler, TaskScheduler as Turnstile, routing,
 };
 
-/// The old name of [`Dispatcher`]. No type alias, because its variants can be imported as well.
+/// The old name of [`Dispatcher`]. It is not a type alias, so that its variants can be imported.
 #[doc(hidden)]
 pub use Dispatcher as Placement;
 
-/// The old name of [`OverrunLocation`]. It is not a type alias, so that its variants can be imported.
+/// The old name of [`OverrunLocation`]. It is not a type alias, so that its variants can be
+/// imported.
 #[doc(hidden)]
 pub use OverrunLocation as Whereabouts;
 

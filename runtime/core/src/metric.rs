@@ -1,6 +1,6 @@
-//! Figures of parts of a system that nothing else reads: of links, members, pools, or of the application.
+//! Custom metrics of a system's components, such as links, members, pools or the application.
 //!
-//! Like [protections](crate::protection), they are read when somebody asks, and nothing runs in between.
+//! Like [protections](crate::protection), metrics are read on demand, and nothing runs in between.
 
 use std::{
     borrow::Cow,
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn families_of_one_name_are_joined_and_who_is_gone_is_forgotten() {
+    fn same_name_families_merge_and_ended_sources_are_removed() {
         let metrics = Metrics::default();
         let pools = [Arc::new("a"), Arc::new("b")];
         for pool in &pools {

@@ -1,12 +1,12 @@
-//! Monitors: hearing of the ends of an address.
+//! Monitors: notifications about the exits of an address.
 //!
-//! Two kinds, for two kinds of listeners. [`Monitor`] is for code outside actors: it is awaited. An actor monitors with
-//! [`Context::monitor`](crate::Context::monitor), and gets a message of its own type in its mailbox, behind everything
-//! that the subject had sent to it before.
+//! Code outside actors awaits a [`Monitor`]. An actor calls
+//! [`Context::monitor`](crate::Context::monitor) and receives a message of its own type, after all
+//! messages that the subject had already sent to it.
 //!
-//! Nothing here is unbounded. A [`Monitor`] keeps one event; a monitoring actor's mailbox has one slot reserved for each
-//! monitor. Events that come while the one before has not been taken are merged into it: the newest stays, and says
-//! how many it stands for.
+//! Memory is bounded. A [`Monitor`] stores one event, and a monitoring actor's mailbox reserves one
+//! slot for each monitor. An event that arrives before the previous one was consumed is merged with
+//! it: the newest event is kept, with a count of those that it replaced.
 
 use std::{
     future::poll_fn,
@@ -25,18 +25,19 @@ use crate::{
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum MonitorEvent {
-    /// An incarnation ended, or did not come up.
+    /// An incarnation ended or failed to start.
     Down {
-        /// Which one.
+        /// The incarnation number.
         incarnation: u64,
         /// Why it ended.
         reason: ExitReason,
-        /// Whether its supervisor has decided to start another one. References stay valid either way.
+        /// Whether its supervisor has decided to start another one. References stay valid either
+        /// way.
         restart_follows: bool,
         /// How many earlier ends were merged into this event, because they were not taken in time.
         missed: u64,
     },
-    /// The address itself ended: nothing will ever be handled there again. The last event.
+    /// The address has ended and will never handle a message again. This is the last event.
     Gone {
         /// How the last incarnation ended.
         reason: ExitReason,
@@ -53,7 +54,7 @@ impl MonitorEvent {
         }
     }
 
-    /// Takes over what `older`, which nobody took, stood for.
+    /// Counts the unconsumed event `older`, and those merged into it, as missed.
     fn merge(mut self, older: &Self) -> Self {
         let (Self::Down { missed: before, .. } | Self::Gone { missed: before, .. }) = older;
         let (Self::Down { missed, .. } | Self::Gone { missed, .. }) = &mut self;
@@ -62,10 +63,10 @@ impl MonitorEvent {
     }
 }
 
-/// Somebody who is told. Returns false when it needs to be told no more.
+/// A receiver of monitor events. `tell` returns `false` if it needs no more events.
 pub(crate) trait Watcher: Send + Sync {
     fn tell(&self, event: MonitorEvent) -> bool;
-    /// Whether nobody listens any more.
+    /// Returns whether the monitor has ended.
     fn is_over(&self) -> bool;
 }
 
@@ -151,15 +152,17 @@ impl Watcher for Inbox {
 
 /// The reserved slot of a monitoring actor.
 ///
-/// `queued` says that the slot is taken: an event of this monitor lies in the mailbox. While it is, newer events merge
-/// in `waiting`; the message's [`ReservationGuard`] is dropped when the message leaves the mailbox, and sends what waits.
+/// `queued` is set while an event of this monitor is in the mailbox. During that time, newer events
+/// are merged in `waiting`. When the message leaves the mailbox, its [`ReservationGuard`] is
+/// dropped, which sends the waiting event.
 pub(crate) struct MonitorReservation {
     state: Mutex<ReservedState>,
-    /// The incarnation that monitors; no other one is told.
+    /// The monitoring incarnation. Other incarnations are not notified.
     incarnation: u64,
-    /// Puts an event into the owner's mailbox, past its capacity. False: the owner is gone, or was restarted since.
+    /// Pushes an event into the owner's mailbox, ignoring its capacity. Returns `false` if the
+    /// owner is gone or has been restarted.
     deliver: Box<dyn Fn(MonitorEvent, ReservationGuard) -> bool + Send + Sync>,
-    /// Whether that incarnation may still be there.
+    /// Returns whether the monitoring incarnation may still exist.
     is_owned: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
@@ -190,7 +193,7 @@ impl Reservation for MonitorReservation {
         self.incarnation
     }
 
-    /// An event that lies in the mailbox is handled all the same.
+    /// An event that is already queued is handled even after a cancellation.
     fn is_void(&self) -> bool {
         false
     }
@@ -214,7 +217,8 @@ impl Reservation for MonitorReservation {
     }
 }
 
-/// Something that a [`MonitorReservation`] can be told through; `Arc` is needed to make the guard.
+/// The watcher for a [`MonitorReservation`]. It holds an `Arc`, which is needed to create the
+/// guard.
 pub(crate) struct ReservationWatcher(pub(crate) Arc<MonitorReservation>);
 
 impl Watcher for ReservationWatcher {

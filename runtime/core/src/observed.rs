@@ -1,9 +1,11 @@
-//! [`Observed`]: an actor whose handlers are seen from outside, each in a span, and counted and timed.
+//! [`Observed`]: a wrapper that traces, counts and times the handlers of an actor.
 //!
-//! Rules. An actor that is not observed pays nothing: this is a wrapper around it, not a switch in the run loop. A span
-//! belongs to one handler and has no parent here, because whoever sent the message may be long done, or on another node; what ties
-//! the spans of one request together is its request id and its trace parent, which asks inherit and which travel with them. If a
-//! layer of the subscriber gives identities to spans, the handler's own span takes the place of the trace parent in what it asks. Labels are of types, never of single actors or requests, so that their number is bounded.
+//! This is a wrapper and not a flag in the run loop, so unobserved actors pay nothing. Each span
+//! covers one handler and has no local parent, because the sender may have finished long ago or run
+//! on another node. The spans of one request are linked by its request ID and trace parent, which
+//! asks inherit and propagate. If a subscriber layer assigns span IDs, the handler's own span
+//! becomes the trace parent of its asks. Metric labels name types, never individual actors or
+//! requests, so their number is bounded.
 
 use std::{any::type_name, fmt, sync::Arc};
 
@@ -25,31 +27,30 @@ pub(crate) mod own_parent;
 ///
 /// It is transparent: it has the messages, labels, address and exit reasons of the inner actor.
 ///
-/// Each handler runs in a span `handle` (level `INFO`, target `treewarden::handle`) without a parent, with the fields
+/// Each handler runs in a span `handle` (level `INFO`, target `treewarden::handle`) without a
+/// parent. The span has these fields:
 ///
-/// | field | what |
-/// |---|---|
-/// | `actor` | the type of the actor |
-/// | `path` | its path |
-/// | `label` | the label of the message |
-/// | `message` | the same, under its old name, until 1.0; formatters print it without the name |
-/// | `incarnation` | the number of the incarnation, from 1 |
-/// | `request_id`, `attempt`, `trace_parent` | of the [`MessageContext`], if the message has one |
-///
-/// | `otel.kind` | of messages with a trace parent: `server`: asked by another node; `consumer`: told, so that its sender did not wait; not set: asked on this node |
-/// | `otel.status_code` | `ERROR` if the handler returned one. The log has the failure |
+/// - `actor` is the type of the actor, and `path` is its path.
+/// - `label` is the label of the message.
+/// - `message` is the old name of `label`, kept until 1.0. Formatters print it without the name.
+/// - `incarnation` is the number of the incarnation, starting at 1.
+/// - `request_id`, `attempt` and `trace_parent` come from the [`MessageContext`], if the message
+///   has one.
+/// - `otel.kind` applies to messages with a trace parent. It is `server` for an ask from another
+///   node and `consumer` for a tell, whose sender does not wait. It is not set for a local ask.
+/// - `otel.status_code` is `ERROR` if the handler returned an error. The failure itself is logged.
 ///
 /// An ask in the handler propagates the fields of the context, also to other nodes. With a layer
 /// that assigns span IDs, such as that of `treewarden-operate`, its `trace_parent` is the span of
 /// the handler that asks, so that spans nest; otherwise it is that of the request.
 ///
-/// With the feature `metrics`, a recorder of the crate of that name gets, for each type of actor and label of message:
+/// With the feature `metrics`, these metrics are reported to the recorder of the `metrics` crate:
 ///
-/// | name | kind | labels |
-/// |---|---|---|
-/// | `actor.messages` | counter | `actor`, `message`, `outcome`: `handled`, `failed` (an error), `panicked`, `cut` (killed, cancelled or abandoned) |
-/// | `actor.message.process.duration` | histogram, seconds | `actor`, `message` |
-/// | `actor.starts` | counter, incarnations that were started | `actor` |
+/// - `actor.messages` is a counter with the labels `actor`, `message` and `outcome`. The outcome is
+///   `handled`, `failed` (an error), `panicked` or `cut` (killed, cancelled or abandoned).
+/// - `actor.message.process.duration` is a histogram in seconds, with the labels `actor` and
+///   `message`.
+/// - `actor.starts` is a counter of started incarnations, with the label `actor`.
 ///
 /// The application installs subscriber and recorder; without a recorder nothing is recorded. An
 /// instance uses the recorder that was installed when it was created. Mailbox fill levels are in
@@ -79,7 +80,7 @@ pub(crate) mod own_parent;
 /// ```
 pub struct Observed<A: Actor> {
     actor: A,
-    /// Known from the start on.
+    /// Set when the actor starts.
     path: Option<Arc<str>>,
     #[cfg(feature = "metrics")]
     meters: meters::Meters,
@@ -96,7 +97,8 @@ impl<A: Actor> Observed<A> {
         }
     }
 
-    /// The span of a handler, and what its asks inherit instead of the context of the message.
+    /// Returns the span of a handler, and the context that its asks inherit if that differs from
+    /// the message's.
     fn span(&self, label: &'static str, cx: &Context<Self>) -> (Span, Option<Arc<MessageContext>>) {
         let path = self.path.as_deref();
         let context = cx.message();

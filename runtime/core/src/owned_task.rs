@@ -16,7 +16,7 @@ use crate::{
     scope,
 };
 
-/// What is known of such a task, as long as anybody wants to know.
+/// The shared state of an owned task.
 pub(crate) struct OwnedTask {
     incarnation: u64,
     is_over: AtomicBool,
@@ -24,7 +24,7 @@ pub(crate) struct OwnedTask {
 }
 
 impl OwnedTask {
-    /// Spawns `work`, unless the incarnation that this thread polls is over already: it was given up.
+    /// Spawns `work`, unless the incarnation that this thread is polling has been abandoned.
     pub(crate) fn spawn<M, F>(cell: &Arc<Cell<M>>, work: impl FnOnce(Arc<Self>) -> F) -> Arc<Self>
     where
         M: Send + 'static,
@@ -83,7 +83,7 @@ impl Resource for OwnedTask {
     }
 }
 
-/// Its messages need no slot of their own; they only have to be of the right incarnation.
+/// The task's messages need no reserved slot. The reservation only ties them to their incarnation.
 impl Reservation for OwnedTask {
     fn incarnation(&self) -> u64 {
         self.incarnation
@@ -96,11 +96,11 @@ impl Reservation for OwnedTask {
     fn release(self: Arc<Self>) {}
 }
 
-/// Held by the task: however that ends, it does not belong to the incarnation any more.
+/// A guard that unregisters the task from its incarnation, however the task ends.
 struct Owned<M: Send + 'static> {
     cell: Arc<Cell<M>>,
     task: Arc<OwnedTask>,
-    /// Its key among what belongs to the incarnation.
+    /// The task's key among the incarnation's resources.
     key: usize,
 }
 

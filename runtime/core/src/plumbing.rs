@@ -1,16 +1,17 @@
-//! What the other crates of Treewarden are built from: supervisors, links to other nodes, routers over a cluster, test kits.
+//! The internal API for Treewarden's other crates: supervisors, links, cluster routers and test
+//! kits.
 //!
-//! No part of the interface for applications: it is left out of the documentation, and can change with any version.
+//! Applications must not use it. It is hidden from the documentation and can change in any version.
 //!
 //! | where | for |
 //! |---|---|
 //! | [`host`] | addresses whose incarnations a supervisor starts |
-//! | [`guest`] | many small actors in one |
-//! | [`injection`] | messages that go wrong on purpose |
+//! | [`guest`] | many lightweight actors inside one actor |
+//! | [`injection`] | fault injection for messages |
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
-//! | [`routing`] | routers over other things than local actors |
+//! | [`routing`] | routers whose targets are not local actors |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
-//! | [`spans`] | layers of a subscriber that give identities to spans, and those who make spans |
+//! | [`spans`] | subscriber layers that assign span IDs, and code that creates spans |
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 
 pub use crate::{
@@ -33,13 +34,15 @@ pub fn erased<T>(
 #[cfg(feature = "wire")]
 pub use crate::wire;
 
-/// Layers that give identities to spans [`announce`](spans::announce) them; whoever makes a span [listens](spans::announced).
+/// A layer that assigns span IDs calls [`announce`](spans::announce), and the creator of a span
+/// [receives](spans::announced) the ID.
 pub mod spans {
     pub use crate::observed::own_parent::{announce, announced};
 }
 
-/// Routers over other things than local actors: whoever has the [targets](routing::Target) of a [router](routing::Routes) gets the
-/// rest here. And the pure parts, for those who do not send messages.
+/// Building blocks for routers whose targets are not local actors. Implement the
+/// [targets](routing::Target) and the [router](routing::Routes), and this module provides the rest.
+/// It also exports the sans-I/O parts, for code that sends no messages.
 pub mod routing {
     pub use crate::router::{
         AskTerms, Balancer, Candidates, Draw, Health, Latency, Measured, Need, Outcome, Refusal,
@@ -48,8 +51,8 @@ pub mod routing {
     };
 }
 
-/// Small actors that live in an ordinary one: their handlers are polled within its own, and what the runtime does around a handler is done
-/// around each of theirs.
+/// Lightweight actors whose handlers are polled inside an ordinary actor's handler. Each of their
+/// handlers gets the same runtime support as an ordinary handler.
 pub mod guest {
     pub use crate::cell::detached::DetachedAddress;
     pub use crate::guest::{Guest, Travelling, current, discard, refuse, reject};

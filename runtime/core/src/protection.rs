@@ -21,7 +21,8 @@ use crate::{mailbox::ByClass, snapshot::TreeSnapshot};
 #[cfg(feature = "metrics")]
 mod meters;
 
-/// The path of the node that pictures protections in a [`Snapshot`](crate::Snapshot). No actor can have it.
+/// The path of the node that lists protections in a [`Snapshot`](crate::Snapshot). No actor can
+/// have this path.
 const PATH: &str = "protections";
 
 /// Which calls a protection currently admits, from best to worst.
@@ -110,7 +111,7 @@ impl ProtectionSnapshot {
         self.passage != Passage::Free
     }
 
-    /// State and numbers, as a node of the tree shows them.
+    /// Formats the state and metrics for a node of the tree.
     fn in_words(&self) -> String {
         let mut words = self.state.clone().into_owned();
         if let Some(since) = self.since {
@@ -157,11 +158,11 @@ impl Shown {
         seen
     }
 
-    /// Whether nobody needs it any more.
+    /// Returns whether the entry can be removed.
     fn is_over(&self) -> bool {
         #[cfg(feature = "metrics")]
         if !self.published.locked().is_empty() {
-            return false; // Its gauges have to be taken back first.
+            return false; // Its gauges must be reset first.
         }
         self.is_gone.load(Ordering::Relaxed)
     }
@@ -179,7 +180,7 @@ pub struct Protections {
 #[derive(Default)]
 struct All {
     shown: Vec<Arc<Shown>>,
-    /// How many were left when those that are gone were last looked for.
+    /// The number of entries that remained after the last cleanup.
     left: usize,
 }
 
@@ -221,7 +222,7 @@ impl Protections {
             }));
             all.shown.len() >= 2 * all.left.max(32)
         };
-        // So that those that come and go are forgotten even if nobody ever looks.
+        // Remove dropped protections even if no caller ever takes a snapshot.
         if many {
             self.snapshot();
         }
@@ -235,7 +236,7 @@ impl Protections {
         seen
     }
 
-    /// A node that pictures those that hold something back, if any does.
+    /// Returns a tree node that lists the protections that restrict calls, if there are any.
     pub(crate) fn degraded(&self) -> Option<TreeSnapshot> {
         let mut seen = self.snapshot();
         let all = seen.len();
@@ -258,7 +259,7 @@ impl Protections {
             all.left = all.shown.len();
             over
         };
-        // What `look` captured is not ours, and so is dropped without the lock.
+        // The captures of `look` have foreign destructors, so they are dropped outside the lock.
         drop(over);
     }
 }
@@ -270,7 +271,7 @@ impl fmt::Debug for Protections {
 }
 
 fn picture(seen: &ProtectionSnapshot) -> TreeSnapshot {
-    // A node is drawn with the last part of its path, which has to be the whole name.
+    // A node is displayed with the last segment of its path, which must be the whole name.
     let path = format!("{PATH}/{}", seen.name.replace('/', ":"));
     node(path.into(), seen.kind, seen.in_words(), Vec::new())
 }

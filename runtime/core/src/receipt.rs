@@ -1,4 +1,4 @@
-//! [`Receipt`]: hears whether a message was handled.
+//! [`Receipt`]: a callback that reports whether a message was handled.
 
 use std::{
     any::Any,
@@ -45,7 +45,7 @@ impl Receipt {
         self
     }
 
-    /// Moves the right to tell out; what is said here from now on is not heard.
+    /// Moves the callback into a new receipt. Settling this one then has no effect.
     pub(crate) fn take(&self) -> Self {
         Self {
             tell: Mutex::new(self.tell.locked().take()),
@@ -53,7 +53,7 @@ impl Receipt {
         }
     }
 
-    /// Only the first word counts.
+    /// Reports the outcome. Only the first call has an effect.
     pub(crate) fn settle(&self, handled: bool) {
         let tell = self.tell.locked().take();
         if let Some(tell) = tell

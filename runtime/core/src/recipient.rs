@@ -1,4 +1,4 @@
-//! [`Recipient`]: a reference that says what it takes, and not who takes it.
+//! [`Recipient`]: a reference that is typed by the value it accepts, not by its actor.
 
 use std::{fmt, future::Future, pin::Pin, sync::Arc};
 
@@ -21,7 +21,7 @@ trait Receive<T>: Send + Sync {
     fn tell(&self, message: T) -> RecipientTell<'_>;
     fn address(&self) -> usize;
     fn path(&self) -> Arc<str>;
-    /// Whether it is known that it will never take anything again.
+    /// Returns whether the target is known to be permanently closed.
     fn is_gone(&self) -> bool;
 }
 
@@ -105,7 +105,8 @@ impl<T: Send + 'static> Receive<T> for mpsc::Sender<T> {
     }
 
     fn address(&self) -> usize {
-        // A channel has no address to be compared by. Never that of a cell.
+        // A channel has no comparable identity, so use the sender's address, which never equals a
+        // cell's.
         std::ptr::from_ref(self).addr()
     }
 
@@ -147,12 +148,14 @@ impl<T: Send + 'static> Recipient<T> {
         }
     }
 
-    /// [`ActorRef::try_tell`]. The message has been converted by then, so the error does not hand it back.
+    /// Like [`ActorRef::try_tell`], but the error does not contain the message, which has been
+    /// converted.
     pub fn try_tell(&self, message: T) -> Result<(), TellError<()>> {
         self.target.try_tell(message)
     }
 
-    /// [`ActorRef::tell`]. The message has been converted by then, so the error does not hand it back.
+    /// Like [`ActorRef::tell`], but the error does not contain the message, which has been
+    /// converted.
     pub fn tell(&self, message: T) -> RecipientTell<'_> {
         self.target.tell(message)
     }
@@ -176,7 +179,7 @@ impl<T> Clone for Recipient<T> {
 }
 
 impl<T: Send + 'static> PartialEq for Recipient<T> {
-    /// The same address.
+    /// Recipients are equal if they refer to the same address.
     fn eq(&self, other: &Self) -> bool {
         self.target.address() == other.target.address()
     }

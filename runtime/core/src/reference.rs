@@ -47,8 +47,8 @@ impl AddressState {
 
 /// A reference to an actor that takes messages of type `M`.
 ///
-/// It names an address, not an incarnation, so it stays valid when a supervisor restarts the actor. Cloning is cheap:
-/// one atomic increment. Dropping all references does not stop the actor.
+/// It names an address, not an incarnation, so it stays valid when a supervisor restarts the actor.
+/// Cloning is cheap: one atomic increment. Dropping all references does not stop the actor.
 pub struct ActorRef<M> {
     pub(crate) cell: Arc<Cell<M>>,
 }
@@ -68,11 +68,13 @@ impl<M: Send + 'static> ActorRef<M> {
         self.try_send(Envelope::with(message, context))
     }
 
-    /// Queues messages from the front, like [`try_tell`](Self::try_tell) for each of them but cheaper.
+    /// Queues messages from the front, like [`try_tell`](Self::try_tell) for each of them but
+    /// cheaper.
     ///
     /// # Errors
     ///
-    /// The first message that was not accepted. Those before it are queued; those after it remain in `messages`, in order.
+    /// The first message that was not accepted. Those before it are queued; those after it remain
+    /// in `messages`, in order.
     pub fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Result<(), TellError<M>> {
         let pushed = self.cell.push_many(messages);
         pushed.map_err(|rejected| self.cell.tell_error(rejected))
@@ -88,8 +90,8 @@ impl<M: Send + 'static> ActorRef<M> {
     /// A loop that tells and never has to wait yields to other tasks at least once in 1024
     /// messages. So a future that is polled only once may be pending though its message is queued.
     ///
-    /// An actor that tells itself in its own handler, while its mailbox is full, gets the message back
-    /// ([`TellError::Full`]), because it would wait forever.
+    /// An actor that tells itself in its own handler, while its mailbox is full, gets the message
+    /// back ([`TellError::Full`]), because it would wait forever.
     ///
     /// Cancel safety: when you drop the future, the message is either already queued, or withdrawn
     /// and dropped. To get it back, use [`Tell::cancel`].
@@ -107,8 +109,8 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// # Errors
     ///
-    /// The first message that was not accepted. Those before it are queued; it and those after it are in the
-    /// [`TellAllError`].
+    /// The first message that was not accepted. Those before it are queued; it and those after it
+    /// are in the [`TellAllError`].
     ///
     /// Cancel safety: what was queued stays queued, the rest is dropped.
     pub async fn tell_all<I>(&self, messages: I) -> Result<(), TellAllError<M, I::IntoIter>>
@@ -118,10 +120,11 @@ impl<M: Send + 'static> ActorRef<M> {
         tell_all(&self.cell, messages.into_iter()).await
     }
 
-    /// Sends a request and waits for the answer. `question` builds the message from the [`Reply`] that the actor will
-    /// answer, for example `counter.ask(Msg::Total)`. See [`Ask`] for timeouts.
+    /// Sends a request and waits for the answer. `question` builds the message from the [`Reply`]
+    /// that the actor will answer, for example `counter.ask(Msg::Total)`. See [`Ask`] for timeouts.
     ///
-    /// An actor that asks itself in its own handler gets [`AskError::SelfAsk`](crate::AskError::SelfAsk) at once.
+    /// An actor that asks itself in its own handler gets
+    /// [`AskError::SelfAsk`](crate::AskError::SelfAsk) at once.
     #[inline]
     pub fn ask<T, F>(&self, question: F) -> Ask<'_, M, T, F>
     where
@@ -182,22 +185,22 @@ impl<M: Send + 'static> ActorRef<M> {
 
 impl<M> ActorRef<M> {
     /// Stops the actor after the current message, ahead of those in the mailbox, with
-    /// [`ExitReason::Normal`](crate::ExitReason::Normal). Its supervisor then does what the child's restart policy
-    /// says.
+    /// [`ExitReason::Normal`](crate::ExitReason::Normal). Its supervisor then does what the child's
+    /// restart policy says.
     pub fn stop(&self) {
         self.cell.core.give_order(order::STOP);
         self.cell.queue.signal().wake();
     }
 
-    /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it like
-    /// [`stop`](Self::stop).
+    /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it
+    /// like [`stop`](Self::stop).
     pub fn drain(&self) {
         self.cell.drain(0);
         self.cell.queue.signal().wake();
     }
 
-    /// Kills the current incarnation at its next await, even in the middle of a handler or of a slow start. Its state
-    /// is dropped; [`stopped`](crate::Actor::stopped) does not run.
+    /// Kills the current incarnation at its next await, even in the middle of a handler or of a
+    /// slow start. Its state is dropped; [`stopped`](crate::Actor::stopped) does not run.
     pub fn kill(&self) {
         self.cell.core.give_order(order::KILL);
         self.cell.queue.signal().wake();
@@ -233,12 +236,14 @@ impl<M> ActorRef<M> {
         self.state() == AddressState::Gone
     }
 
-    /// The number of queued messages, without the one being handled. May have changed by the time this returns.
+    /// The number of queued messages, without the one being handled. May have changed by the time
+    /// this returns.
     pub fn queue_depth(&self) -> usize {
         self.cell.queue.len()
     }
 
-    /// How full the mailbox is, and how much it refused and shed. May have changed by the time this returns.
+    /// How full the mailbox is, and how much it refused and shed. May have changed by the time this
+    /// returns.
     pub fn mailbox_load(&self) -> MailboxLoad {
         self.cell.queue.load()
     }
@@ -254,7 +259,7 @@ impl<M> Clone for ActorRef<M> {
 }
 
 impl<M> PartialEq for ActorRef<M> {
-    /// The same address, whatever the incarnation.
+    /// References are equal if they have the same address, regardless of the incarnation.
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.cell, &other.cell)
     }

@@ -1,4 +1,4 @@
-//! Names: finding an address of this system without having been given its reference.
+//! The name registry, which finds an address of this system by name.
 
 use std::{
     any::{Any, type_name},
@@ -13,11 +13,13 @@ use crate::{id::ActorId, reference::ActorRef, sharded_map::ShardedMap};
 
 /// The names of one [`System`](crate::System).
 ///
-/// A name belongs to an address, not to an incarnation: it survives restarts, and is free again when the address is gone.
+/// A name belongs to an address, not to an incarnation: it survives restarts, and is free again
+/// when the address is gone.
 #[derive(Default)]
 pub struct Registry {
     names: ShardedMap<Arc<str>, Named>,
-    /// The names of each address, to be taken back when it ends. Never locked together with `names`.
+    /// The names of each address, which are removed when it ends. Never locked together with
+    /// `names`.
     names_of: NamesByActor,
 }
 
@@ -32,8 +34,9 @@ impl Registry {
     ///
     /// # Errors
     ///
-    /// [`NameTaken`] if another address has it; nothing is changed then. Registering the same address under the same name
-    /// again is no error, and an address that is gone by now gets no name.
+    /// Returns [`NameTaken`], and changes nothing, if another address has the name. Registering the
+    /// same address under the same name again succeeds. An address that is already gone gets no
+    /// name.
     pub fn register<M: Send + 'static>(
         &self,
         name: impl Into<Arc<str>>,
@@ -51,7 +54,8 @@ impl Registry {
         }
         self.names_of.add(target.id(), name);
         target.cell.core.set_registered();
-        // It may have ended before it was marked, and have had no name to forget then.
+        // The address may have ended before it was marked as registered, and then skipped the
+        // cleanup.
         if target.is_gone() {
             self.forget(target.id());
         }
@@ -97,7 +101,7 @@ impl Registry {
             .collect()
     }
 
-    /// Takes back every name of an address that has ended.
+    /// Removes every name of an address that has ended.
     pub(crate) fn forget(&self, id: ActorId) {
         for name in self.names_of.take(id) {
             drop(self.names.remove_if(&*name, |named| named.id == id));
@@ -105,7 +109,7 @@ impl Registry {
     }
 }
 
-/// What each address has of something that has names, to be taken back when it ends.
+/// The names or groups of each address, so that they can be removed when it ends.
 #[derive(Default)]
 pub(crate) struct NamesByActor(ShardedMap<ActorId, HashSet<Arc<str>>>);
 
@@ -120,7 +124,7 @@ impl NamesByActor {
         }
     }
 
-    /// All of them; it has none afterwards.
+    /// Removes and returns all names of an address.
     pub(crate) fn take(&self, id: ActorId) -> HashSet<Arc<str>> {
         self.0.write(&id).remove(&id).unwrap_or_default()
     }

@@ -1,7 +1,7 @@
-//! [`Reply`]: the right to answer one question, once.
+//! [`Reply`]: the one-shot reply channel of an ask.
 //!
-//! One small slot for each ask, see `mailbox/answer`. A reply that is dropped unanswered tells the asker why, as
-//! far as the runtime knows (see `scope`).
+//! Each ask allocates one small slot (see `mailbox/answer`). A `Reply` that is dropped unanswered
+//! fails the ask with the most specific cause that the runtime knows (see `scope`).
 
 use std::{fmt, mem::ManuallyDrop, task::Waker};
 
@@ -11,21 +11,21 @@ use crate::{
     scope,
 };
 
-/// Where an answer comes out.
+/// The receiving end of a reply channel.
 pub(crate) type Answer<T> = answer::Answer<Result<T, AskError>>;
 
 /// The right to answer one ask: call [`send`](Self::send).
 ///
-/// You can keep it, move it to another task or thread, or put it into another message, to answer later. If you drop it
-/// without answering, the asker gets an [`AskError`] that says what happened, or [`NoReply`](AskError::NoReply) if
-/// nothing else did.
+/// You can keep it, move it to another task or thread, or put it into another message, to answer
+/// later. If you drop it without answering, the asker gets an [`AskError`] that says what happened,
+/// or [`NoReply`](AskError::NoReply) if nothing else did.
 #[must_use = "dropping a reply tells the asker that there is none"]
 pub struct Reply<T: Send + 'static> {
     right: Right<Result<T, AskError>>,
 }
 
 impl<T: Send + 'static> Reply<T> {
-    /// A reply, and where its answer comes out. It wakes `asker`.
+    /// Creates a reply channel. Sending the reply wakes `asker`.
     #[inline]
     pub(crate) fn channel(asker: Waker) -> (Self, Answer<T>) {
         let (right, answer) = answer::channel(asker);
@@ -45,7 +45,7 @@ impl<T: Send + 'static> Reply<T> {
     /// Sends the answer. If the asker has gone away, the answer is dropped; that is not an error.
     #[inline(always)]
     pub fn send(self, answer: T) {
-        // It is used up whatever happens: spares the handler a destructor.
+        // Every path consumes the reply, so `ManuallyDrop` saves the handler a destructor call.
         let mut reply = ManuallyDrop::new(self);
         let unsent = match scope::is_fenced() {
             true => Some(answer),
@@ -56,7 +56,8 @@ impl<T: Send + 'static> Reply<T> {
         }
     }
 
-    /// All but the usual case in one call, so that a short handler stays short enough to be inlined.
+    /// Handles all uncommon cases out of line, so that a short handler stays small enough to be
+    /// inlined.
     #[inline(never)]
     fn send_otherwise(mut self, answer: T) {
         match scope::is_given_up() {
@@ -96,7 +97,7 @@ impl<T: Send + 'static> Drop for Reply<T> {
     }
 }
 
-/// Settles an ask whose reply was dropped, now or when the handler's fate is known.
+/// Settles an ask whose reply was dropped, either now or when the handler's outcome is known.
 #[cold]
 fn abandon<T: Send + 'static>(mut right: Right<Result<T, AskError>>) {
     scope::abandon(Box::new(move |error| right.refuse(Err(error))));
@@ -136,21 +137,21 @@ mod tests {
     }
 
     #[test]
-    fn a_dropped_reply_says_that_there_is_none() {
+    fn dropped_reply_yields_no_reply_error() {
         let (reply, mut answer) = Reply::<u8>::channel(Waker::noop().clone());
         drop(reply);
         assert_eq!(taken(&mut answer), Some(Err(AskError::NoReply)));
     }
 
     #[test]
-    fn what_is_discarded_says_why() {
+    fn discarded_reply_yields_the_discard_error() {
         let (reply, mut answer) = Reply::<u8>::channel(Waker::noop().clone());
         scope::discarding(AskError::Dead, || drop(reply));
         assert_eq!(taken(&mut answer), Some(Err(AskError::Dead)));
     }
 
     #[test]
-    fn a_reply_dropped_in_a_handler_waits_for_the_handlers_fate() {
+    fn reply_dropped_in_a_handler_is_settled_by_its_outcome() {
         let (reply, mut answer) = Reply::<u8>::channel(Waker::noop().clone());
         let entered = scope::enter(1);
         drop(reply);

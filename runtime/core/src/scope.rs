@@ -1,13 +1,15 @@
-//! What a thread knows of the actor that it is polling: whose turn it is, which context its asks inherit, and which replies
-//! were dropped unanswered.
+//! Thread-local state about the actor that is being polled: its identity, the context that its asks
+//! inherit, and the replies that were dropped unanswered.
 //!
-//! Rules. The run loop enters a scope at the beginning of each poll and leaves it at the end; it settles all unanswered
-//! replies before it leaves. A reply that is dropped inside a scope is not settled at once, because whether its handler will
-//! return `Ok`, fail or panic is not known yet; it is kept until then. A reply that is dropped while messages are being
-//! discarded is settled at once with the error that its asker gets for that. Actors are never polled inside each other's polls.
+//! The run loop enters a scope at the start of each poll, and settles all unanswered replies before
+//! it leaves the scope at the end. A reply that is dropped inside a scope is kept until it is known
+//! whether the handler returns `Ok`, fails or panics. A reply that is dropped while messages are
+//! being discarded is settled immediately, with the error for that discard. Polls of actors are
+//! never nested.
 //!
-//! Who runs inside a scope and does not know which actor it is may [`defer`] a function to the end of the poll, which is called
-//! with the actor. That is rare, so one flag says whether there is either.
+//! Code that runs in a scope without knowing its actor can [`defer`] a function, which is called
+//! with the actor at the end of the poll. This is rare, so a single flag covers both deferred
+//! functions and unanswered replies.
 
 use std::{
     cell::{Cell, RefCell},
@@ -21,13 +23,14 @@ use crate::{ask::AskError, cell::Core, coop, envelope::MessageContext, watchdog:
 thread_local! {
     /// The address of the cell being polled, 0 outside.
     static CURRENT: Cell<usize> = const { Cell::new(0) };
-    /// What to tell the askers of messages that are dropped just now.
+    /// The error for the asks of messages that are currently being discarded.
     static DISCARDED_WITH: Cell<Option<AskError>> = const { Cell::new(None) };
     /// Whether there are unanswered replies, or deferred functions.
     static IS_UNSETTLED: Cell<bool> = const { Cell::new(false) };
     static UNANSWERED: RefCell<Vec<UnansweredReply>> = const { RefCell::new(Vec::new()) };
     static DEFERRED: RefCell<Vec<Deferred>> = const { RefCell::new(Vec::new()) };
-    /// Whether an end of a handler just now was no return of it, so that the replies it drops were not forgotten.
+    /// Whether the handler was interrupted instead of returning, so its dropped replies count as a
+    /// crash and not as forgotten.
     static INTERRUPTED: Cell<bool> = const { Cell::new(false) };
     static IS_FENCED: Cell<bool> = const { Cell::new(false) };
     static FENCE: RefCell<Option<Fence>> = const { RefCell::new(None) };
@@ -35,16 +38,16 @@ thread_local! {
     static INHERITED: RefCell<Option<Arc<MessageContext>>> = const { RefCell::new(None) };
 }
 
-/// The entry of the actor being polled at its watchdog, and the generation of its run loop.
+/// The watchdog entry of the actor being polled, and the generation of its run loop.
 type Fence = (Arc<WatchEntry>, u32);
 
-/// Tells an asker why there is no answer.
+/// Fails an ask with the given error.
 type UnansweredReply = Box<dyn FnOnce(AskError) + Send>;
 
-/// Is called with the actor at the end of its poll.
+/// A function that is called with the actor at the end of its poll.
 type Deferred = Box<dyn FnOnce(&Core)>;
 
-/// While it lives, this thread polls the actor whose cell has the address `current`.
+/// A guard that marks this thread as polling the actor whose cell has the address `current`.
 pub(crate) struct Entered {
     outer: usize,
 }
@@ -57,7 +60,7 @@ pub(crate) fn enter(current: usize) -> Entered {
     }
 }
 
-/// While it lives, this thread polls a guest of the actor that it polls anyway.
+/// Marks this thread as polling a guest of the current actor, until the guard is dropped.
 pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -> Entered {
     match context {
         Some(context) => inherit(context),
@@ -86,25 +89,26 @@ impl Drop for Entered {
     }
 }
 
-/// Asks made on this thread inherit `context` from now on: before a handler whose message has one is polled.
+/// Makes asks on this thread inherit `context`. Called before polling a handler whose message has a
+/// context.
 #[cold]
 pub(crate) fn inherit(context: &Arc<MessageContext>) {
-    // A monitor's message has a context for its slot's sake alone.
+    // A monitor message has a context only to hold its reserved slot.
     if context.reservation.is_none() {
         INHERITS.store(true);
         INHERITED.set(Some(context.clone()));
     }
 }
 
-/// Asks inherit nothing any more: when the handler has been polled. The end of the scope does this as well, so that a panic in
-/// the handler leaves nothing behind.
+/// Clears the inherited context after a handler was polled. Leaving the scope also clears it, so a
+/// panicking handler cannot leak its context.
 #[cold]
 pub(crate) fn inherit_nothing() {
     INHERITS.store(false);
     INHERITED.set(None);
 }
 
-/// Asks inherit `context` from now on. Returns what they inherited before.
+/// Replaces the context that asks inherit, and returns the previous one.
 #[cold]
 pub(crate) fn replace_inherited(
     context: Option<Arc<MessageContext>>,
@@ -113,13 +117,13 @@ pub(crate) fn replace_inherited(
     INHERITED.replace(context)
 }
 
-/// Whether asks inherit anything here.
+/// Returns whether asks on this thread inherit a context.
 #[inline]
 pub(crate) fn inherits() -> bool {
     INHERITS.load()
 }
 
-/// What an ask inherits here.
+/// Returns the context that asks on this thread inherit.
 pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
     match inherits() {
         false => None,
@@ -127,19 +131,19 @@ pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
     }
 }
 
-/// For handlers that may be given up, while they are polled.
+/// Sets the fence while a handler that the watchdog may abandon is being polled.
 pub(crate) fn set_fence(fence: Option<Fence>) {
     IS_FENCED.store(fence.is_some());
     FENCE.set(fence);
 }
 
-/// Whether the handler that runs on this thread may be given up.
+/// Returns whether the watchdog may abandon the handler on this thread.
 #[inline]
 pub(crate) fn is_fenced() -> bool {
     IS_FENCED.load()
 }
 
-/// Whether the handler that runs on this thread was given up: the address belongs to another.
+/// Returns whether the handler on this thread was abandoned, so another run loop has its address.
 #[inline]
 pub(crate) fn is_given_up() -> bool {
     is_fenced()
@@ -150,7 +154,8 @@ pub(crate) fn is_given_up() -> bool {
         })
 }
 
-/// The handler was cancelled or given up: what it drops until [`end_interruption`] was never answered because of that.
+/// Marks the handler as cancelled or abandoned. Replies that it drops until [`end_interruption`]
+/// are attributed to the interruption.
 #[cold]
 pub(crate) fn begin_interruption() {
     INTERRUPTED.set(true);
@@ -173,11 +178,12 @@ pub(crate) fn current() -> usize {
 
 /// Whether an actor is being polled on this thread.
 pub(crate) fn is_inside() -> bool {
-    // While a thread's locals are torn down there is none either.
+    // No actor is polled while a thread's locals are being destroyed.
     CURRENT.try_with(Cell::get).unwrap_or(0) != 0
 }
 
-/// Has `call` called at the end of the poll, with the actor that is being polled. False: no actor is.
+/// Calls `call` with the current actor at the end of the poll. Returns `false` if no actor is being
+/// polled.
 #[cold]
 pub(crate) fn defer(call: impl FnOnce(&Core) + 'static) -> bool {
     let is_inside = is_inside();
@@ -188,7 +194,7 @@ pub(crate) fn defer(call: impl FnOnce(&Core) + 'static) -> bool {
     is_inside
 }
 
-/// Calls what was deferred, with the actor whose poll ends here.
+/// Calls the deferred functions with the actor whose poll is ending.
 #[cold]
 pub(crate) fn run_deferred(core: &Core) {
     for call in DEFERRED.take() {
@@ -202,23 +208,23 @@ pub(crate) fn is_unsettled() -> bool {
     IS_UNSETTLED.load()
 }
 
-/// Tells the askers of all replies that were dropped in this scope, and of those that are dropped because of that: an ask may
-/// have been passed on.
+/// Fails the asks of all replies that were dropped in this scope. This includes replies that are
+/// dropped as a result, because an ask may have been forwarded.
 #[cold]
 pub(crate) fn settle_unanswered(error: AskError) {
     while IS_UNSETTLED.swap(false) {
         for reply in UNANSWERED.take() {
-            // It may call a function of the user's. The run loop is not to end with that.
+            // This may call a user function, whose panic must not end the run loop.
             if catch_unwind(AssertUnwindSafe(|| reply(error))).is_err() {
                 tracing::error!("the function of a reply panicked");
             }
         }
     }
-    // For the end of the poll.
+    // Keep the flag set if deferred functions must still run at the end of the poll.
     IS_UNSETTLED.store(DEFERRED.with_borrow(|deferred| !deferred.is_empty()));
 }
 
-/// Runs `discard`, and tells `error` to the askers of what it drops.
+/// Runs `discard`, and fails the asks of any replies that it drops with `error`.
 pub(crate) fn discarding<R>(error: AskError, discard: impl FnOnce() -> R) -> R {
     struct Restore(Option<AskError>);
     impl Drop for Restore {
@@ -230,9 +236,9 @@ pub(crate) fn discarding<R>(error: AskError, discard: impl FnOnce() -> R) -> R {
     discard()
 }
 
-/// Where a reply goes that is dropped unanswered.
+/// Handles a reply that was dropped unanswered.
 pub(crate) fn abandon(reply: UnansweredReply) {
-    // While a thread's locals are torn down there is no scope either.
+    // There is no scope while a thread's locals are being destroyed.
     let error = DISCARDED_WITH.try_with(Cell::get).ok().flatten();
     match error {
         Some(error) => reply(error),

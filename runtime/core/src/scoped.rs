@@ -1,4 +1,4 @@
-//! A future in which asks inherit another context than around it.
+//! A future whose asks inherit a different context than the surrounding code.
 
 use std::{
     future::Future,
@@ -12,7 +12,7 @@ use pin_project_lite::pin_project;
 use crate::{envelope::MessageContext, scope};
 
 pin_project! {
-    /// `future`, and what asks inherit in it; `None`: the same as around it.
+    /// A future and the context that its asks inherit. `None` keeps the surrounding context.
     pub(crate) struct Scoped<F> {
         context: Option<Arc<MessageContext>>,
         #[pin]
@@ -30,7 +30,7 @@ impl<F: Future> Future for Scoped<F> {
     type Output = F::Output;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        /// Also when the future panics.
+        /// Restores the previous context, even if the future panics.
         struct Restore(Option<Arc<MessageContext>>);
         impl Drop for Restore {
             fn drop(&mut self) {

@@ -1,5 +1,5 @@
-//! An ask as a tower service (feature `tower`), so that tower's layers (limits, timeouts, load shedding) and servers that speak tower can
-//! stand in front of an actor.
+//! An ask as a tower service (feature `tower`). This lets tower layers (limits, timeouts, load
+//! shedding) and tower-based servers call an actor.
 
 use std::fmt;
 use std::future::Future;
@@ -81,7 +81,8 @@ where
 
     fn call(&mut self, request: Request) -> Self::Future {
         let (target, question) = (self.target.clone(), self.question.clone());
-        // Boxed, because an ask that waits for room may be moved, and a request need not be movable when pinned.
+        // Boxed, because an ask that waits for room may be moved, and a request need not be movable
+        // when pinned.
         let request = Box::new(request);
         Box::pin(async move { target.ask(move |reply| question(*request, reply)).await })
     }

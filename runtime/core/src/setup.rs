@@ -1,7 +1,8 @@
-//! How parts of a system are set up: how many restarts are tolerated, who votes, in which zone a member is. For those who judge a service as a whole,
-//! as `treewarden audit` does.
+//! The configuration of a system's components, such as restart limits, voters and zones. Tools such
+//! as `treewarden audit` use it to assess a whole service.
 //!
-//! Like [figures](crate::metric), it is asked for when somebody looks, and nothing runs in between. What it means is for whoever asks.
+//! Like [metrics](crate::metric), it is collected on demand, and nothing runs in between. The
+//! caller interprets the values.
 
 use std::{
     borrow::Cow,
@@ -202,7 +203,7 @@ impl Setups {
     }
 
     fn read(&self) -> Vec<Setup> {
-        // Others' code runs without the lock.
+        // Call the sources outside the lock, because they are foreign code.
         let sources = self.sources.locked().clone();
         let mut setups = Vec::new();
         let mut over = Vec::new();

@@ -1,6 +1,6 @@
-//! A map that many threads use at once: shards with a lock each, so that those who look for different keys seldom meet.
+//! A concurrent map with one lock per shard, so that threads with different keys rarely contend.
 //!
-//! Nothing foreign runs under a lock: what is taken out is handed to the caller, who drops it.
+//! No foreign code runs under a lock. Removed values are returned to the caller, which drops them.
 
 use std::{
     borrow::Borrow,
@@ -20,18 +20,18 @@ pub(crate) struct ShardedMap<K, V> {
     shards: [Shard<K, V>; SHARDS],
 }
 
-/// On cache lines of its own.
+/// Aligned so that shards do not share a cache line.
 #[repr(align(64))]
 struct Shard<K, V>(RwLock<HashMap<K, V>>);
 
-/// Chooses a shard. This is no hash: that is computed once, by the map of the shard.
+/// Selects a shard cheaply. The full hash is computed only once, by the shard's map.
 pub(crate) trait ShardKey {
     /// A number that differs for most keys in its lower bits.
     fn shard(&self) -> usize;
 }
 
 impl ShardKey for str {
-    /// Names often begin alike, and end with a number.
+    /// Uses the last bytes, because names often share a prefix and end with a number.
     fn shard(&self) -> usize {
         let last = self.bytes().rev().take(3);
         last.fold(self.len(), |shard, byte| 7 * shard + usize::from(byte))
@@ -59,7 +59,7 @@ impl<K, V> Default for ShardedMap<K, V> {
 }
 
 impl<K, V> ShardedMap<K, V> {
-    /// The shard that has `key`, if any does.
+    /// Locks the shard of `key` for reading.
     pub(crate) fn read(
         &self,
         key: &(impl ShardKey + ?Sized),
@@ -68,7 +68,7 @@ impl<K, V> ShardedMap<K, V> {
         shard.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The same, to be changed.
+    /// Locks the shard of `key` for writing.
     pub(crate) fn write(
         &self,
         key: &(impl ShardKey + ?Sized),
@@ -77,13 +77,13 @@ impl<K, V> ShardedMap<K, V> {
         shard.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// All shards, one after the other.
+    /// Locks each shard in turn for reading.
     pub(crate) fn read_all(&self) -> impl Iterator<Item = RwLockReadGuard<'_, HashMap<K, V>>> {
         let shards = self.shards.iter();
         shards.map(|shard| shard.0.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The same, to be changed.
+    /// Locks each shard in turn for writing.
     pub(crate) fn write_all(&self) -> impl Iterator<Item = RwLockWriteGuard<'_, HashMap<K, V>>> {
         let shards = self.shards.iter();
         shards.map(|shard| shard.0.write().unwrap_or_else(PoisonError::into_inner))
@@ -95,7 +95,7 @@ impl<K, V> ShardedMap<K, V> {
 }
 
 impl<K: Eq + Hash, V> ShardedMap<K, V> {
-    /// Takes the value out if `is_meant` says so.
+    /// Removes the value if `is_meant` returns `true` for it.
     pub(crate) fn remove_if<Q>(&self, key: &Q, is_meant: impl FnOnce(&V) -> bool) -> Option<V>
     where
         K: Borrow<Q>,
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_are_counted_up_are_spread_over_all_shards() {
+    fn sequential_names_are_spread_over_all_shards() {
         let map = ShardedMap::<Arc<str>, usize>::default();
         for number in 0..1600 {
             let name: Arc<str> = format!("/app/worker-{number}").into();

@@ -1,9 +1,12 @@
 //! Actors whose reads run side by side: [`Shared`].
 //!
-//! A read is a [task](crate::tasks) of the actor that holds the state together with the others. A write waits in its handler until no read is left, and has the
-//! state alone. The handler takes one message after the other, so a read sees all writes that came before it, and none that came after.
+//! A read is a [task](crate::tasks) of the actor that holds the state together with the others. A
+//! write waits in its handler until no read is left, and has the state alone. The handler takes one
+//! message after the other, so a read sees all writes that came before it, and none that came
+//! after.
 //!
-//! There is no lock: a semaphore counts the reads, and whoever has all its permits is the only one who has the state.
+//! There is no lock: a semaphore counts the reads, and whoever has all its permits is the only one
+//! who has the state.
 
 use std::{any::type_name, fmt, future::Future, sync::Arc};
 
@@ -19,8 +22,9 @@ const OTHER_TASKS_MAX: u32 = 64;
 
 /// State that messages read or change. [`Shared`] makes an actor of it.
 ///
-/// It pays off when reads await something: a cache that asks a database, an index on disk. Each read costs a task, about a microsecond, so for reads that
-/// return at once a plain [`Actor`] is faster.
+/// It pays off when reads await something: a cache that asks a database, an index on disk. Each
+/// read costs a task, about a microsecond, so for reads that return at once a plain [`Actor`] is
+/// faster.
 ///
 /// ```
 /// use std::collections::HashMap;

@@ -1,8 +1,10 @@
 //! Setting messages aside until the actor is ready for them.
 //!
-//! A state machine that cannot handle a message yet stashes it, and unstashes all when its state has changed: they are then handled in the
-//! order in which they had come, before anything that waits in the mailbox. What is stashed lies with the address and not in the instance,
-//! so that its fate at a restart can be chosen. The mailbox does not count it; the stash has a bound of its own.
+//! A state machine that cannot handle a message yet stashes it, and unstashes all when its state
+//! has changed: they are then handled in the order in which they had come, before anything that
+//! waits in the mailbox. What is stashed lies with the address and not in the instance, so that its
+//! fate at a restart can be chosen. The mailbox does not count it; the stash has a bound of its
+//! own.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -151,8 +153,8 @@ impl<A: Actor> Context<A> {
         })
     }
 
-    /// Handles everything that is in the stash, in order, after this message and before any other. One that is stashed again comes after
-    /// those.
+    /// Handles everything that is in the stash, in order, after this message and before any other.
+    /// One that is stashed again comes after those.
     pub fn unstash(&mut self) {
         if self.stashed() > 0 && !scope::is_given_up() {
             self.cell.with_stash(|stashed| {
@@ -227,7 +229,8 @@ impl<M: Send + 'static> Cell<M> {
         with(stashed.expect("an address has messages of one type"))
     }
 
-    /// Has a message handled after those that were unstashed, and before the mailbox. From any thread.
+    /// Has a message handled after those that were unstashed, and before the mailbox. From any
+    /// thread.
     pub(crate) fn replay(&self, envelope: Envelope<M>) {
         self.with_stash(|stashed| stashed.replay.push_back(envelope));
         self.core.give_order(order::REPLAY);

@@ -1,8 +1,9 @@
 //! Streams into actors, and actors as sinks.
 //!
-//! [`Context::attach`] lets a [`Stream`] flow into the mailbox of an actor: each item becomes a message, the next one is taken when that has
-//! found room. [`ActorSink`] is the other direction. What these are made of: one task for each attached stream, and the wait line of the
-//! mailbox; nothing is queued anywhere else.
+//! [`Context::attach`] lets a [`Stream`] flow into the mailbox of an actor: each item becomes a
+//! message, the next one is taken when that has found room. [`ActorSink`] is the other direction.
+//! What these are made of: one task for each attached stream, and the wait line of the mailbox;
+//! nothing is queued anywhere else.
 
 use std::fmt;
 use std::future::{Future, poll_fn};

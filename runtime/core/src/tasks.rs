@@ -1,12 +1,14 @@
-//! Tasks of an actor: work that goes on while it handles other messages, and whose result comes back as a message.
+//! Tasks of an actor: work that goes on while it handles other messages, and whose result comes
+//! back as a message.
 //!
 //! [`Context::pipe`] and its siblings start them. The rules:
 //!
-//! - An actor has at most [so many](Context::set_tasks_max) at a time. Whoever starts one more waits in the handler, so that the mailbox fills and
-//!   senders feel it.
-//! - A result is handled before what waits in the mailbox, and needs no room there: a full mailbox holds no result up, and none is lost.
-//! - They end with their incarnation. One that ends in order waits for them first; of one that failed they are dropped, and the next begins when
-//!   they are gone.
+//! - An actor has at most [so many](Context::set_tasks_max) at a time. Whoever starts one more
+//!   waits in the handler, so that the mailbox fills and senders feel it.
+//! - A result is handled before what waits in the mailbox, and needs no room there: a full mailbox
+//!   holds no result up, and none is lost.
+//! - They end with their incarnation. One that ends in order waits for them first; of one that
+//!   failed they are dropped, and the next begins when they are gone.
 //! - What their asks inherit is what those of the handler do.
 //!
 //! Results take the way of [unstashed](crate::stash) messages.
@@ -43,7 +45,8 @@ const TASKS_MAX: usize = 64;
 impl<A: Actor> Context<A> {
     /// Runs `work` in a task while the actor handles other messages. `message` converts its output
     /// into a message, which is handled before those in the mailbox. If results keep arriving, the
-    /// mailbox gets a turn after every 16 of them, or after all that were waiting if there were more.
+    /// mailbox gets a turn after every 16 of them, or after all that were waiting if there were
+    /// more.
     ///
     /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless the exit
     /// is orderly: then it is waited for, within the child's `shutdown` time.
@@ -237,7 +240,8 @@ impl Drop for Entered {
     }
 }
 
-/// Held by a task. A run loop that drains is woken at its end, because the last one is what it waits for.
+/// Held by a task. A run loop that drains is woken at its end, because the last one is what it
+/// waits for.
 struct Running<M: Send + 'static> {
     entered: Option<Arc<Entered>>,
     cell: Arc<Cell<M>>,

@@ -1,7 +1,8 @@
 //! The future of [`ActorRef::tell`](crate::ActorRef::tell), and its errors.
 //!
-//! Most tells find room, so the code is optimised for that case: the message goes from the caller's registers into its
-//! slot, and the future that remains is two words that say "done". Everything else is boxed and behind cold calls.
+//! Most tells find room, so the code is optimised for that case: the message goes from the caller's
+//! registers into its slot, and the future that remains is two words that say "done". Everything
+//! else is boxed and behind cold calls.
 
 use std::{
     collections::VecDeque,
@@ -24,7 +25,8 @@ use crate::{
 /// Why a message was not accepted. The message is handed back.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum TellError<M> {
-    /// The mailbox is full, or it sheds load and expects not to get to a message of this class in time.
+    /// The mailbox is full, or it sheds load and expects not to get to a message of this class in
+    /// time.
     ///
     /// [`try_tell`](crate::ActorRef::try_tell) returns this under every policy that does not drop,
     /// [`tell`](crate::ActorRef::tell) only if the policy is to refuse, or if it would wait for
@@ -88,7 +90,8 @@ impl<M> fmt::Debug for TellError<M> {
 
 impl<M> std::error::Error for TellError<M> {}
 
-/// How many messages of an [`ActorRef::tell_all`](crate::ActorRef::tell_all) are queued by one reservation.
+/// How many messages of an [`ActorRef::tell_all`](crate::ActorRef::tell_all) are queued by one
+/// reservation.
 const CHUNK: usize = 64;
 
 pub(crate) async fn tell_all<M, I>(
@@ -112,7 +115,8 @@ where
         if coop::spend(wanted - chunk.len()) && coop::must_yield() {
             tokio::task::yield_now().await;
         }
-        // The first for which there was no room is told alone: it waits, or learns why it is not accepted.
+        // The first for which there was no room is told alone: it waits, or learns why it is not
+        // accepted.
         if let Some(envelope) = chunk.pop_front()
             && let Err(error) = Tell::new(cell, envelope).await
         {
@@ -167,7 +171,8 @@ impl<M, I: Iterator<Item = M>> Iterator for Unsent<M, I> {
 #[must_use = "a full mailbox makes the sender wait: await it"]
 pub struct Tell<'a, M> {
     cell: &'a Arc<Cell<M>>,
-    /// `None`: queued, or taken back. Dropped by hand, so that the drop of one that was queued is no more than a look.
+    /// `None`: queued, or taken back. Dropped by hand, so that the drop of one that was queued is
+    /// no more than a look.
     stage: ManuallyDrop<Option<Box<Stage<M>>>>,
 }
 
@@ -202,7 +207,8 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         })
     }
 
-    /// Takes the message back if it is not queued yet. `None`: it was queued, or already handed back.
+    /// Takes the message back if it is not queued yet. `None`: it was queued, or already handed
+    /// back.
     pub fn cancel(mut self) -> Option<M> {
         self.take_back()
     }

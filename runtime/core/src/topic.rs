@@ -1,7 +1,8 @@
 //! Topics: publish and subscribe within a system.
 //!
-//! Whoever publishes does not know who listens. Each subscriber says what is to happen when it has no room: it is waited for, it misses the
-//! message, or it is unsubscribed. What a subscriber misses is counted, as a dead letter too. Nothing is queued but in the mailboxes.
+//! Whoever publishes does not know who listens. Each subscriber says what is to happen when it has
+//! no room: it is waited for, it misses the message, or it is unsubscribed. What a subscriber
+//! misses is counted, as a dead letter too. Nothing is queued but in the mailboxes.
 
 use std::any::{Any, TypeId, type_name};
 use std::collections::BTreeMap;
@@ -184,8 +185,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
 }
 
 impl<T: Send + 'static> Inner<T> {
-    /// Adds a subscriber. Whenever there are twice as many as the last look left, those that are gone make room: it may be long until
-    /// something is published.
+    /// Adds a subscriber. Whenever there are twice as many as the last look left, those that are
+    /// gone make room: it may be long until something is published.
     fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Arc<Subscriber<T>> {
         let mut subscribers = self.subscribers.locked();
         let mut gone = Vec::new();

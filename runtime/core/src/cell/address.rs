@@ -73,7 +73,8 @@ where
     host_in(Phase::Between, cell, actor, starter, watch)
 }
 
-/// Like [`host`]. In [`Phase::Running`], `actor` is the instance of an incarnation that has started.
+/// Like [`host`]. In [`Phase::Running`], `actor` is the instance of an incarnation that has
+/// started.
 #[inline]
 pub(super) fn host_in<A, S, W>(
     phase: Phase,

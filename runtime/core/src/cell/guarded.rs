@@ -1,4 +1,5 @@
-//! Polling the user's code: each poll checks for a kill, enters the scope of the actor, and catches panics.
+//! Polling the user's code: each poll checks for a kill, enters the scope of the actor, and catches
+//! panics.
 //!
 //! The future is stored in an `Option`, so that it can be dropped *inside* the guard. A panic in
 //! its destructor is then also caught, and the replies that it drops are settled.

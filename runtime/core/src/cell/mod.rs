@@ -38,7 +38,8 @@
 //! the queue when there is capacity. There are no permits, so a cancelled sender cannot leak one,
 //! and a later sender cannot overtake.
 //!
-//! One `catch_unwind` surrounds each poll, not each message. Replies that are dropped unanswered are settled once it is known how the handler ended.
+//! One `catch_unwind` surrounds each poll, not each message. Replies that are dropped unanswered
+//! are settled once it is known how the handler ended.
 //!
 //! | data | accessed by |
 //! |---|---|

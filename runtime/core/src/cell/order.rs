@@ -38,7 +38,8 @@ pub(crate) const TELL_RESTARTING: u32 = 1 << 10;
 /// `TELL_RESTARTING`.
 pub(crate) const TELL_STOPPED: u32 = 1 << 11;
 
-/// End as a failure after the message in the handler, if the [failure](Core::order_failure) is meant for this incarnation.
+/// End as a failure after the message in the handler, if the [failure](Core::order_failure) is
+/// meant for this incarnation.
 pub(super) const FAIL: u32 = 1 << 13;
 
 /// Consult the injector about each message. The bit survives restarts until it is cleared.

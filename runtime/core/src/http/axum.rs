@@ -1,4 +1,4 @@
-//! Errors of actors as answers of axum: a handler may return `Result<_, AskError>`.
+//! Converts actor errors into axum responses, so that a handler can return `Result<_, AskError>`.
 
 use ::http::header::RETRY_AFTER;
 use axum_core::response::{IntoResponse, Response};

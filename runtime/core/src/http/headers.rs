@@ -1,6 +1,7 @@
-//! What a request says of itself: how long it may take, how much it matters, which trace it belongs to. Pure.
+//! Parses and writes the request headers for the timeout, criticality and trace.
 //!
-//! Whatever makes no sense is passed over, as the standards demand: a request is served even if a proxy on its way garbles a header.
+//! Invalid headers are ignored, as the standards require. A request is therefore served even if a
+//! proxy corrupts a header.
 
 use std::time::Duration;
 
@@ -13,13 +14,13 @@ use tokio::time::Instant;
 use crate::{Criticality, MessageContext};
 
 const GRPC_TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
-/// Of the Connect protocol, and of Envoy.
+/// The timeout headers of the Connect protocol and of Envoy.
 const TIMEOUTS_MS: [&str; 2] = ["connect-timeout-ms", "x-envoy-expected-rq-timeout-ms"];
 const PRIORITY: HeaderName = HeaderName::from_static("priority");
 const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
 const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
 
-/// The most digits of `grpc-timeout`.
+/// The maximum number of digits in `grpc-timeout`.
 const GRPC_DIGITS_MAX: usize = 8;
 const GRPC_NUMBER_MAX: u128 = 99_999_999;
 
@@ -31,7 +32,7 @@ fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
     headers.get(name)?.to_str().ok().map(str::trim)
 }
 
-/// How long whoever asks is going to wait.
+/// Returns the shortest timeout in the caller's headers.
 pub(super) fn time_left(headers: &HeaderMap) -> Option<Duration> {
     let grpc = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
     let others = TIMEOUTS_MS.iter().filter_map(|name| {
@@ -41,7 +42,7 @@ pub(super) fn time_left(headers: &HeaderMap) -> Option<Duration> {
     others.chain(grpc).min()
 }
 
-/// At most eight digits and a unit.
+/// Parses a `grpc-timeout` value, which has at most eight digits and a unit.
 fn grpc_timeout(text: &str) -> Option<Duration> {
     let (number, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     let is_number = number.bytes().all(|byte| byte.is_ascii_digit());
@@ -60,12 +61,12 @@ fn grpc_timeout(text: &str) -> Option<Duration> {
     }
 }
 
-/// The urgency of RFC 9218, as a class: 3 is what a request has that says nothing.
+/// Maps the urgency of RFC 9218 to a criticality. The RFC's default urgency is 3.
 pub(super) fn criticality(headers: &HeaderMap) -> Option<Criticality> {
     let lines = headers.get_all(&PRIORITY).into_iter();
     let members = lines.filter_map(|line| line.to_str().ok());
     let members = members.flat_map(|line| line.split(','));
-    // Each member may have parameters. If it is there twice, the last one counts.
+    // Each member may have parameters. If `u` is repeated, the last value applies.
     let mut urgency = members.filter_map(|member| {
         let member = member.split(';').next()?.trim();
         member.strip_prefix("u=")?.parse::<u8>().ok()
@@ -78,7 +79,7 @@ pub(super) fn criticality(headers: &HeaderMap) -> Option<Criticality> {
     }
 }
 
-/// A W3C `traceparent`, if it is one.
+/// Returns the W3C `traceparent` header if it is valid.
 pub(super) fn trace_parent(headers: &HeaderMap) -> Option<&str> {
     let parent = text(headers, &TRACE_PARENT)?;
     let is_hex = |part: &str, length: usize| {
@@ -93,7 +94,7 @@ pub(super) fn trace_parent(headers: &HeaderMap) -> Option<&str> {
         && is_id(parts.next()?, 32)
         && is_id(parts.next()?, 16)
         && is_hex(parts.next()?, 2)
-        // Later versions may have more.
+        // Later versions may have more fields.
         && (version != "00" || parts.next().is_none());
     is_valid.then_some(parent)
 }
@@ -116,7 +117,7 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     if let Some(deadline) = context.deadline() {
         let left = deadline.saturating_duration_since(Instant::now());
         let timeout = match left.as_millis() {
-            // Nothing at all would be no number for some.
+            // Send at least 1 ms, because some receivers treat 0 as invalid.
             ms if ms <= GRPC_NUMBER_MAX => format!("{}m", ms.max(1)),
             ms => format!("{}S", (ms / 1000).min(GRPC_NUMBER_MAX)),
         };
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_that_is_left_is_the_shortest_that_anybody_says() {
+    fn shortest_valid_timeout_header_applies() {
         let time_left = |lines: &[_]| time_left(&headers(lines)).map(|left| left.as_micros());
         for (timeout, expected_us) in [
             ("1H", Some(3_600_000_000)),
@@ -165,7 +166,7 @@ mod tests {
             ("2000n", Some(2)),
             ("99999999H", Some(99_999_999 * 3_600_000_000)),
             ("0m", Some(0)),
-            // These say nothing.
+            // These values are invalid.
             ("100000000m", None),
             ("m", None),
             ("", None),
@@ -212,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_trace_parent_that_is_one_is_taken() {
+    fn invalid_trace_parent_is_ignored() {
         const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
         for (parent, is_one) in [
             (format!("00-{TRACE}-00f067aa0ba902b7-01"), true),
@@ -233,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_goes_out_is_what_another_service_reads() {
+    async fn outgoing_headers_parse_back_to_the_same_context() {
         let mut sent = HeaderMap::new();
         outgoing_headers(&mut sent);
         assert!(sent.is_empty(), "there is no request: {sent:?}");

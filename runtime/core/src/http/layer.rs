@@ -1,4 +1,5 @@
-//! The tower layer: a request and all that is asked for it share a deadline, a criticality and a trace; what fails becomes an answer.
+//! A tower layer that gives a request and all its asks a shared deadline, criticality and trace. It
+//! also converts errors into responses.
 
 use std::{
     convert::Infallible,
@@ -25,7 +26,8 @@ type BoxError = Box<dyn Error + Send + Sync>;
 /// the service into responses. It works with axum routers, tonic services and any other tower HTTP
 /// service. [The module](crate::http) lists the headers that it reads.
 ///
-/// **A caller can ask for less than the layer gives, never for more**: a shorter deadline, a lower criticality.
+/// **A caller can only tighten the layer's limits**, with a shorter deadline or a lower
+/// criticality.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestLayer {
     timeout: Option<Duration>,
@@ -88,11 +90,11 @@ impl RequestLayer {
         self
     }
 
-    /// What travels with the asks of a request: what layers further outside have set, and what this one and the request add.
+    /// Builds the context for a request's asks from outer layers, this layer and the headers.
     fn context(&self, headers: &HeaderMap, now: Instant) -> MessageContext {
         let mut context = MessageContext::inherited().unwrap_or_default();
         let times = [self.timeout, headers::time_left(headers)];
-        // A sum past the end of time is no deadline.
+        // A timeout that overflows means no deadline.
         let deadlines = times.into_iter().flatten();
         let deadlines = deadlines.filter_map(|time| now.checked_add(time));
         if let Some(deadline) = deadlines.chain(context.deadline()).min() {
@@ -130,7 +132,7 @@ impl<S> Layer<S> for RequestLayer {
 pub struct RequestService<S> {
     inner: S,
     settings: RequestLayer,
-    /// Why the service can take no request: the next one is told.
+    /// The error from `poll_ready`, which becomes the response to the next request.
     unready: Option<Refusal>,
 }
 
@@ -183,11 +185,11 @@ where
 pin_project! {
     /// The response future of a request in a [`RequestLayer`].
     pub struct Answering<F> {
-        // None: nobody handles it, or nobody does any more.
+        // `None` if the handler was never called, or has been cancelled.
         #[pin]
         handled: Option<Scoped<F>>,
         cut_off: Option<Instant>,
-        // Made when the answer is not there at once.
+        // Created if the response is not immediately ready.
         timer: Option<Pin<Box<Sleep>>>,
         otherwise: Refusal,
         is_grpc: bool,

@@ -25,17 +25,18 @@
 //! # let _ = requests; // router.layer(requests)
 //! ```
 //!
-//! # What comes in
+//! # Incoming headers
 //!
-//! | header | becomes | |
-//! |---|---|---|
-//! | `grpc-timeout`, `connect-timeout-ms`, `x-envoy-expected-rq-timeout-ms` | the deadline | the earliest applies, including that of the layer |
-//! | `priority` (RFC 9218) | the criticality: `u=0` to `u=2` critical, `u=3` default, `u=4` to `u=7` sheddable | it can only lower that of the layer, unless the callers are [trusted](RequestLayer::trust_priority) |
-//! | `traceparent` | the trace | unless an outer layer has started a span |
+//! - `grpc-timeout`, `connect-timeout-ms` and `x-envoy-expected-rq-timeout-ms` set the deadline.
+//!   The earliest one applies, including that of the layer.
+//! - `priority` (RFC 9218) sets the criticality: `u=0` to `u=2` is critical, `u=3` is the default,
+//!   and `u=4` to `u=7` is sheddable. It can only lower the layer's criticality, unless the callers
+//!   are [trusted](RequestLayer::trust_priority).
+//! - `traceparent` sets the trace, unless an outer layer has started a span.
 //!
-//! All asks that are made while the request is handled inherit them, and those of the actors in
-//! turn. Invalid headers are ignored. [`outgoing_headers`] writes the same headers for a request to
-//! another service.
+//! All asks that are made while the request is handled inherit these values, as do the asks of the
+//! actors that receive them. Invalid headers are ignored. [`outgoing_headers`] writes the same
+//! headers for a request to another service.
 
 #[cfg(feature = "axum")]
 mod axum;

@@ -1,4 +1,4 @@
-//! What whoever asks over HTTP or gRPC is told when there is no answer. Pure.
+//! Maps failed requests to HTTP and gRPC error responses.
 
 use std::{error::Error, fmt};
 
@@ -9,9 +9,9 @@ use ::http::{
 
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 
-/// After how many seconds whoever was refused may come back.
+/// The number of seconds after which a refused client may retry.
 pub(super) const RETRY_AFTER_SECS: HeaderValue = HeaderValue::from_static("1");
-/// The same for gRPC, which counts in milliseconds.
+/// The same retry delay for gRPC, in milliseconds.
 pub(super) const PUSHBACK_MS: &str = "1000";
 pub(super) const PUSHBACK: &str = "grpc-retry-pushback-ms";
 
@@ -73,7 +73,8 @@ impl Refusal {
         }
     }
 
-    /// Of an error that a service returned, or of what caused it. What is not known failed.
+    /// Classifies a service error by the first known error in its chain. Unknown errors are
+    /// `Failed`.
     pub(super) fn of(error: &(dyn Error + 'static)) -> Self {
         let mut cause = Some(error);
         while let Some(error) = cause {
@@ -91,7 +92,7 @@ impl Refusal {
         Self::Failed
     }
 
-    /// An answer without a body, as gRPC has it or as others do.
+    /// Builds a response without a body, for gRPC or plain HTTP.
     pub(super) fn respond<B: Default>(self, is_grpc: bool) -> Response<B> {
         let mut response = Response::new(B::default());
         response.extensions_mut().insert(self);
@@ -105,7 +106,7 @@ impl Refusal {
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
         headers.insert("grpc-status", u16::from(self.grpc_code()).into());
-        // Without a character that would have to be escaped.
+        // The text contains no characters that need escaping.
         headers.insert("grpc-message", HeaderValue::from_static(self.text()));
         if self == Self::Busy {
             headers.insert(PUSHBACK, HeaderValue::from_static(PUSHBACK_MS));

@@ -1,4 +1,4 @@
-//! Errors of actors as a status of tonic: `?` turns them into one.
+//! Converts actor errors into a tonic `Status`, so that a handler can use `?`.
 
 use tonic::{Code, Status, metadata::MetadataValue};
 

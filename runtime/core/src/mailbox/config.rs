@@ -52,8 +52,8 @@ impl Mailbox {
     /// The default capacity, in messages.
     pub const DEFAULT_CAPACITY: usize = 1024;
 
-    /// Holds at most `capacity` messages (0 is read as 1). Senders wait while it is full; change that with
-    /// [`overflow`](Self::overflow).
+    /// Holds at most `capacity` messages (0 is read as 1). Senders wait while it is full; change
+    /// that with [`overflow`](Self::overflow).
     pub fn bounded(capacity: usize) -> Self {
         // `usize::MAX` marks an unbounded queue.
         let capacity = capacity.clamp(1, usize::MAX - 1);
@@ -65,7 +65,8 @@ impl Mailbox {
         }
     }
 
-    /// Holds any number of messages. If senders are faster than the actor, it grows until memory runs out.
+    /// Holds any number of messages. If senders are faster than the actor, it grows until memory
+    /// runs out.
     pub fn unbounded() -> Self {
         Self {
             capacity: usize::MAX,

@@ -6,9 +6,10 @@
 //!
 //! # Rules
 //!
-//! * All state is under one lock. Foreign code (policy, weighing, wakers, drops of messages) never runs under it.
-//! * Messages pushed by [`force_push`](Locked::force_push) sit in slots reserved elsewhere: they count neither against
-//!   capacity nor weight, and are never displaced.
+//! * All state is under one lock. Foreign code (policy, weighing, wakers, drops of messages) never
+//!   runs under it.
+//! * Messages pushed by [`force_push`](Locked::force_push) sit in slots reserved elsewhere: they
+//!   count neither against capacity nor weight, and are never displaced.
 //! * While senders are waiting, other senders are refused or join the end of the wait list.
 //! * Waiting senders are served when half the capacity is free, or when the consumer pauses. With a
 //!   shedding discipline, senders never wait.

@@ -1,4 +1,5 @@
-//! Models for loom: every schedule (up to a number of preemptions) and every outcome that the memory model allows.
+//! Models for loom: every schedule (up to a number of preemptions) and every outcome that the
+//! memory model allows.
 //!
 //! Blocks have three slots here. A consumer or sender that waits forever is a deadlock, which loom
 //! reports. Live values are counted, so a leak or a double drop fails the model.

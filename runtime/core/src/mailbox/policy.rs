@@ -4,7 +4,8 @@
 //! returns every message that it does not keep to the sending code, which counts it. This module
 //! never drops a message.
 //!
-//! Policies that also act when a message is taken out are in `sojourn/`; fairness by key is in `fair`.
+//! Policies that also act when a message is taken out are in `sojourn/`; fairness by key is in
+//! `fair`.
 
 use std::fmt;
 use std::ops::AddAssign;
@@ -26,7 +27,8 @@ pub enum Overflow {
     Refuse,
     /// The new message becomes a dead letter. The sender's call succeeds.
     DropNewest,
-    /// The oldest queued message becomes a dead letter, to make room. The order of each sender is kept among the rest.
+    /// The oldest queued message becomes a dead letter, to make room. The order of each sender is
+    /// kept among the rest.
     DropOldest,
 }
 
@@ -63,7 +65,8 @@ pub struct MailboxLoad {
     /// The number of waiting senders. A plain mailbox does not count them, so
     /// [`ActorRef::mailbox_load`](crate::ActorRef::mailbox_load) reports 0.
     pub senders_waiting: usize,
-    /// How long the oldest message has waited, in a mailbox that [sheds](crate::Mailbox::shed) and is not empty.
+    /// How long the oldest message has waited, in a mailbox that [sheds](crate::Mailbox::shed) and
+    /// is not empty.
     pub oldest_waited: Option<Duration>,
     /// The total number of messages refused on arrival, by class, in a mailbox that sheds or is
     /// fair.

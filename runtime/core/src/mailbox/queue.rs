@@ -152,8 +152,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Queues messages from the front as long as there is room; those that remain in `values` were not queued. Other
-    /// senders' messages may come between them.
+    /// Queues messages from the front as long as there is room; those that remain in `values` were
+    /// not queued. Other senders' messages may come between them.
     pub(crate) fn push_all(&self, values: &mut VecDeque<T>) -> Batch<T> {
         match &self.kind {
             Kind::Fifo { fifo, overflow } => {

@@ -46,7 +46,8 @@ fn push(queue: &Queue<u32>, value: u32) -> bool {
     }))
 }
 
-/// Three senders of five messages; the consumer trims at random. Returns what was sent and what was taken.
+/// Three senders of five messages; the consumer trims at random. Returns what was sent and what was
+/// taken.
 fn traffic(queue: &Arc<Queue<u32>>, closes: bool) -> (usize, Vec<u32>) {
     let sent = Arc::new(AtomicUsize::new(0));
     let done = Arc::new(AtomicUsize::new(0));

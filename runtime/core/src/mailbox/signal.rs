@@ -14,8 +14,9 @@
 //! * The consumer calls [`register`](Signal::register) at the start of each poll, before it checks
 //!   any condition that it waits for.
 //! * A producer first makes its change visible and then calls [`wake`](Signal::wake).
-//! * Both sides therefore write one word and then read the other's (Dekker's pattern): `state` is the consumer's word. All
-//!   four operations are sequentially consistent, so at least one side sees the other, and no wake-up is lost.
+//! * Both sides therefore write one word and then read the other's (Dekker's pattern): `state` is
+//!   the consumer's word. All four operations are sequentially consistent, so at least one side
+//!   sees the other, and no wake-up is lost.
 //! * A wake-up may be spurious, never lost.
 //!
 //! | `state` | `first` | `later` | next |
@@ -59,8 +60,8 @@ pub(crate) struct Signal {
     later: Mutex<Option<Box<Waker>>>,
 }
 
-// SAFETY: `first` is written once, under the lock, before ONE is stored; it is read only after ONE or MANY was seen. Wakers
-// may be called from any thread.
+// SAFETY: `first` is written once, under the lock, before ONE is stored; it is read only after ONE
+// or MANY was seen. Wakers may be called from any thread.
 unsafe impl Sync for Signal {}
 
 impl Signal {

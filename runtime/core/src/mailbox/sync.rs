@@ -1,4 +1,5 @@
-//! Atomics, locks and cells of the mailbox: those of `std`, or those of the model checkers `loom` and `shuttle`.
+//! Atomics, locks and cells of the mailbox: those of `std`, or those of the model checkers `loom`
+//! and `shuttle`.
 //!
 //! All state that threads share in the mailbox uses these types, so `--cfg treewarden_loom` or
 //! `--cfg treewarden_shuttle` switches the whole mailbox. The flags have a prefix because tokio
@@ -33,7 +34,8 @@ impl<T> UnsafeCell<T> {
     }
 }
 
-/// Locks and ignores poison: no user code runs under the mailbox's locks, so a panic cannot leave them half changed.
+/// Locks and ignores poison: no user code runs under the mailbox's locks, so a panic cannot leave
+/// them half changed.
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     match mutex.lock() {
         Ok(guard) => guard,

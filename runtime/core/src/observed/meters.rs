@@ -1,10 +1,10 @@
-//! The metrics of one observed actor: handles that are looked up once for each label, and one measurement.
+//! The metrics of one observed actor. Metric handles are looked up once for each label.
 
 use std::{ptr, thread::panicking, time::Instant};
 
 use metrics::{Counter, Histogram, counter, histogram};
 
-/// What is recorded of one instance.
+/// The metric handles of one actor instance.
 pub(super) struct Meters {
     actor: &'static str,
     starts: Counter,
@@ -34,7 +34,8 @@ impl Meters {
         self.starts.increment(1);
     }
 
-    /// A handler begins. If the value is dropped before its end, the handler was left by a panic or was cut off.
+    /// Starts measuring a handler. Dropping the result without calling `end` records a panic or a
+    /// cancellation.
     pub(super) fn begin(&mut self, label: &'static str) -> Measured<'_> {
         let known = self
             .labels
@@ -71,7 +72,7 @@ impl Meter {
     }
 }
 
-/// A handler at work.
+/// The measurement of a running handler.
 pub(super) struct Measured<'a> {
     meter: &'a Meter,
     began: Instant,

@@ -1,5 +1,6 @@
-//! How whoever makes a span learns which trace parent the span itself is: a layer of the subscriber that gives identities to spans
-//! [announces](announce) it while the span is made. Without such a layer nobody does.
+//! Lets the creator of a span learn that span's own `traceparent`. A subscriber layer that assigns
+//! span IDs [announces](announce) it while the span is being created. Without such a layer, there
+//! is no announcement.
 
 use std::{
     cell::{Cell, RefCell},
@@ -11,14 +12,15 @@ thread_local! {
     static ANNOUNCED: RefCell<Option<Arc<str>>> = const { RefCell::new(None) };
 }
 
-/// For layers, while a span is made: what that span calls has this W3C `traceparent`. `own` is called only if somebody wants to know.
+/// Announces the W3C `traceparent` for calls made inside the span that is being created. Layers
+/// call this. `own` is called only if the span's creator needs the value.
 pub fn announce(own: impl FnOnce() -> Arc<str>) {
     if LISTENS.get() {
         ANNOUNCED.set(Some(own()));
     }
 }
 
-/// Calls `make`, which makes one span, and returns what was announced of it.
+/// Calls `make`, which creates one span, and returns its result and the announced `traceparent`.
 pub fn announced<R>(make: impl FnOnce() -> R) -> (R, Option<Arc<str>>) {
     LISTENS.set(true);
     let made = make();

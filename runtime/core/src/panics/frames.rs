@@ -1,9 +1,10 @@
-//! Which frames of a backtrace are of use to whoever wrote the actor: those between the run loop and the panic that are neither of the
-//! standard library nor of what runs the actor.
+//! Filters a backtrace for the author of an actor. It keeps the frames between the run loop and the
+//! panic that belong to neither the standard library nor the runtime.
 //!
-//! The standard library shows frames as text alone, so this reads text. What it does not understand it leaves in.
+//! The standard library exposes frames only as text, so this module parses text. It keeps frames
+//! that it does not recognize.
 
-/// Crates whose frames say nothing about the actor.
+/// The crates whose frames are omitted.
 const LEFT_OUT: [&str; 12] = [
     "std",
     "core",
@@ -19,18 +20,19 @@ const LEFT_OUT: [&str; 12] = [
     "__rustc",
 ];
 
-/// What begins the names of the run loop. Below it there is nothing of the actor.
+/// The prefix of the run loop's symbols. No frame below the run loop belongs to the actor.
 const RUN_LOOP: &str = "treewarden_runtime::cell::";
 
 /// One frame, as the standard library shows it.
 struct Frame<'a> {
-    /// An inlined function has the last part of its name alone.
+    /// For an inlined function, this is only the last segment of its name.
     symbol: &'a str,
-    /// Its lines, each without its end.
+    /// The frame's lines, without line endings.
     lines: Vec<&'a str>,
 }
 
-/// The useful frames, numbered as they were, each with its line below it. All of them, if none is.
+/// Returns the useful frames with their original numbers and source locations, or all frames if
+/// none is useful.
 pub(super) fn useful(backtrace: &str) -> String {
     let mut frames: Vec<Frame<'_>> = Vec::new();
     for line in backtrace.lines() {
@@ -76,27 +78,29 @@ impl Frame<'_> {
     }
 }
 
-/// Where the compiler found this crate.
+/// Returns this crate's source directory, as the compiler saw it.
 fn own_sources() -> &'static str {
     let this = file!();
     this.strip_suffix("panics/frames.rs").unwrap_or(this)
 }
 
-/// The crate of a file that was downloaded: `tokio_util` of `../registry/src/../tokio-util-0.7.18/src/..`.
+/// Returns the crate of a registry file, such as `tokio_util` for
+/// `../registry/src/../tokio-util-0.7.18/src/..`.
 fn package(file: &str) -> Option<String> {
     let (_, below) = file.split_once("/registry/src/")?;
     let (name, _version) = below.split('/').nth(1)?.rsplit_once('-')?;
     Some(name.replace('-', "_"))
 }
 
-/// What a line names that begins a frame: `  12: app::parse`.
+/// Returns the symbol if the line starts a frame, such as `  12: app::parse`.
 fn symbol(line: &str) -> Option<&str> {
     let (number, symbol) = line.trim_start().split_once(": ")?;
     number.parse::<u32>().ok().map(|_| symbol)
 }
 
 fn is_of_others(symbol: &str) -> bool {
-    // `<app::Worker as Actor>::handle` belongs to `app`, and `<T as core::convert::Into<U>>::into` to `core`.
+    // `<app::Worker as Actor>::handle` belongs to `app`, and `<T as core::convert::Into<U>>::into`
+    // to `core`.
     let place = match symbol
         .strip_prefix('<')
         .and_then(|it| it.split_once(" as "))

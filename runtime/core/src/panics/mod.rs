@@ -1,12 +1,13 @@
-//! Turning a caught panic into a [`Panic`], and the hook that knows where it happened.
+//! Converts a caught panic into a [`Panic`], and provides the hook that records its location.
 //!
-//! The hook is installed only by [`record_panic_locations`]; without it a panic has its message alone.
+//! Only [`record_panic_locations`] installs the hook. Without it, a panic has only its message.
 //!
-//! A panic in an actor is *held*: the hook that was there before, which would print it with all frames of the executor, is not called.
-//! Instead it is reported at the end of the poll, where the path is known. It may be that the process does not come so far, because a
-//! second panic aborts it: so that one has the first reported at once, and prints itself as ever.
+//! A panic in an actor is *held*. The previous hook, which would print all the executor's frames,
+//! is not called. The panic is instead reported at the end of the poll, where the actor's path is
+//! known. A second panic may abort the process before that. It therefore prints the first panic
+//! immediately, and is then printed as usual.
 //!
-//! `frames`: which of them are of use.
+//! The `frames` module selects the useful frames of a backtrace.
 
 mod frames;
 
@@ -27,7 +28,7 @@ struct PanicSite {
     backtrace: Option<Arc<Backtrace>>,
 }
 
-/// A panic that nobody has been told of.
+/// A panic that has not been reported yet.
 struct Held {
     message: String,
     site: Option<PanicSite>,
@@ -44,12 +45,13 @@ thread_local! {
 /// again does nothing. Backtraces are captured only if the standard library's own switch
 /// (`RUST_BACKTRACE`) asks for them.
 ///
-/// A panic in an actor is then reported once: by an event of `tracing` (level `ERROR`) with the
-/// path of the actor and, if there is a backtrace, those of its frames that are neither of the
-/// standard library nor of tokio nor of Treewarden. If no subscriber wants that event, the same is
-/// printed to standard error. The previous hook is not called for it.
+/// A panic in an actor is then reported once, as a `tracing` event at level `ERROR` with the path
+/// of the actor. If there is a backtrace, the event includes its frames, except those of the
+/// standard library, tokio and Treewarden. If no subscriber enables the event, the same text is
+/// printed to standard error. The previous hook is not called for such a panic.
 ///
-/// It is still called for panics outside of actors, and for all if `RUST_BACKTRACE` is `full`.
+/// The previous hook is still called for panics outside actors, and for all panics if
+/// `RUST_BACKTRACE` is `full`.
 pub fn record_panic_locations() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
@@ -64,7 +66,7 @@ pub fn record_panic_locations() {
                 location: location.to_string(),
                 backtrace,
             });
-            // A panic while the thread's locals are torn down has no actor to tell.
+            // While the thread's locals are being destroyed, there is no actor to report to.
             let _ = LAST.try_with(|last| last.replace(site.clone()));
             if !(holds && hold(info, site)) {
                 next(info);
@@ -73,7 +75,7 @@ pub fn record_panic_locations() {
     });
 }
 
-/// Keeps a panic until the poll of its actor ends. False: it is to be printed now.
+/// Holds a panic until the poll of its actor ends. Returns `false` if it must be printed now.
 fn hold(info: &PanicHookInfo<'_>, site: Option<PanicSite>) -> bool {
     if !scope::is_inside() {
         return false;
@@ -83,7 +85,7 @@ fn hold(info: &PanicHookInfo<'_>, site: Option<PanicSite>) -> bool {
     let before = HELD.try_with(|slot| slot.replace(Some(held)));
     match before {
         Ok(None) => scope::defer(|core| report_held(Some(&core.path()))),
-        // This may be the last that the process does.
+        // The process may be about to abort, so print the first panic now.
         Ok(Some(first)) => {
             eprintln!("{first}");
             HELD.set(None);
@@ -93,7 +95,7 @@ fn hold(info: &PanicHookInfo<'_>, site: Option<PanicSite>) -> bool {
     }
 }
 
-/// Tells of the panic that was held, if one was.
+/// Reports the held panic, if there is one.
 fn report_held(path: Option<&str>) {
     let Some(held) = HELD.take() else {
         return;

@@ -1,4 +1,5 @@
-//! What protections show to a recorder of the crate `metrics`: only when asked, and only what changed since.
+//! Publishes protections to the recorder of the `metrics` crate. It runs only on request, and
+//! increments counters by their change since the last call.
 
 use std::{mem, sync::Arc};
 
@@ -7,7 +8,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::{MetricValue, ProtectionSnapshot, Protections, Shown};
 
-/// What recorders were told of one protection.
+/// The values that were last published for one protection.
 #[derive(Default)]
 pub(super) struct Published {
     last: Option<ProtectionSnapshot>,
@@ -19,7 +20,7 @@ impl Published {
         self.last.is_none()
     }
 
-    /// By how much a count has risen since it was told.
+    /// Returns the increase of a counter since it was last published.
     fn risen(&mut self, figure: &'static str, now: u64) -> u64 {
         let known = self.counts.iter().position(|(name, _)| *name == figure);
         let index = known.unwrap_or_else(|| {
@@ -54,7 +55,7 @@ impl Protections {
                 None => shown.take_back(),
             }
         }
-        // The worst comes last, and stays.
+        // Publish the worst state last, so that it overwrites others with the same name.
         living.sort_by_key(|(_, seen)| seen.passage);
         for (shown, seen) in living {
             shown.publish(seen);

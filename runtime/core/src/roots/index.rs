@@ -1,5 +1,5 @@
-//! Which entries of a shard may have the actor with a path. A shard has an index only once somebody has looked for a path: until then it costs those
-//! who start and end actors no more than a look.
+//! An index from a path to the entries of a shard that may contain that actor. It is built on the
+//! first lookup by path. Until then, starting or ending an actor costs only a check for the index.
 
 use std::collections::{BTreeMap, HashMap, hash_map::Entry};
 use std::ops::RangeInclusive;
@@ -10,22 +10,23 @@ use crate::router::hash_of;
 /// See the [module](self).
 #[derive(Default)]
 pub(super) struct Index {
-    /// Actors without a name, by the number that their path says.
+    /// Unnamed actors, by the number in their path.
     numbered: HashMap<u64, u32>,
-    /// By the hash of the path. If two paths have the same hash, a root is asked in vain.
+    /// Named roots, by the hash of their path. A collision only causes an unnecessary query of a
+    /// root.
     named: HashMap<u64, u32>,
-    /// Further ones with a hash that is in `named`, by that and their number.
+    /// Further roots whose hash is already in `named`, by hash and root number.
     same: BTreeMap<(u64, u64), u32>,
-    /// The hashes of both, by entry.
+    /// The hash of each entry in `named` and `same`.
     hashes: HashMap<u32, u64>,
-    /// Those that do not say where they are. They are asked whatever is looked for.
+    /// Roots that report no path. Every lookup queries them.
     elsewhere: BTreeMap<u64, u32>,
 }
 
-/// What is looked for.
+/// The keys for looking up one path.
 pub(super) struct Wanted {
     number: Option<u64>,
-    /// Of the path itself, and of those that it is below.
+    /// The hashes of the path and of its ancestors.
     hashes: Vec<u64>,
 }
 
@@ -52,7 +53,7 @@ fn of_hash(hash: u64) -> RangeInclusive<(u64, u64)> {
 }
 
 impl Index {
-    /// `path`: where the root is and what is below it, if it says so.
+    /// Adds an entry. `path` is the prefix of all paths in the root, if the root reports one.
     pub(super) fn add(&mut self, number: u64, entry: u32, path: Option<Arc<str>>) {
         match path {
             None => drop(self.elsewhere.insert(number, entry)),
@@ -89,7 +90,7 @@ impl Index {
         }
     }
 
-    /// The entries of those that may have it.
+    /// Returns the entries of the roots that may contain the path.
     pub(super) fn find(&self, wanted: &Wanted) -> impl Iterator<Item = u32> {
         let numbered = wanted.number.and_then(|number| self.numbered.get(&number));
         let named = wanted.hashes.iter().flat_map(|hash| {
@@ -109,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_those_with_one_path_all_are_found_until_they_end_in_whatever_order() {
+    fn roots_with_same_path_are_found_until_removed_in_any_order() {
         let wanted = Wanted::new("/same");
         for ends in [[1, 2, 3], [3, 2, 1], [2, 1, 3]] {
             let mut index = Index::default();

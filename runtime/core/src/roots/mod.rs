@@ -1,16 +1,18 @@
 //! The roots of a system: its trees, and its actors outside any tree.
 //!
-//! Each start and each end of a single actor comes by here, on whichever worker it happens, so the roots lie in shards with a
-//! lock each. A thread stays with one shard for [`RUN`] starts: roots that were made together mostly end together, and a worker
-//! that ends them finds the lock and their entries near. Nothing foreign runs under a lock.
+//! Every start and exit of a standalone actor updates this table, from any worker, so the table is
+//! sharded with one lock per shard. A thread uses the same shard for [`RUN`] consecutive starts.
+//! Roots that were created together usually end together, so the worker that ends them finds the
+//! lock and the entries in its cache. No foreign code runs under a lock.
 //!
-//! When a root has ended, nothing is left of it but the memory of its address, and that stays with its entry: until another
-//! root takes the entry, or the sweeper of [idle](crate::idle) memory comes by. Workers that end thousands of actors would
-//! otherwise stand in line for the lock of the allocator, which was half of the time that it took.
+//! An ended root leaves only the allocation of its address. That stays in its entry until another
+//! root reuses the entry or the [idle](crate::idle) sweeper frees it. Otherwise, workers that end
+//! thousands of actors would contend for the allocator's lock, which takes half of their time.
 //!
-//! `index`: who is where, once somebody has looked for a path.
+//! The `index` module maps paths to entries, starting with the first lookup by path.
 //!
-//! An address in two blocks that are small enough for glibc to free them without its lock was slower on one thread.
+//! Splitting an address into two blocks that glibc can free without its lock is slower on a single
+//! thread.
 
 mod index;
 
@@ -35,28 +37,29 @@ use crate::{
     system::Root,
 };
 
-/// How many shards there are; a power of two. Half as many workers seldom meet.
+/// The number of shards, a power of two. Up to half as many workers rarely contend.
 const SHARDS: usize = 16;
 /// How many roots in a row a thread puts into the same shard.
 const RUN: usize = 64;
-/// How many addresses the sweeper gives back before others have their turn: some tens of microseconds.
+/// The number of addresses that the sweeper frees before it yields. That takes some tens of
+/// microseconds.
 const GIVEN_BACK_AT_ONCE: usize = 512;
 
 /// See the [module](self).
 #[derive(Default)]
 pub(crate) struct Roots {
     shards: [Shard; SHARDS],
-    /// Whether the sweeper knows that there is memory to give back.
+    /// Whether the table is on the idle sweeper's list.
     is_listed: AtomicBool,
     /// Whether all shards have their index.
     is_indexed: AtomicBool,
-    /// Held while they get it.
+    /// Held while the indexes are built.
     indexing: Mutex<()>,
-    /// What trees have counted that have ended. Locked before shards.
+    /// The totals of trees that have ended. Locked before any shard.
     ended_trees: Mutex<TotalsByGroup>,
 }
 
-/// On a cache line of its own.
+/// Aligned so that shards do not share a cache line.
 #[derive(Default)]
 #[repr(align(64))]
 struct Shard(Mutex<RootTable>);
@@ -64,16 +67,17 @@ struct Shard(Mutex<RootTable>);
 #[derive(Default)]
 struct RootTable {
     all: Vec<RootEntry>,
-    /// Those whose roots have ended and left the memory of their addresses.
+    /// Entries whose root has ended and that still hold the allocation of its address.
     left: VecDeque<u32>,
-    /// Those with nothing in them.
+    /// Entries that hold nothing.
     empty: Vec<u32>,
     index: Option<Box<Index>>,
-    /// What single actors have counted that have ended.
+    /// The totals of standalone actors that have ended.
     ended: Counted,
 }
 
-/// What an actor outside a tree counts. Each end adds to it under the lock of a shard, so it is no more than that.
+/// The counters of a standalone actor. Each exit adds them under a shard's lock, so they are kept
+/// minimal.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Counted {
     pub(crate) handled: u64,
@@ -81,7 +85,7 @@ pub(crate) struct Counted {
 }
 
 struct RootEntry {
-    /// The order in which roots were made, as entries are used again; [`ENDED`].
+    /// The root's creation order, which the reused entry index does not show, or [`ENDED`].
     number: u64,
     root: Option<Weak<dyn Root>>,
 }
@@ -89,8 +93,8 @@ struct RootEntry {
 const ENDED: u64 = u64::MAX;
 
 impl Roots {
-    /// Takes a root in, whose number no other has, and is greater than those of all that were made before it. `path` says where it is,
-    /// if it does. Returns its key.
+    /// Adds a root and returns its key. `number` must be unique, and greater than those of all
+    /// earlier roots. `path` returns the root's path, if it has one.
     pub(crate) fn insert(
         &self,
         number: u64,
@@ -109,7 +113,7 @@ impl Roots {
         entry as usize * SHARDS + shard
     }
 
-    /// A tree has ended, and has counted this. See [`remove`](Self::remove).
+    /// Removes an ended tree and records its totals. See [`remove`](Self::remove).
     #[must_use]
     pub(crate) fn remove_tree(&self, key: usize, totals: TotalsByGroup) -> bool {
         let mut ended = self.ended_trees.locked();
@@ -123,7 +127,8 @@ impl Roots {
         table.all.get(key / SHARDS)?.root.as_ref()?.upgrade()
     }
 
-    /// It has ended, and has counted this. True: the sweeper is to be told that there is memory to give back.
+    /// Removes an ended root and records its counters. Returns `true` if the caller must add the
+    /// table to the idle sweeper's list.
     #[must_use]
     pub(crate) fn remove(&self, key: usize, counted: Counted) -> bool {
         let entry = (key / SHARDS) as u32;
@@ -131,7 +136,7 @@ impl Roots {
         !self.is_listed.load(Ordering::Relaxed) && !self.is_listed.swap(true, Ordering::SeqCst)
     }
 
-    /// Those that are in memory, in the order in which they were made.
+    /// Returns the live roots in creation order.
     pub(crate) fn all(&self) -> Vec<Arc<dyn Root>> {
         let mut numbered = Vec::new();
         for shard in &self.shards {
@@ -140,7 +145,7 @@ impl Roots {
         in_order(numbered)
     }
 
-    /// Those that are in memory, and what those have counted that are not there any more: nobody is in both.
+    /// Returns the live roots and the totals of the ended ones. No root is counted in both.
     pub(crate) fn all_with_ended(&self) -> (Vec<Arc<dyn Root>>, Totals, TotalsByGroup) {
         let ended_trees = self.ended_trees.locked();
         let mut ended = Totals::default();
@@ -154,7 +159,8 @@ impl Roots {
         (in_order(numbered), ended, ended_trees.clone())
     }
 
-    /// Those that may have the actor with this path, in the order in which they were made: mostly one, however many there are.
+    /// Returns the roots that may contain this path, in creation order. That is usually one,
+    /// regardless of the number of roots.
     pub(crate) fn that_may_have(&self, path: &str) -> Vec<Arc<dyn Root>> {
         if !self.is_indexed.load(Ordering::Acquire) {
             self.make_index();
@@ -180,7 +186,8 @@ impl Roots {
             return;
         }
         for shard in &self.shards {
-            // Who comes from here on is noted at once. Those that are there are asked where they are, without the lock.
+            // From now on, new roots are indexed on insertion. Existing roots are asked for their
+            // paths outside the lock.
             let living: Vec<_> = {
                 let mut table = shard.0.locked();
                 table.index = Some(Box::default());
@@ -211,7 +218,7 @@ fn in_order(mut numbered: Vec<(u64, Arc<dyn Root>)>) -> Vec<Arc<dyn Root>> {
 }
 
 impl RootTable {
-    /// Returns the entry, and what the root before left there.
+    /// Stores a root. Returns its entry, and the allocation that the previous root left there.
     fn take(&mut self, taken: RootEntry) -> (u32, Option<Weak<dyn Root>>) {
         if let Some(entry) = self.left.pop_back().or_else(|| self.empty.pop()) {
             let before = mem::replace(&mut self.all[entry as usize], taken);
@@ -219,7 +226,8 @@ impl RootTable {
         }
         let entry = u32::try_from(self.all.len()).expect("a system has fewer than 2^32 roots");
         self.all.push(taken);
-        // So an end allocates nothing. For a large block glibc first sorts all that was freed, and thousands that end would wait for that.
+        // Reserve now, so that an exit never allocates. Before a large allocation, glibc sorts all
+        // freed memory, which would stall thousands of exiting actors.
         self.left.reserve(self.all.len());
         (entry, None)
     }
@@ -231,7 +239,7 @@ impl RootTable {
 
     fn leave(&mut self, entry: u32, counted: Counted) {
         let number = mem::replace(&mut self.all[entry as usize].number, ENDED);
-        // It may be told twice that an address has ended. An entry that was there twice would be given to two roots.
+        // An exit may be reported twice. Listing the entry twice would assign it to two roots.
         if number != ENDED {
             self.ended.handled += counted.handled;
             self.ended.shed += counted.shed;
@@ -242,7 +250,8 @@ impl RootTable {
         }
     }
 
-    /// Some of what was left, the oldest first. When nothing is in any entry, there are none any more.
+    /// Removes a batch of leftover allocations, oldest first. Resets the table once all entries are
+    /// empty.
     fn clear_some(&mut self) -> Vec<Weak<dyn Root>> {
         let count = self.left.len().min(GIVEN_BACK_AT_ONCE);
         let mut memory = Vec::with_capacity(count);
@@ -261,7 +270,7 @@ impl RootTable {
     }
 }
 
-/// The memory of ended addresses. It is given back at the first sweep, whatever happened since the last one.
+/// The allocations of ended addresses are freed at the next sweep, regardless of recent activity.
 impl MemoryHolder for Roots {
     fn handled(&self) -> u64 {
         0
@@ -279,14 +288,14 @@ impl MemoryHolder for Roots {
     }
 }
 
-/// Threads begin at different shards, so that those that spawn at the same time seldom meet.
+/// Threads start at different shards, so concurrent spawns rarely contend.
 fn shard_of_this_thread() -> usize {
     static THREADS: PerProcess<AtomicUsize> = PerProcess::new(|| AtomicUsize::new(0));
     thread_local! {
         static INSERTED: Cell<usize> =
             Cell::new(5 * RUN * THREADS.get().fetch_add(1, Ordering::Relaxed));
     }
-    // A thread that is ending has no such number any more, but may still spawn.
+    // An exiting thread has lost this counter, but may still spawn.
     let inserted = INSERTED.try_with(|inserted| inserted.replace(inserted.get().wrapping_add(1)));
     inserted.unwrap_or(0) / RUN % SHARDS
 }
@@ -326,7 +335,7 @@ mod tests {
             Arc::downgrade(&self.actors[index].cell) as Weak<dyn Root>
         }
 
-        /// How many addresses are kept in memory by the entries that their roots had.
+        /// Returns the number of addresses whose allocation an entry still holds.
         fn kept(&self) -> usize {
             let cells = self.actors.iter().map(|actor| Arc::weak_count(&actor.cell));
             cells.sum()
@@ -346,7 +355,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_next_root_takes_the_place_that_became_free_last_and_gives_back_what_was_left() {
+    async fn new_root_reuses_last_freed_entry_and_returns_its_leftover() {
         let scene = Scene::of(4);
         let entry = |index| RootEntry {
             number: index as u64,
@@ -362,7 +371,7 @@ mod tests {
         assert_eq!(taken, 1);
         assert!(left.is_some_and(|left| left.ptr_eq(&scene.root(1))));
 
-        // What was left goes, and the entries remain as long as there is a root in any.
+        // The leftover allocation is freed, and the entries remain while any of them holds a root.
         assert_eq!(table.clear_some().len(), 1);
         assert_eq!(table.clear_some().len(), 0);
         let (taken, left) = table.take(entry(0));
@@ -377,7 +386,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_memory_of_ended_addresses_is_given_back_within_five_seconds() {
         let mut scene = Scene::of(0);
-        // More than is given back at once; and a few, to show that it happens again.
+        // First more than one batch, and then a few actors to show that the sweep repeats.
         for count in [2 * SHARDS * GIVEN_BACK_AT_ONCE, 3] {
             let actors = (0..count).map(|_| scene.system.spawn(Idle));
             scene.actors = actors.collect();
@@ -390,7 +399,7 @@ mod tests {
         }
     }
 
-    /// A root that counts how often it is asked.
+    /// A root that counts its lookups.
     struct Asked {
         path: Option<Arc<str>>,
         times: AtomicUsize,
@@ -442,7 +451,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         let look = |path| assert!(system.actor::<()>(path).is_err());
-        // The first look finds those that were there, and the next ones those that came since.
+        // The first lookup indexes the existing roots. Later lookups also find roots added since.
         look("/tree-7/a/b");
         assert_eq!(times(), [(7, 1)]);
         let after = asked(Some("/tree-x/y"));
@@ -455,7 +464,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn actors_that_come_and_go_are_found_as_long_as_they_are_there() {
+    async fn actors_are_found_by_path_until_they_end() {
         let scene = Scene::of(3);
         let is_found = |actor: &ActorRef<()>| scene.system.actor::<()>(&actor.path()).is_ok();
         assert!(scene.actors.iter().all(is_found));
@@ -466,7 +475,7 @@ mod tests {
                 .expect("the name is free")
         };
         let first = named();
-        // Two with one path: the older is found, and then the other.
+        // Of two actors with the same path, the older is found until it ends, and then the newer.
         scene.system.registry().unregister("same");
         let second = named();
         assert_eq!(scene.system.actor::<()>("/same"), Ok(first.clone()));

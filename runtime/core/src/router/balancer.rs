@@ -1,6 +1,7 @@
-//! [`Balancer`]: who of several targets is next, and who is left out. What all routers have in common, whatever they send to.
+//! [`Balancer`]: target selection and ejection, shared by all routers regardless of target type.
 //!
-//! A router is what keeps the list of its targets; see [`Routes`]. Everything else is here, in `send` and in `gather`.
+//! A router only keeps the list of its targets; see [`Routes`]. All other logic is here, in `send`
+//! and in `gather`.
 
 use std::{
     cell::OnceCell,
@@ -20,27 +21,28 @@ use super::{
     target::{Measured, Outcome, Target},
 };
 
-/// The targets of a router as they are now.
+/// A snapshot of a router's targets.
 pub type Targets<T> = Arc<[T]>;
 
-/// A router: it knows its targets, and how each does.
+/// A router, which provides its targets and its balancer.
 pub trait Routes: Send + Sync {
-    /// What it sends to.
+    /// The type of the targets.
     type Target: Target;
-    /// Why an ask through it has no answer.
+    /// The error of an ask through this router.
     type AskError: Send;
 
-    /// Who chooses.
+    /// Returns the balancer that selects targets.
     fn balancer(&self) -> &Balancer;
-    /// Who there is now, eligible or not.
+    /// Returns all current targets, including ineligible ones.
     fn targets(&self) -> Targets<Self::Target>;
-    /// The target was asked, and this came of it; `None`: it could not be given anything, or nobody could.
+    /// Converts a target's ask error. `None` means that this target, or every target, was
+    /// ineligible.
     fn ask_error(error: Option<<Self::Target as Target>::AskError>) -> Self::AskError;
-    /// The target was ejected just now, because it failed too often: for the log.
+    /// Called when a target has been ejected for repeated failures, so that the router can log it.
     fn ejected(&self, target: &Self::Target);
 }
 
-/// Chooses among the targets of one router, and leaves out those that fail.
+/// Selects among the targets of one router, and ejects those that fail.
 #[derive(Debug)]
 pub struct Balancer {
     routing: Routing,
@@ -49,12 +51,12 @@ pub struct Balancer {
     /// Counts choices; random numbers are hashes of it and the seed.
     turn: AtomicU64,
     seed: u64,
-    /// Held while it is decided whether one more may be ejected.
+    /// Held while deciding whether another target may be ejected.
     ejecting: Mutex<()>,
 }
 
 impl Balancer {
-    /// Without a seed choices differ from balancer to balancer.
+    /// Creates a balancer. Without a `seed`, each balancer makes different random choices.
     #[must_use]
     pub fn new(routing: Routing, ejection: Option<Ejection>, seed: Option<u64>) -> Self {
         Self {
@@ -67,25 +69,26 @@ impl Balancer {
         }
     }
 
-    /// Gives messages without a key to targets that are [near](Target::is_near) while one of them can take them.
+    /// Gives messages without a key to targets that are [near](Target::is_near) while one of them
+    /// can take them.
     #[must_use]
     pub fn stay_near(mut self, stays_near: bool) -> Self {
         self.stays_near = stays_near;
         self
     }
 
-    /// How it chooses.
+    /// Returns the routing policy.
     pub fn routing(&self) -> Routing {
         self.routing
     }
 
-    /// How long an answer is expected to take, if latencies are measured and one is known.
+    /// Returns a target's expected reply time, if latencies are measured and it has an estimate.
     pub fn latency(&self, measured: &Measured) -> Option<Duration> {
         let nanos = measured.latency(Instant::now(), self.decay()?)?;
         Some(Duration::from_nanos(nanos as u64))
     }
 
-    /// Leaves a target out for so long or, with `None`, until it is [readmitted](Self::readmit).
+    /// Ejects a target for `length` or, with `None`, until it is [readmitted](Self::readmit).
     pub fn eject(&self, measured: &Measured, length: Option<Duration>) {
         measured.health(|health| health.eject_by_hand(Instant::now(), length));
     }
@@ -95,12 +98,12 @@ impl Balancer {
         measured.health(|health| health.readmit());
     }
 
-    /// Whether it may be given anything.
+    /// Returns whether the target is available and not ejected.
     pub fn is_eligible<T: Target>(&self, target: &T) -> bool {
         target.is_available() && !target.measured().is_ejected()
     }
 
-    /// How latencies fade, if they are measured.
+    /// Returns the decay time of latency estimates, if latencies are measured.
     pub(super) fn decay(&self) -> Option<Duration> {
         match self.routing {
             Routing::PowerOfTwo(PeakEwma { decay }) => Some(decay),
@@ -108,7 +111,7 @@ impl Balancer {
         }
     }
 
-    /// Who is next, those excepted of whom `is_excepted` says so.
+    /// Selects the next target, skipping those for which `is_excepted` returns `true`.
     pub(super) fn choose<T: Target>(
         &self,
         key: Option<u64>,
@@ -139,7 +142,7 @@ impl Balancer {
     }
 }
 
-/// What the end of an ask says of the health of its target.
+/// Updates a target's health with the outcome of an ask.
 pub fn note<R: Routes>(router: &R, target: &R::Target, outcome: Outcome) {
     let measured = target.measured();
     match outcome {
@@ -163,7 +166,8 @@ fn note_failure<R: Routes>(router: &R, target: &R::Target) {
     let measured = target.measured();
     let _turn = ejecting.locked();
     let is_ejected = measured.health(|health| {
-        // Looks at all others, so only if this one is to be ejected. Nobody else holds two healths: there is one turn.
+        // This inspects all other targets, so it runs only when this one is due for ejection.
+        // `ejecting` ensures that only one thread holds two health locks.
         let has_room = || {
             let targets = router.targets();
             let others = targets.iter().map(Target::measured);
@@ -184,7 +188,7 @@ struct TargetCandidates<'a, T, E> {
     is_excepted: E,
     near_alone: bool,
     decay: Option<Duration>,
-    /// Read once, and only if somebody asks.
+    /// Read lazily, at most once.
     now: OnceCell<Instant>,
 }
 
@@ -205,7 +209,7 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
         self.targets[index].identity()
     }
 
-    /// What it has to do, as far as can be seen. Asks that are queued are in both numbers.
+    /// The visible load. Queued asks appear in both numbers, so this takes the maximum.
     fn outstanding(&self, index: usize) -> usize {
         let target = &self.targets[index];
         let in_flight = target.measured().in_flight();

@@ -1,8 +1,9 @@
-//! Leaving out a worker that fails, for a time: outlier ejection.
+//! Outlier ejection: temporarily excluding a worker that fails.
 //!
-//! After Envoy's outlier detection: so many failures in a row eject a worker, for longer each time, and never more than a share of
-//! all. What differs: the time doubles, where Envoy's grows by the base time; and the share is a strict bound, where Envoy may
-//! always eject one.
+//! This follows Envoy's outlier detection. A number of consecutive failures ejects a worker, each
+//! ejection lasts longer, and only a share of all workers can be ejected. There are two
+//! differences. The duration doubles, whereas Envoy adds the base time. The share is a strict
+//! bound, whereas Envoy may always eject one worker.
 
 use std::time::Duration;
 
@@ -73,23 +74,23 @@ impl Ejection {
         self.share_max(share)
     }
 
-    /// Whether another one may be left out, of so many workers of whom so many are.
+    /// Returns whether another worker may be ejected when `ejected` of `workers` already are.
     #[must_use]
     pub fn has_room(&self, ejected: usize, workers: usize) -> bool {
         ((ejected + 1) as f64) <= workers as f64 * self.share_max
     }
 
-    /// How long, for the time number `times`, from 1.
+    /// Returns the duration of ejection number `times`, counted from 1.
     fn length(&self, times: u32) -> Duration {
         backoff::grown(self.base, self.longest, 2.0, times)
     }
 }
 
-/// What is known of the health of one worker. Pure: outcomes and `now` in.
+/// The health of one worker, as a sans-I/O state machine over outcomes and `now`.
 #[derive(Debug, Default)]
 pub struct Health {
     failures: u32,
-    /// How often it was ejected without having recovered in between.
+    /// The number of ejections since the worker last recovered.
     times: u32,
     out: Option<Out>,
 }
@@ -97,12 +98,12 @@ pub struct Health {
 #[derive(Clone, Copy, Debug)]
 struct Out {
     since: Instant,
-    /// `None`: until somebody says so.
+    /// `None` if the ejection lasts until the worker is readmitted.
     until: Option<Instant>,
 }
 
 impl Health {
-    /// Whether the worker is left out.
+    /// Returns whether the worker is ejected.
     #[must_use]
     pub fn is_ejected(&self, now: Instant) -> bool {
         match self.out {
@@ -111,13 +112,13 @@ impl Health {
         }
     }
 
-    /// Whether there is nothing to remember.
+    /// Returns whether no failures or ejections are recorded.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.failures == 0 && self.times == 0 && self.out.is_none()
     }
 
-    /// Leaves the worker out for so long, or, with `None`, until it is [readmitted](Self::readmit).
+    /// Ejects the worker for `length` or, with `None`, until it is [readmitted](Self::readmit).
     pub fn eject_by_hand(&mut self, now: Instant, length: Option<Duration>) {
         self.failures = 0;
         self.out = Some(Out {
@@ -126,12 +127,12 @@ impl Health {
         });
     }
 
-    /// Lets the worker come back, and forgets its failures.
+    /// Ends any ejection, and clears the worker's failures.
     pub fn readmit(&mut self) {
         *self = Self::default();
     }
 
-    /// An ask went well. Outcomes of what was sent before an ejection change nothing.
+    /// Records a successful ask. Outcomes that arrive during an ejection are ignored.
     pub fn succeeded(&mut self, now: Instant) {
         if self.is_ejected(now) {
             return;
@@ -145,7 +146,7 @@ impl Health {
         }
     }
 
-    /// An ask failed. True: the worker is ejected now, because `has_room` said that it may be.
+    /// Records a failed ask. Returns `true` if this ejects the worker, which `has_room` must allow.
     pub fn failed(
         &mut self,
         now: Instant,
@@ -179,7 +180,7 @@ mod tests {
         Ejection::after(3).lasting(SECOND, 5 * SECOND)
     }
 
-    /// Fails until it is ejected; how long it is out.
+    /// Records failures until the worker is ejected, and returns the duration of the ejection.
     fn eject(health: &mut Health, now: Instant) -> Duration {
         for _ in 0..2 {
             assert!(!health.failed(now, &law(), || true));
@@ -206,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn each_time_lasts_twice_as_long_up_to_the_longest_until_it_has_recovered() {
+    fn ejection_time_doubles_up_to_the_maximum_until_recovery() {
         let mut now = Instant::now();
         let mut health = Health::default();
         for seconds in [1, 2, 4, 5, 5] {
             let length = eject(&mut health, now);
             assert_eq!(length, seconds * SECOND);
             now += length;
-            // A success that comes soon after its return does not wipe the slate.
+            // A success soon after the ejection ends does not reset the backoff.
             health.succeeded(now);
             assert!(!health.is_clean());
         }
@@ -235,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_is_ejected_by_hand_stays_out_until_its_time_or_a_word() {
+    fn manual_ejection_lasts_until_expiry_or_readmission() {
         let now = Instant::now();
         let mut health = Health::default();
         health.eject_by_hand(now, Some(SECOND));
@@ -247,9 +248,9 @@ mod tests {
     }
 
     #[test]
-    fn never_more_than_the_share_are_out() {
+    fn ejections_never_exceed_the_maximum_share() {
         let cases = [
-            // share, workers, how many may be out
+            // share, workers, maximum ejected
             (0.5, 1, 0),
             (0.5, 2, 1),
             (0.5, 5, 2),

@@ -1,4 +1,4 @@
-//! Why a router did not pass something on.
+//! The errors of tells and asks through a router.
 
 use std::fmt;
 

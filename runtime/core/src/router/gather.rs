@@ -1,4 +1,4 @@
-//! Scatter and gather: asking all workers, and how many answers are enough.
+//! Scatter-gather: asks all workers and waits for enough replies.
 
 use std::{
     fmt,
@@ -24,18 +24,17 @@ use crate::reply::Reply;
 /// How many answers are enough.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// So many.
+    /// This many replies.
     Some(usize),
-    /// That of every worker.
+    /// A reply from every worker.
     All,
 }
 
 /// A scatter-gather request to all workers. Nothing is sent before it is awaited.
 ///
-/// It resolves as soon as there are enough answers, or as soon as there cannot be enough any more.
-/// The requests that are not answered by then are still handled, and their answers discarded. A
-/// worker that is not eligible is not asked, and counts as one that failed. A worker that asks
-/// through its own router is not asked itself either.
+/// It resolves as soon as it has enough replies, or can no longer get enough. Outstanding requests
+/// are still handled, and their replies are discarded. An ineligible worker is not asked and counts
+/// as failed. A worker that gathers through its own router does not ask itself.
 #[must_use = "the request is sent only when it is awaited"]
 pub struct Gather<'a, M, T, F, R = Router<M>> {
     router: &'a R,
@@ -46,7 +45,7 @@ pub struct Gather<'a, M, T, F, R = Router<M>> {
 }
 
 impl<'a, M, T, F, R> Gather<'a, M, T, F, R> {
-    /// Through this router.
+    /// Creates a request through this router.
     #[doc(hidden)]
     pub fn new(router: &'a R, question: F) -> Self {
         Self {
@@ -141,7 +140,7 @@ where
 {
 }
 
-/// Whether it is over. Pure.
+/// Whether a gather has finished, and with which result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Progress {
     Open,
@@ -204,14 +203,14 @@ where
     }
 }
 
-/// Waits until enough of those that are `asked` have answered, or until there cannot be enough answers any more. Who is in
-/// `gathered` from the beginning counts too.
+/// Waits until enough futures in `asked` have succeeded, or until that is no longer possible.
+/// Results that are already in `gathered` also count.
 ///
-/// Cancel safety: dropping the future drops all that are asked, as it does when there is enough.
+/// Cancel safety: dropping the future drops all outstanding asks, as completing it does.
 ///
 /// # Errors
 ///
-/// If there were not enough answers.
+/// Fails if there were not enough replies.
 pub async fn collect<T, W, E, A>(
     need: Need,
     mut gathered: Gathered<T, W, E>,
@@ -269,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_over_when_there_is_enough_or_cannot_be() {
+    fn gather_ends_when_quorum_is_reached_or_impossible() {
         use Progress::{Enough, Open, TooFew};
         let cases = [
             // need, workers, answers, failures, progress

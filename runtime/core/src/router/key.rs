@@ -1,18 +1,19 @@
-//! Hashes of keys and of workers: the same in every process and with every release of Rust, so that two routers over the same
-//! workers send a key to the same one.
+//! Hashes of keys and workers. They are stable across processes and Rust releases, so two routers
+//! with the same workers send a key to the same worker.
 
 use std::hash::{Hash, Hasher};
 
 use super::policy::mix;
 
-/// The hash of a key, or of what stays the same about a candidate: the same in every process and with every release.
+/// Returns the hash of a key or of a candidate's identity. It is stable across processes and
+/// releases.
 pub fn of<K: Hash + ?Sized>(key: &K) -> u64 {
     let mut hasher = Fnv::default();
     key.hash(&mut hasher);
     hasher.finish()
 }
 
-/// FNV-1a, with the bits spread at the end, and numbers written the same way on every machine.
+/// FNV-1a with a final bit mixer. Integers are hashed the same way on every platform.
 struct Fnv(u64);
 
 impl Default for Fnv {
@@ -61,7 +62,7 @@ mod tests {
     fn a_hash_never_changes() {
         assert_eq!(of("a"), of(&String::from("a")));
         assert_ne!(of("a"), of("b"));
-        // These values are a promise: keys would move if they changed.
+        // These values must never change, or keys would move to other workers.
         assert_eq!(of("/app/pool/0"), 0x78BE_A48A_FD05_C1BA);
         assert_eq!(of(&7_u64), 0xFE79_3E3C_E142_343A);
         assert_eq!(of(&7_usize), of(&7_u64));

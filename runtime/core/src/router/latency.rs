@@ -1,17 +1,18 @@
-//! What is known of how long a worker takes: a moving average that follows a peak at once.
+//! The latency estimate of a worker: a moving average that follows peaks immediately.
 //!
-//! Finagle's and tower's Peak EWMA, with one difference: reading it changes nothing, so that how often a worker is looked at does
-//! not decide what it is worth.
+//! This is the Peak EWMA of Finagle and tower, except that reading does not modify it. The estimate
+//! therefore does not depend on how often it is read.
 //!
-//! A worse value counts at once, a better one slowly, and old values fade, so that a slow worker is tried again. An ask that fails or is
-//! dropped can only make a worker look slower: otherwise one that fails at once would attract all requests. A worker that never answered
-//! gets one request until it does.
+//! A slower sample applies immediately and a faster one gradually. Old values decay, so a slow
+//! worker is tried again. A failed or dropped ask can only raise the estimate, because a worker
+//! that fails fast would otherwise attract all requests. A worker that has never replied gets one
+//! request at a time until it does.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long an answer is expected to take. Pure: samples and times in, an estimate out.
+/// The expected reply time, as a sans-I/O state machine over samples and times.
 #[derive(Debug, Default)]
 pub struct Latency(Option<Known>);
 
@@ -22,12 +23,13 @@ struct Known {
 }
 
 impl Latency {
-    /// The estimate in nanoseconds; it falls while nothing is heard.
+    /// Returns the estimate in nanoseconds. It decays while there are no samples.
     pub fn read(&self, now: Instant, decay: Duration) -> Option<f64> {
         self.0.map(|known| known.nanos * known.weight(now, decay))
     }
 
-    /// An answer took so long. Longer than the estimate: that is the estimate. Shorter: it weighs by the time that has passed.
+    /// Records a reply time. A sample above the estimate replaces it. A lower sample is weighted by
+    /// the time since the previous one.
     pub fn answered(&mut self, took: Duration, now: Instant, decay: Duration) {
         let sample = took.as_nanos() as f64;
         let nanos = match self.0 {
@@ -40,7 +42,8 @@ impl Latency {
         self.0 = Some(Known { nanos, at: now });
     }
 
-    /// There is no answer after so long: an answer takes at least that. One that fails fast does not look fast.
+    /// Records an ask that ended without a reply. `after` is a lower bound on the latency, so a
+    /// fast failure never lowers the estimate.
     pub fn unanswered(&mut self, after: Duration, now: Instant, decay: Duration) {
         let least = after.as_nanos() as f64;
         if self.read(now, decay).is_some_and(|nanos| least > nanos) || self.0.is_none() {
@@ -55,7 +58,7 @@ impl Latency {
 impl Known {
     fn weight(&self, now: Instant, decay: Duration) -> f64 {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
-        // A decay of nothing forgets at once.
+        // With a decay time of zero, old samples have no weight.
         (-since / decay.as_secs_f64().max(1e-9)).exp()
     }
 }
@@ -92,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_fades_while_nothing_is_heard_however_often_it_is_read() {
+    fn estimate_decays_with_time_regardless_of_reads() {
         let start = Instant::now();
         let mut latency = Latency::default();
         latency.answered(millis(100), start, DECAY);

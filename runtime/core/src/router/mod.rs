@@ -2,24 +2,26 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | [`Router`]: who the workers are, and what is known of them |
-//! | `target` | [`Target`]: what can be chosen and sent to, and what is measured of it |
-//! | `balancer` | [`Balancer`]: who is next, and who is left out |
-//! | `policy` | [`Routing`]: which target is next; pure |
-//! | `latency` | how long a target takes; pure |
-//! | `ejection` | [`Ejection`]: who is left out, and for how long; pure |
+//! | `mod` | [`Router`]: the list of workers and their state |
+//! | `target` | [`Target`]: the trait for destinations, and their measurements |
+//! | `balancer` | [`Balancer`]: selection and ejection of targets |
+//! | `policy` | [`Routing`]: the selection algorithms; sans-I/O |
+//! | `latency` | the latency estimate of a target; sans-I/O |
+//! | `ejection` | [`Ejection`]: when and for how long a target is excluded; sans-I/O |
 //! | `key` | hashes of keys |
 //! | `send` | tell, ask, broadcast |
-//! | `gather` | [`Gather`]: asking all at once |
+//! | `gather` | [`Gather`]: asking all workers concurrently |
 //! | `worker` | a local actor as a target |
-//! | `shown` | routers among the figures of a system |
-//! | `error` | why something was not passed on |
+//! | `shown` | router metrics |
+//! | `error` | the errors of routed tells and asks |
 //!
-//! All but `mod`, `worker` and `error` serve routers over whatever implements [`Target`], such as the members of a cluster.
+//! All files except `mod`, `worker` and `error` work with any [`Target`], such as the members of a
+//! cluster.
 //!
-//! Rules. A router is no actor: the sender chooses, in its own task, and queues in the worker's mailbox, so that backpressure reaches
-//! it. Senders choose from a copy of the list of workers, which is made by the first of them after a change, and nothing is locked while a
-//! message is queued. A router starts and stops nobody: that is what pools are for.
+//! A router is not an actor. The sender selects a worker in its own task and pushes directly into
+//! that worker's mailbox, so backpressure reaches the sender. Senders select from a copy of the
+//! worker list, which the first sender after a change creates. No lock is held while a message is
+//! queued. A router never starts or stops workers, which is the job of a pool.
 
 mod balancer;
 mod ejection;
@@ -58,9 +60,10 @@ pub use self::{
 
 /// Sends each message to one of many workers, to all of them, or to the owner of a key.
 ///
-/// Cheap to clone; all clones are the same router. You can add and remove workers at any time. A worker that is
-/// restarting, stopped, about to end or ejected gets nothing until it is back; if none is left, the message is handed
-/// back. A worker that has not finished its first start is used, and its messages wait.
+/// Cheap to clone; all clones are the same router. You can add and remove workers at any time. A
+/// worker that is restarting, stopped, about to end or ejected gets nothing until it is back; if
+/// none is left, the message is handed back. A worker that has not finished its first start is
+/// used, and its messages wait.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, Router, Routing, System};
@@ -102,18 +105,18 @@ struct Inner<M> {
 }
 
 struct Roster<M> {
-    /// By the address of their cells.
+    /// The workers, keyed by the address of their cell.
     all: InsertionMap<usize, Worker<M>>,
-    /// All of them, for senders; `None` after a change.
+    /// The senders' copy of the list, or `None` after a change.
     copy: Option<Targets<Worker<M>>>,
-    /// How many there may be before somebody looks for those whose address has ended.
+    /// The number of workers at which ended workers are next removed.
     looked_through_at: usize,
 }
 
-/// So many workers are looked through whenever one is added.
+/// Below this number of workers, every addition removes the ended ones.
 const FEW: usize = 64;
 
-/// Builds a [`Router`] with other settings than the defaults.
+/// Builds a [`Router`] with a custom configuration.
 #[derive(Clone, Copy, Debug)]
 #[must_use = "a builder does nothing until `build` is called"]
 pub struct RouterBuilder {
@@ -123,8 +126,8 @@ pub struct RouterBuilder {
 }
 
 impl RouterBuilder {
-    /// Ejects workers that keep failing. Default: only those that you [eject by hand](Router::eject), because a timeout
-    /// can also mean overload.
+    /// Ejects workers that keep failing. Default: only those that you [eject by
+    /// hand](Router::eject), because a timeout can also mean overload.
     pub fn eject(mut self, ejection: Ejection) -> Self {
         self.ejection = Some(ejection);
         self
@@ -153,7 +156,8 @@ impl RouterBuilder {
 }
 
 impl Router<()> {
-    /// Starts a router with other settings than the defaults. [`build`](RouterBuilder::build) sets its message type.
+    /// Returns a builder for a custom configuration. [`build`](RouterBuilder::build) sets the
+    /// router's message type.
     pub fn builder(routing: Routing) -> RouterBuilder {
         RouterBuilder {
             routing,
@@ -192,7 +196,8 @@ impl<M: Send + 'static> Router<M> {
         drop((gone, copy));
     }
 
-    /// Removes a worker; `None` if it was not there. It gets nothing more through this router, and keeps what it has.
+    /// Removes a worker, or returns `None` if it is not in the router. The worker receives no more
+    /// messages through this router, and keeps those already queued.
     pub fn remove(&self, worker: &ActorRef<M>) -> Option<Leaving<M>> {
         let mut roster = self.roster();
         let removed = roster.all.remove(worker.cell.address())?;
@@ -224,23 +229,25 @@ impl<M: Send + 'static> Router<M> {
         roster.unwrap_or_else(PoisonError::into_inner).all.len()
     }
 
-    /// Excludes a worker for a time or, with `None`, until it is [readmitted](Self::readmit). Returns false if it is
-    /// not there.
+    /// Excludes a worker for a time or, with `None`, until it is [readmitted](Self::readmit).
+    /// Returns false if it is not there.
     pub fn eject(&self, worker: &ActorRef<M>, length: Option<Duration>) -> bool {
         self.with_worker(worker, |worker| {
             self.balancer().eject(&worker.measured, length);
         })
     }
 
-    /// Ends the ejection of a worker now, and forgets its failures. Returns false if it is not there.
+    /// Ends the ejection of a worker now, and forgets its failures. Returns false if it is not
+    /// there.
     pub fn readmit(&self, worker: &ActorRef<M>) -> bool {
         self.with_worker(worker, |worker| {
             self.balancer().readmit(&worker.measured);
         })
     }
 
-    /// Reports an outcome that the router cannot see: an answer that contains an error, or the result of a tell. It
-    /// counts like the end of an ask. Returns false if the worker is not there.
+    /// Reports an outcome that the router cannot see: an answer that contains an error, or the
+    /// result of a tell. It counts like the end of an ask. Returns false if the worker is not
+    /// there.
     pub fn report(&self, worker: &ActorRef<M>, went_well: bool) -> bool {
         let outcome = match went_well {
             true => Outcome::Answered,
@@ -326,7 +333,8 @@ impl<M: Send + 'static> Router<M> {
         RoutedAsk::new(self, None, question)
     }
 
-    /// Asks the worker that `key` belongs to. While that one is not eligible, the key belongs to another.
+    /// Asks the worker that owns `key`. While that worker is ineligible, another worker owns the
+    /// key.
     pub fn ask_by<K, T, F>(&self, key: &K, question: F) -> RoutedAsk<'_, M, T, F>
     where
         K: Hash + ?Sized,
@@ -348,7 +356,8 @@ impl<M: Send + 'static> Router<M> {
         broadcast(self, message).await
     }
 
-    /// Asks every worker that is eligible, each with a message that `question` makes. See [`Gather`].
+    /// Asks every worker that is eligible, each with a message that `question` makes. See
+    /// [`Gather`].
     ///
     /// ```
     /// # use std::time::Duration;
@@ -452,7 +461,7 @@ pub struct WorkerLoad<M> {
     /// The expected reply time. It is known only with [`Routing::PowerOfTwo`], after the first
     /// reply.
     pub latency: Option<Duration>,
-    /// Whether it may be given anything.
+    /// Whether the worker can currently receive messages from the router.
     pub is_eligible: bool,
     /// Whether the worker is currently ejected.
     pub is_ejected: bool,

@@ -1,11 +1,13 @@
-//! Which worker is next: one pure function.
+//! Worker selection, as one pure function.
 //!
-//! It reads of the candidates only what the policy needs, because reading all loads of a big pool for each message is what round
-//! robin and the power of two choices are there to avoid. Random numbers come from outside.
+//! It reads only the candidate data that the policy needs, because round robin and the power of two
+//! choices exist to avoid reading every load of a large pool for each message. The caller supplies
+//! the random numbers.
 //!
-//! Keys go to the worker with the highest hash of worker and key (rendezvous hashing; Thaler and Ravishankar, "A name-based mapping scheme
-//! for rendezvous", 1998), so that only the keys of a worker that comes or goes move. For thousands of workers a hash ring would be
-//! cheaper, and spread worse.
+//! A key goes to the worker with the highest hash of worker and key (rendezvous hashing; Thaler and
+//! Ravishankar, "A name-based mapping scheme for rendezvous", 1998). When a worker is added or
+//! removed, only its keys move. For thousands of workers, a hash ring would be cheaper but would
+//! distribute keys less evenly.
 
 use std::time::Duration;
 
@@ -26,8 +28,9 @@ pub enum Routing {
     /// `p2c_peak_ewma`). Use it for many workers, or for workers of different speeds. Only asks
     /// measure latency; without asks, the queue length decides.
     PowerOfTwo(PeakEwma),
-    /// By key, with rendezvous hashing (Thaler and Ravishankar, 1998): a key stays with its worker while that one can take
-    /// messages, and when a worker comes or goes only its own keys move. A message without a key goes to one drawn at random.
+    /// By key, with rendezvous hashing (Thaler and Ravishankar, 1998): a key stays with its worker
+    /// while that one can take messages, and when a worker comes or goes only its own keys move. A
+    /// message without a key goes to one drawn at random.
     Rendezvous,
 }
 
@@ -40,7 +43,7 @@ pub struct PeakEwma {
 }
 
 impl Default for PeakEwma {
-    /// Ten seconds, as Finagle has it.
+    /// Returns a decay time of ten seconds, as in Finagle.
     fn default() -> Self {
         Self {
             decay: Duration::from_secs(10),
@@ -48,24 +51,24 @@ impl Default for PeakEwma {
     }
 }
 
-/// What a policy can see of those it chooses among.
+/// A policy's view of the candidates.
 pub trait Candidates {
-    /// How many there are; they are numbered from 0.
+    /// Returns the number of candidates, which are indexed from 0.
     fn count(&self) -> usize;
-    /// Whether it may be given anything now.
+    /// Returns whether the candidate can currently receive messages.
     fn is_eligible(&self, index: usize) -> bool;
-    /// What stays the same about it, across restarts and resizes.
+    /// Returns an identity that is stable across restarts and resizes.
     fn identity(&self, index: usize) -> u64;
-    /// How many messages it has to do.
+    /// Returns the candidate's number of outstanding messages.
     fn outstanding(&self, index: usize) -> usize;
-    /// Its latency in nanoseconds; `None` if nothing is known.
+    /// Returns the candidate's latency in nanoseconds, or `None` if it is unknown.
     fn latency(&self, index: usize) -> Option<f64>;
 }
 
-/// What comes from outside for one choice.
+/// The external inputs to one selection.
 #[derive(Clone, Copy, Debug)]
 pub struct Draw {
-    /// Counts the choices.
+    /// A counter that increases with each selection.
     pub turn: usize,
     /// Uniform over all of `u64`.
     pub random: u64,
@@ -73,7 +76,7 @@ pub struct Draw {
     pub key: Option<u64>,
 }
 
-/// The index of the chosen one; `None` if nobody is eligible.
+/// Returns the index of the selected candidate, or `None` if no candidate is eligible.
 pub fn choose(routing: Routing, draw: Draw, candidates: &impl Candidates) -> Option<usize> {
     match (draw.key, routing) {
         (Some(key), _) => highest(key, candidates),
@@ -84,7 +87,7 @@ pub fn choose(routing: Routing, draw: Draw, candidates: &impl Candidates) -> Opt
     }
 }
 
-/// The one whose hash together with the key is the highest.
+/// Returns the eligible candidate with the highest combined hash of identity and key.
 fn highest(key: u64, candidates: &impl Candidates) -> Option<usize> {
     (0..candidates.count())
         .filter(|&index| candidates.is_eligible(index))
@@ -94,7 +97,8 @@ fn highest(key: u64, candidates: &impl Candidates) -> Option<usize> {
 fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
     let count = candidates.count();
     let index = draw.turn.checked_rem(count)?;
-    // The turn of one that is not eligible goes to any other, not to its neighbour, which would have twice as much.
+    // An ineligible candidate's turn goes to a random one. Using its neighbor would double that
+    // neighbor's load.
     match candidates.is_eligible(index) {
         true => Some(index),
         false => at_random(draw.random, None, candidates),
@@ -120,11 +124,11 @@ fn sooner_of_two(random: u64, candidates: &impl Candidates) -> Option<usize> {
     }
 }
 
-/// What one that never answered is taken to cost while it has something to do: more than any that is known. So a new worker
-/// gets one request, and the next when it has answered.
+/// The cost of a busy worker that has never replied, which exceeds any measured cost. A new worker
+/// therefore gets one request, and the next after it has replied.
 const UNKNOWN: f64 = 1e18;
 
-/// How long a message would take there, in nanoseconds.
+/// Estimates how long a message would take at this candidate, in nanoseconds.
 fn cost(index: usize, candidates: &impl Candidates) -> f64 {
     let outstanding = candidates.outstanding(index) as f64;
     match candidates.latency(index) {
@@ -134,7 +138,7 @@ fn cost(index: usize, candidates: &impl Candidates) -> f64 {
     }
 }
 
-/// Any that is eligible, each as likely, `but` excepted.
+/// Selects uniformly among the eligible candidates other than `but`.
 fn at_random(random: u64, but: Option<usize>, candidates: &impl Candidates) -> Option<usize> {
     let count = candidates.count();
     let may = |index: &usize| Some(*index) != but && candidates.is_eligible(*index);
@@ -152,7 +156,7 @@ fn within(random: u64, count: usize) -> Option<usize> {
     (count > 0).then(|| random::below(random, count))
 }
 
-/// Another number for each number, without a pattern: the first that SplitMix64 gives with it as its seed.
+/// Scrambles a number. Returns the first output of SplitMix64 with `number` as its seed.
 #[inline]
 pub fn mix(number: u64) -> u64 {
     Random::new(number).next_u64()
@@ -253,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn every_policy_gives_the_share_of_one_that_is_not_eligible_to_all_others_alike() {
+    fn share_of_an_ineligible_worker_is_spread_evenly() {
         for routing in [Routing::RoundRobin, P2C, Routing::Rendezvous] {
             let mut workers = idle(5);
             workers[2].eligible = false;
@@ -266,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_chosen_when_nobody_is_eligible_and_the_last_one_when_only_one_is() {
+    fn only_eligible_workers_are_chosen() {
         for routing in ALL {
             let mut workers = idle(3);
             for worker in &mut workers {
@@ -283,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_loaded_has_the_least_to_do_of_those_that_are_eligible() {
+    fn least_loaded_chooses_eligible_worker_with_lowest_load() {
         let mut workers = idle(4);
         for (worker, outstanding) in workers.iter_mut().zip([3, 1, 2, 0]) {
             worker.outstanding = outstanding;
@@ -301,9 +305,9 @@ mod tests {
             worker.latency = Some(1e6);
         }
         workers[0].latency = Some(1e8);
-        // The slow one loses against whomever it is drawn with.
+        // The slow worker loses every comparison.
         assert_eq!(shares(P2C, &workers, 10_000)[0], 0);
-        // Until the others have a hundred times as much to do.
+        // It wins once the others have more than a hundred times its load.
         for worker in &mut workers[1..] {
             worker.outstanding = 200;
         }
@@ -312,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_never_answered_gets_a_first_request_and_no_second() {
+    fn worker_without_a_reply_gets_one_request_at_a_time() {
         let mut workers = idle(2);
         workers[0].latency = Some(1e9);
         for (outstanding, expected) in [(0, 1), (1, 0)] {
@@ -335,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn exactly_the_keys_of_a_worker_that_leaves_move_and_come_back_with_it() {
+    fn only_the_keys_of_an_ineligible_worker_move() {
         const KEYS: u64 = 10_000;
         for count in 2..9 {
             let before = idle(count);
@@ -349,7 +353,7 @@ mod tests {
                     assert_eq!(from != to, from == leaves, "key {key} of {count}");
                     inherited[to] += u64::from(from == leaves);
                 }
-                // And they are spread over all that stay.
+                // The moved keys are spread over all remaining workers.
                 let fair = KEYS / count / (count - 1);
                 for (index, &keys) in inherited.iter().enumerate() {
                     let is_fair = keys * 10 > fair * 6 && keys * 10 < fair * 14;

@@ -1,4 +1,4 @@
-//! Tell, ask and broadcast through a router, whatever it sends to.
+//! Tell, ask and broadcast through a router, for any type of target.
 
 use std::{
     fmt,
@@ -18,34 +18,36 @@ use super::{
 };
 use crate::{envelope::MessageContext, reply::Reply};
 
-/// How many targets the policy chooses for one message before any that has room will do.
+/// The number of targets that the policy selects for one message before any target with capacity is
+/// accepted.
 const CHOICES: usize = 4;
 
-/// A message that a router did not pass on.
+/// The reason why a router did not deliver a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unrouted<M, E> {
-    /// No target can be given anything now.
+    /// No target is currently eligible.
     NobodyEligible(M),
-    /// Those that are eligible have no room.
+    /// The eligible targets are full.
     Full(M),
-    /// Nobody would take it.
+    /// The message was rejected for a reason that applies to every target.
     Failed(E),
 }
 
-/// What a router over such targets says of a message that it did not pass on.
+/// The error for an undelivered message to targets of type `T`.
 pub type UnroutedOf<T> = Unrouted<<T as Target>::Message, <T as Target>::TellError>;
 
 type MessageOf<R> = <<R as Routes>::Target as Target>::Message;
 
-/// How an attempt to queue a message without waiting went.
+/// The result of an attempt to queue a message without waiting.
 enum Tried<T: Target> {
     Queued,
-    /// Nobody has room; the first choice is this one.
+    /// The targets are full. Contains the index of the first choice.
     Full(usize, T::Message),
     Failed(UnroutedOf<T>),
 }
 
-/// Passes `message` on to the target that is next, or that `key` belongs to, if that has room. Never waits.
+/// Sends `message` to the next target, or to the owner of `key`, if that target has capacity. Never
+/// waits.
 ///
 /// # Errors
 ///
@@ -62,7 +64,8 @@ pub fn try_tell<R: Routes>(
     }
 }
 
-/// [`try_tell`] that waits at its first choice if nobody has room, and goes to another one should that end meanwhile.
+/// Like [`try_tell`], but waits at the first choice if all targets are full. If that target ends
+/// during the wait, selects another.
 ///
 /// # Errors
 ///
@@ -85,7 +88,7 @@ pub async fn tell<R: Routes>(
         };
         match first_choice.tell(message).await {
             Ok(()) => return Ok(()),
-            // It ended while the message waited. Another one may do.
+            // The target ended while the message waited. Try another one.
             Err(Refusal::Ended(unsent)) => message = unsent,
             Err(Refusal::Unreachable(unsent)) => {
                 unreachable.push(first_choice.identity());
@@ -97,8 +100,9 @@ pub async fn tell<R: Routes>(
     }
 }
 
-/// Queues at the first choice that has room. A message with a key has no second choice but when the first has ended. Those that are
-/// `unreachable`, by identity, are left out.
+/// Queues the message at the first selected target that has capacity. A keyed message moves to
+/// another target only if its owner has ended or is unreachable. Targets whose identity is in
+/// `unreachable` are skipped.
 fn queue<R: Routes>(
     router: &R,
     key: Option<u64>,
@@ -109,8 +113,8 @@ fn queue<R: Routes>(
     let balancer = router.balancer();
     let mut passed_over = Vec::new();
     let mut full = None;
-    // After some choices, all others are tried in a row, those that are near first: to choose among those that are left takes longer with
-    // each that is full.
+    // After `CHOICES` attempts, try the remaining targets in sequence, near ones first. Running the
+    // policy gets slower with each full target.
     let rounds = 1 + usize::from(balancer.stays_near);
     let mut others = 0..rounds * targets.len();
     loop {
@@ -161,11 +165,12 @@ fn queue<R: Routes>(
     }
 }
 
-/// Asks the target that is next, or that `key` belongs to. An actor that asks through its own router is never chosen itself.
+/// Asks the next target, or the owner of `key`. An actor that asks through its own router is never
+/// selected.
 ///
 /// # Errors
 ///
-/// If nobody can be given anything, or there is no answer.
+/// Fails if no target is eligible or the ask fails.
 pub async fn ask<R, T, F>(
     router: &R,
     key: Option<u64>,
@@ -185,7 +190,7 @@ where
     }
 }
 
-/// Asks this very target, and measures it.
+/// Asks a specific target, and records the latency and outcome.
 pub(super) async fn ask_target<R, T, F>(
     router: &R,
     target: &R::Target,
@@ -207,7 +212,8 @@ where
     answer.map_err(|error| R::ask_error(Some(error)))
 }
 
-/// Passes a clone of `message` on to every target that is eligible, and waits for those that have no room, all at once.
+/// Sends a clone of `message` to every eligible target, and waits concurrently for those that are
+/// full.
 pub async fn broadcast<R>(router: &R, message: MessageOf<R>) -> Broadcast
 where
     R: Routes,
@@ -258,7 +264,7 @@ pub struct RoutedAsk<'a, M, T, F, R = Router<M>> {
 }
 
 impl<'a, M, T, F, R> RoutedAsk<'a, M, T, F, R> {
-    /// Through this router; with a key, of the target that it belongs to.
+    /// Creates an ask through this router. With a key, the ask goes to the key's owner.
     #[doc(hidden)]
     pub fn new(router: &'a R, key: Option<u64>, question: F) -> Self {
         Self {
@@ -331,7 +337,7 @@ mod tests {
     enum Mood {
         Takes,
         IsFull,
-        /// Though it looks as if it could be reached.
+        /// Unreachable, although it reports itself as available.
         IsLost,
     }
 
@@ -378,7 +384,7 @@ mod tests {
                 Mood::IsLost => Err(Refusal::Unreachable(message)),
             }
         }
-        /// Whoever waits at one that is full loses it.
+        /// A peer becomes unreachable while a sender waits for it.
         async fn tell(&self, message: &'static str) -> Result<(), RefusalOf<Self>> {
             Err(Refusal::Unreachable(message))
         }
@@ -400,7 +406,7 @@ mod tests {
     }
 
     impl Peers {
-        /// The first `near` of them are near.
+        /// Creates peers, of which the first `near` are near.
         fn new(routing: Routing, near: usize, moods: &[Mood]) -> Self {
             let peer = |(number, &mood): (usize, &Mood)| Peer {
                 number: number as u64,
@@ -447,7 +453,7 @@ mod tests {
     ];
 
     #[tokio::test]
-    async fn a_target_that_cannot_be_reached_is_tried_once_for_a_message_however_it_looks() {
+    async fn unreachable_target_is_tried_once_per_message() {
         for routing in ALL {
             for key in [None, Some(1), Some(2)] {
                 let peers = Peers::new(routing, 0, &[Mood::IsLost, Mood::Takes, Mood::IsLost]);
@@ -463,9 +469,9 @@ mod tests {
     }
 
     #[test]
-    fn a_message_leaves_the_zone_only_when_nobody_in_it_has_room() {
+    fn message_leaves_the_zone_only_if_all_near_targets_are_full() {
         for routing in ALL {
-            // More of them are full than the policy chooses.
+            // More near peers are full than the policy selects (`CHOICES`).
             let mut moods = [Mood::IsFull; 12];
             moods[11] = Mood::Takes;
             for last_near in [Mood::Takes, Mood::IsFull] {

@@ -1,4 +1,4 @@
-//! Routers among the figures of a system.
+//! Router metrics.
 
 use std::sync::Arc;
 
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_shown_router_tells_who_takes_messages_until_it_is_dropped() {
+    async fn router_reports_worker_counts_until_it_is_dropped() {
         let system = System::new("test");
         let router = Router::new(Routing::RoundRobin);
         let workers: Vec<_> = (0..3).map(|_| system.spawn(Idle)).collect();

@@ -1,4 +1,5 @@
-//! [`Target`]: what a router can choose and send to, a local actor or a member of a cluster; and what a router measures of it.
+//! [`Target`], a router's destination such as a local actor or a cluster member, and the router's
+//! measurements of it.
 
 use std::{
     fmt,
@@ -16,24 +17,25 @@ use treewarden_base::sync::MutexExt;
 use super::{ejection::Health, latency::Latency};
 use crate::{ask::AskError, envelope::MessageContext, reply::Reply};
 
-/// Something that a router can choose and send to.
+/// A destination that a router can select and send to.
 pub trait Target: Send + Sync {
-    /// What it takes.
+    /// The message type.
     type Message: Send + 'static;
-    /// Says who it is.
+    /// The type of the target's name.
     type Name: fmt::Display + Send;
-    /// Why a message was not taken that nobody else would take either. It hands the message back.
+    /// The error for a message that no other target would accept either. It contains the message.
     type TellError: Send;
-    /// Why there is no answer.
+    /// The error of a failed ask.
     type AskError: Send;
 
-    /// Who it is.
+    /// Returns the target's name.
     fn name(&self) -> Self::Name;
-    /// What stays the same about it, across restarts and resizes: keys go by this.
+    /// Returns an identity that is stable across restarts and resizes. Keys are assigned by it.
     fn identity(&self) -> u64;
-    /// What its router has measured of it.
+    /// Returns the router's measurements of this target.
     fn measured(&self) -> &Measured;
-    /// Whether it takes messages, as far as is known here. Ejections are the router's business.
+    /// Returns whether the target accepts messages, as far as is known locally. The router handles
+    /// ejections separately.
     fn is_available(&self) -> bool;
     /// Whether it is the actor that is being polled on this thread: it cannot ask itself.
     fn is_current(&self) -> bool;
@@ -41,7 +43,7 @@ pub trait Target: Send + Sync {
     fn is_near(&self) -> bool {
         true
     }
-    /// How many messages are in its mailbox, if that can be seen from here.
+    /// Returns the number of messages in the target's mailbox, if that is known locally.
     fn queued(&self) -> Option<usize>;
 
     /// Queues a message without waiting.
@@ -51,13 +53,13 @@ pub trait Target: Send + Sync {
     /// See [`Refusal`].
     fn try_tell(&self, message: Self::Message) -> Result<(), RefusalOf<Self>>;
 
-    /// Queues a message, and waits for room.
+    /// Queues a message, waiting for capacity.
     fn tell(
         &self,
         message: Self::Message,
     ) -> impl Future<Output = Result<(), RefusalOf<Self>>> + Send;
 
-    /// Asks it, once.
+    /// Asks the target once, without retries.
     fn ask<T, F>(
         &self,
         terms: AskTerms,
@@ -67,58 +69,60 @@ pub trait Target: Send + Sync {
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> Self::Message + Send + Unpin;
 
-    /// What the failure of an ask says of it.
+    /// Classifies an ask error for the target's health.
     fn outcome(error: &Self::AskError) -> Outcome;
 }
 
 /// Why a [`Target`] did not take a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal<M, E> {
-    /// It has no room now.
+    /// The target is full.
     Full(M),
-    /// It has ended, which can be seen from now on.
+    /// The target has ended, and reports itself as unavailable from now on.
     Ended(M),
-    /// It cannot be reached, though it may look as if it could: it is not to be chosen again for this message.
+    /// The target is unreachable, but may still appear available. It must not be selected again for
+    /// this message.
     Unreachable(M),
-    /// Nobody else would take it either.
+    /// No other target would accept the message either.
     Final(E),
 }
 
 /// The [`Refusal`] of a target.
 pub type RefusalOf<T> = Refusal<<T as Target>::Message, <T as Target>::TellError>;
 
-/// What is said of an ask beside its question.
+/// The options of an ask.
 #[derive(Clone, Debug, Default)]
 pub struct AskTerms {
     /// When to give up.
     pub deadline: Option<Instant>,
-    /// What travels along.
+    /// The context to send with the request.
     pub context: Option<MessageContext>,
 }
 
 impl AskTerms {
-    /// With a deadline so long from now.
+    /// Sets the deadline to `timeout` from now.
     pub fn timeout(&mut self, timeout: Duration) {
-        // A sum past the end of time is no deadline.
+        // A timeout that overflows means no deadline.
         self.deadline = Instant::now().checked_add(timeout).or(self.deadline);
     }
 }
 
-/// How an ask ended, for the one who measures.
+/// The outcome of an ask, for the target's health and latency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// There is an answer.
+    /// The target replied.
     Answered,
-    /// The target is to blame, or the way there.
+    /// The target, or the connection to it, failed.
     Failed,
-    /// It says nothing of the target: overload, an end in good order, or a request that nobody could be sent.
+    /// The failure does not reflect the target's health: it was caused by overload, an orderly
+    /// stop, or a request that no target could accept.
     NotToBlame,
-    /// The asker went away first.
+    /// The asker dropped the ask before it ended.
     Dropped,
 }
 
 impl Outcome {
-    /// What the failure of a local ask says of the actor that was asked.
+    /// Classifies the error of a local ask.
     #[must_use]
     pub fn of(error: &AskError) -> Self {
         match error {
@@ -140,16 +144,16 @@ impl Outcome {
     }
 }
 
-/// What a router knows of a target, for as long as it is one.
+/// A router's measurements of a target, kept while the target is in the router.
 #[derive(Debug, Default)]
 pub struct Measured {
     /// Asks through the router that have not ended.
     in_flight: AtomicUsize,
     latency: Mutex<Latency>,
     health: Mutex<Health>,
-    /// Whether there is anything in `health`: it is looked at for each message.
+    /// Whether `health` records anything. Each message checks this instead of taking the lock.
     has_history: AtomicBool,
-    /// Is woken when the last ask has ended.
+    /// Notified when the last ask in flight ends.
     idle: Notify,
 }
 
@@ -159,12 +163,12 @@ impl Measured {
         self.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Whether it is left out for a time.
+    /// Returns whether the target is ejected.
     pub fn is_ejected(&self) -> bool {
         self.has_history() && self.health.locked().is_ejected(Instant::now())
     }
 
-    /// How many nanoseconds an answer is expected to take, if any is known.
+    /// Returns the expected reply time in nanoseconds, if it is known.
     pub(super) fn latency(&self, now: Instant, decay: Duration) -> Option<f64> {
         self.latency.locked().read(now, decay)
     }
@@ -199,7 +203,7 @@ impl Measured {
 /// Counts an ask as in flight for as long as it lives, and measures it.
 pub(super) struct InFlight<'a> {
     measured: &'a Measured,
-    /// If latencies are measured: since when, and how they fade.
+    /// The start time and the decay time, if latencies are measured.
     measure: Option<(Instant, Duration)>,
     pub(super) outcome: Outcome,
 }
@@ -227,7 +231,7 @@ impl Drop for InFlight<'_> {
                 Outcome::NotToBlame => {}
             }
         }
-        // Ordered, so that whoever is woken sees the count.
+        // `AcqRel`, so that a woken waiter sees the new count.
         if self.measured.in_flight.fetch_sub(1, Ordering::AcqRel) == 1 {
             self.measured.idle.notify_waiters();
         }

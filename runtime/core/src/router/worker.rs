@@ -1,4 +1,4 @@
-//! One worker of a router: its reference, and what the router measures of it.
+//! A local worker of a router: its reference and the router's measurements of it.
 
 use std::{future::Future, sync::Arc};
 
@@ -62,8 +62,8 @@ impl<M: Send + 'static> Target for Worker<M> {
     fn is_available(&self) -> bool {
         let serves = match self.reference.state() {
             AddressState::Running => true,
-            // Before its first start nothing has gone wrong, and its mailbox takes messages: whoever adds an actor that was just
-            // spawned can use it at once.
+            // Before the first start, nothing has failed and the mailbox accepts messages. A newly
+            // spawned actor can therefore be used immediately.
             AddressState::Restarting => self.reference.cell.core.last_exit().is_none(),
             AddressState::Stopped | AddressState::Gone => false,
         };

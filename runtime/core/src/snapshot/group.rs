@@ -1,10 +1,12 @@
-//! Figures by group: of all children of a supervisor together, and of all supervisors that were started alike.
+//! Figures by group: of all children of a supervisor together, and of all supervisors that were
+//! started alike.
 
 use std::{borrow::Cow, sync::Arc};
 
 use super::{Inspect, Reader, Totals};
 
-/// How many groups are told apart of those that have left. Only children with ever new names need more.
+/// How many groups are told apart of those that have left. Only children with ever new names need
+/// more.
 const GROUPS_MAX: usize = 64;
 
 /// The group of those that are told apart no more.

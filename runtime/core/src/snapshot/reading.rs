@@ -1,11 +1,13 @@
-//! Figures of the living tree, slice by slice: for metrics, pages and lists that are looked at again and again.
+//! Figures of the living tree, slice by slice: for metrics, pages and lists that are looked at
+//! again and again.
 //!
-//! A [`Snapshot`](super::Snapshot) holds everything of everybody. Whoever wants sums, the top of a tree or the busiest of many
-//! reads it with a [`Reader`] instead: a supervisor is held up for the time of one slice, and what was read can be dropped before
-//! the next one is.
+//! A [`Snapshot`](super::Snapshot) holds everything of everybody. Whoever wants sums, the top of a
+//! tree or the busiest of many reads it with a [`Reader`] instead: a supervisor is held up for the
+//! time of one slice, and what was read can be dropped before the next one is.
 //!
-//! Counts must not fall when a child leaves, or whoever watches them takes it for a restart of the program. So each slice has the
-//! [`Totals`] of those who have left it as well, and both are read together.
+//! Counts must not fall when a child leaves, or whoever watches them takes it for a restart of the
+//! program. So each slice has the [`Totals`] of those who have left it as well, and both are read
+//! together.
 
 use std::{borrow::Cow, cmp::Reverse, fmt, ops::AddAssign, sync::Arc, time::Duration};
 
@@ -72,7 +74,8 @@ pub struct Totals {
     /// Messages that a mailbox refused on arrival or shed later, by class; none unless it sheds or
     /// is fair.
     pub shed: ByClass,
-    /// Ends of children. Counted by their supervisor, so they are in [`Slice::left`] and not with the children.
+    /// Ends of children. Counted by their supervisor, so they are in [`Slice::left`] and not with
+    /// the children.
     pub exits: Exits,
     /// How often a supervisor gave up, because its children failed too often. Counted as exits are.
     pub escalations: u64,
@@ -162,7 +165,8 @@ impl NodeReading {
 pub struct Slice {
     /// The path of the supervisor; `/` for trees, and for actors outside any tree.
     pub path: Arc<str>,
-    /// How many supervisors are between these nodes and what is read: 0 for those directly below it.
+    /// How many supervisors are between these nodes and what is read: 0 for those directly below
+    /// it.
     pub depth: usize,
     /// The nodes, in no particular order.
     pub nodes: Vec<NodeReading>,

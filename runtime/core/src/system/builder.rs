@@ -53,8 +53,8 @@ impl SystemBuilder {
         self.hung_max(handlers)
     }
 
-    /// A tokio runtime that actors and subtrees can be put on by name, so that one part of a service cannot starve
-    /// another. The application keeps the runtime alive.
+    /// A tokio runtime that actors and subtrees can be put on by name, so that one part of a
+    /// service cannot starve another. The application keeps the runtime alive.
     pub fn dispatcher(mut self, name: impl Into<Arc<str>>, runtime: Handle) -> Self {
         self.dispatchers.insert(name.into(), runtime);
         self
@@ -67,8 +67,8 @@ impl SystemBuilder {
         self
     }
 
-    /// Lets `scheduler` decide when the tasks of the system are polled: actors, supervisors and children that are
-    /// tasks, all but those with a thread of their own. For tests.
+    /// Lets `scheduler` decide when the tasks of the system are polled: actors, supervisors and
+    /// children that are tasks, all but those with a thread of their own. For tests.
     #[doc(hidden)]
     pub fn task_scheduler(mut self, scheduler: Arc<dyn TaskScheduler>) -> Self {
         // What was told on this thread before is not to matter to a schedule that is replayed.

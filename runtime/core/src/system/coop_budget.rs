@@ -1,22 +1,27 @@
-//! The end of a poll: whom an actor or a supervisor has woken is run next by the same worker, and no other worker is woken for that.
+//! The end of a poll: whom an actor or a supervisor has woken is run next by the same worker, and
+//! no other worker is woken for that.
 //!
-//! A worker of tokio runs the task that was woken last before all others, but only three of them in a row. What the third one wakes goes
-//! into the worker's queue, and a worker that sleeps is called to help with the queue. Among actors that talk to each other, and with
-//! askers, there is nothing to help with: the call costs more than some messages do, on a virtual machine many times as much, and the other
-//! worker finds nothing, or takes the only task away from where its data is.
+//! A worker of tokio runs the task that was woken last before all others, but only three of them in
+//! a row. What the third one wakes goes into the worker's queue, and a worker that sleeps is called
+//! to help with the queue. Among actors that talk to each other, and with askers, there is nothing
+//! to help with: the call costs more than some messages do, on a virtual machine many times as
+//! much, and the other worker finds nothing, or takes the only task away from where its data is.
 //!
-//! A task that has used up its [budget](tokio::task::coop) ends the row as well, and then the next one goes into the queue quietly. So
-//! while another worker sleeps, a poll uses up what is left, and for a while after that: a worker that was called in vain soon sleeps again,
-//! and whoever stopped at once would call it in the next row. While all are awake nobody would be called, and whom the actor has woken
-//! keeps its place before the others.
+//! A task that has used up its [budget](tokio::task::coop) ends the row as well, and then the next
+//! one goes into the queue quietly. So while another worker sleeps, a poll uses up what is left,
+//! and for a while after that: a worker that was called in vain soon sleeps again, and whoever
+//! stopped at once would call it in the next row. While all are awake nobody would be called, and
+//! whom the actor has woken keeps its place before the others.
 //!
-//! Between two rows the worker looks after its queue, and now and then after timers and sockets, which is a good part of what a message from
-//! actor to actor costs. So where an actor has woken another one, whose poll ends here as well, the row may have its full length. Whoever else
-//! was woken, such as an asker, has a poll that nobody ends, so the row ends before it.
+//! Between two rows the worker looks after its queue, and now and then after timers and sockets,
+//! which is a good part of what a message from actor to actor costs. So where an actor has woken
+//! another one, whose poll ends here as well, the row may have its full length. Whoever else was
+//! woken, such as an asker, has a poll that nobody ends, so the row ends before it.
 //!
 //! Only how long a message takes depends on this.
 //!
-//! To run the woken actor inside of the poll of the one that woke it would need unsafe access to a foreign task.
+//! To run the woken actor inside of the poll of the one that woke it would need unsafe access to a
+//! foreign task.
 
 use std::{
     cell::{Cell, RefCell},
@@ -159,7 +164,8 @@ impl Worker {
             let Poll::Ready(unit) = poll_proceed(&mut cx) else {
                 return;
             };
-            // At once: by way of the stack it is written in two parts and read as one, which processors are slow at.
+            // At once: by way of the stack it is written in two parts and read as one, which
+            // processors are slow at.
             let unit = self.last_unit.insert(unit);
             if !has_budget_remaining() {
                 return;

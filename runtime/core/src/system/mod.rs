@@ -53,8 +53,8 @@ pub use spawn::{Dispatcher, SpawnError, SpawnOptions};
 
 /// The home of a set of actors: it owns their names, dead letters, dispatchers and trees.
 ///
-/// Cloning is cheap. A process can have several independent systems. Dropping the last handle stops nothing, because
-/// actors hold their system; call [`shutdown`](Self::shutdown).
+/// Cloning is cheap. A process can have several independent systems. Dropping the last handle stops
+/// nothing, because actors hold their system; call [`shutdown`](Self::shutdown).
 #[derive(Clone)]
 pub struct System {
     pub(crate) inner: Arc<Inner>,
@@ -85,7 +85,8 @@ pub(crate) struct Inner {
     closed: AtomicBool,
 }
 
-/// Numbers addresses and roots. On a cache line of its own: each spawn writes it, while other workers read what would lie beside it.
+/// Numbers addresses and roots. On a cache line of its own: each spawn writes it, while other
+/// workers read what would lie beside it.
 #[repr(align(64))]
 struct Ids(AtomicU64);
 
@@ -182,8 +183,8 @@ impl System {
         &self.inner.topics
     }
 
-    /// Finds an actor by its path: in a tree (`/app/pipeline/parser`), or outside (`/name`, `/#7`). If you send often,
-    /// keep the reference instead of looking it up each time.
+    /// Finds an actor by its path: in a tree (`/app/pipeline/parser`), or outside (`/name`, `/#7`).
+    /// If you send often, keep the reference instead of looking it up each time.
     ///
     /// # Errors
     ///
@@ -203,7 +204,8 @@ impl System {
         }
     }
 
-    /// Whatever its tree says is at this path, and what it is: an [`ActorRef`], or what the tree itself defines.
+    /// Whatever its tree says is at this path, and what it is: an [`ActorRef`], or what the tree
+    /// itself defines.
     #[doc(hidden)]
     pub fn find(&self, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
         let roots = self.inner.roots.that_may_have(path);
@@ -232,10 +234,12 @@ impl System {
         }
     }
 
-    /// Ends all trees and single actors, one after the other, newest first. Resolves when they have ended.
+    /// Ends all trees and single actors, one after the other, newest first. Resolves when they have
+    /// ended.
     ///
-    /// Trees end as their children's specifications say. A single actor ends after the current message, and is killed
-    /// if that takes more than five seconds. Anything spawned after this call ends before its first message.
+    /// Trees end as their children's specifications say. A single actor ends after the current
+    /// message, and is killed if that takes more than five seconds. Anything spawned after this
+    /// call ends before its first message.
     ///
     /// Cancel safe: the shutdown continues if you drop the future.
     pub async fn shutdown(&self) {

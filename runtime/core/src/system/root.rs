@@ -30,13 +30,15 @@ pub trait Root: Inspect {
     /// Ends it in order, and resolves when it has ended.
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
-    /// The actor at this path, which may be anywhere: an [`ActorRef`], and the name of its type of messages.
+    /// The actor at this path, which may be anywhere: an [`ActorRef`], and the name of its type of
+    /// messages.
     fn find(self: Arc<Self>, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
         let _ = path;
         None
     }
 
-    /// What people can do to what is at this path. Not asked for what [others offer](System::actions).
+    /// What people can do to what is at this path. Not asked for what [others
+    /// offer](System::actions).
     fn actions(self: Arc<Self>, path: &str) -> Vec<Action> {
         let _ = path;
         Vec::new()
@@ -59,13 +61,14 @@ pub trait Root: Inspect {
         false
     }
 
-    /// What it has counted, with all that is below it: asked when it is detached, so that sums do not fall.
+    /// What it has counted, with all that is below it: asked when it is detached, so that sums do
+    /// not fall.
     fn totals(self: Arc<Self>) -> TotalsByGroup {
         TotalsByGroup::default()
     }
 
-    /// Where it is: [`find`](Self::find) is asked for this path and for what is below it, and for nothing else. It never changes.
-    /// `None`: `find` is asked whatever is looked for.
+    /// Where it is: [`find`](Self::find) is asked for this path and for what is below it, and for
+    /// nothing else. It never changes. `None`: `find` is asked whatever is looked for.
     fn found_at(&self) -> Option<Arc<str>> {
         None
     }
@@ -85,7 +88,8 @@ impl Drop for RootAttachment {
 }
 
 impl System {
-    /// Makes a tree part of this system's snapshots and of its shutdown, for as long as the attachment lives.
+    /// Makes a tree part of this system's snapshots and of its shutdown, for as long as the
+    /// attachment lives.
     ///
     /// For those who build supervisors.
     #[doc(hidden)]

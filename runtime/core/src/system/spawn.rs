@@ -36,8 +36,9 @@ pub enum Dispatcher {
     /// As a task on a named dispatcher, which is another tokio runtime: see
     /// [`SystemBuilder::dispatcher`](crate::SystemBuilder::dispatcher).
     Dispatcher(Arc<str>),
-    /// On its own thread, for handlers that block. References and supervision work as usual. A stop or kill waits for the
-    /// current handler, because a thread cannot be interrupted. The actor ends with the runtime of the caller, like a task.
+    /// On its own thread, for handlers that block. References and supervision work as usual. A stop
+    /// or kill waits for the current handler, because a thread cannot be interrupted. The actor
+    /// ends with the runtime of the caller, like a task.
     OwnThread,
 }
 
@@ -120,7 +121,8 @@ impl fmt::Display for SpawnError {
 impl std::error::Error for SpawnError {}
 
 impl System {
-    /// Spawns an actor without a supervisor. It is never restarted: when it ends, its address is gone.
+    /// Spawns an actor without a supervisor. It is never restarted: when it ends, its address is
+    /// gone.
     ///
     /// # Panics
     ///
@@ -186,7 +188,8 @@ impl System {
         Ok(reference)
     }
 
-    /// Makes an address whose incarnations are started by the owner of the handle. See [`crate::host`].
+    /// Makes an address whose incarnations are started by the owner of the handle. See
+    /// [`crate::host`].
     ///
     /// # Errors
     ///
@@ -270,7 +273,8 @@ impl System {
         })
     }
 
-    /// Spawns a task that belongs to this system on `runtime`, through the task scheduler if there is one.
+    /// Spawns a task that belongs to this system on `runtime`, through the task scheduler if there
+    /// is one.
     ///
     /// For those who build supervisors.
     #[doc(hidden)]
@@ -281,7 +285,8 @@ impl System {
         }
     }
 
-    /// The same on the runtime of the caller, without a handle: all workers count those in one place.
+    /// The same on the runtime of the caller, without a handle: all workers count those in one
+    /// place.
     pub(crate) fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),

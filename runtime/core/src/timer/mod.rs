@@ -1,18 +1,20 @@
 //! Timers of actors: messages to oneself, later.
 //!
-//! A timer belongs to the incarnation that made it. It is cancelled when that ends, and what it had put into the mailbox by then is not
-//! handled by the next one. Its message takes a slot of its own beyond the capacity of the mailbox, one at a time, so that it neither waits
-//! nor is refused, and nothing here is unbounded.
+//! A timer belongs to the incarnation that made it. It is cancelled when that ends, and what it had
+//! put into the mailbox by then is not handled by the next one. Its message takes a slot of its own
+//! beyond the capacity of the mailbox, one at a time, so that it neither waits nor is refused, and
+//! nothing here is unbounded.
 //!
-//! Time is tokio's, to the millisecond, rounded up; with a paused clock nothing waits for real. Setting, cancelling and firing are O(1).
+//! Time is tokio's, to the millisecond, rounded up; with a paused clock nothing waits for real.
+//! Setting, cancelling and firing are O(1).
 //!
 //! | file | subject |
 //! |---|---|
 //! | `mod` | what becomes of a timer when it is due |
 //! | `wheel` | where timers wait |
 //!
-//! Timers lie in a wheel of the runtime and not in a heap of the actor, because a run loop would have to poll that: a branch at each park,
-//! and bytes in every actor, for what few use.
+//! Timers lie in a wheel of the runtime and not in a heap of the actor, because a run loop would
+//! have to poll that: a branch at each park, and bytes in every actor, for what few use.
 
 mod wheel;
 
@@ -32,7 +34,8 @@ use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext, Reservation, ReservationGuard};
 
-/// No timer looks again sooner than this: the wheel has nothing finer, and one that is always due would never let anybody else run.
+/// No timer looks again sooner than this: the wheel has nothing finer, and one that is always due
+/// would never let anybody else run.
 const STEP: Duration = Duration::from_millis(1);
 
 /// What happens to further ticks of an interval while an earlier one is still in the mailbox.
@@ -54,11 +57,11 @@ pub struct Timer {
 }
 
 impl Timer {
-    /// Cancels the timer. Its message is not handled even if it is already in the mailbox; then it becomes a dead
-    /// letter.
+    /// Cancels the timer. Its message is not handled even if it is already in the mailbox; then it
+    /// becomes a dead letter.
     ///
-    /// Returns false if there was nothing left to cancel: it was cancelled before, its last message is being or was
-    /// handled, or its incarnation is over.
+    /// Returns false if there was nothing left to cancel: it was cancelled before, its last message
+    /// is being or was handled, or its incarnation is over.
     pub fn cancel(&self) -> bool {
         self.target.cancel()
     }
@@ -124,8 +127,9 @@ impl<A: Actor> Context<A> {
         self.set(at, Plan::Once(Some(message)))
     }
 
-    /// Sends a message to this actor every `period`, for the first time when one has passed, until it is cancelled. `message` makes it and
-    /// must not block; if it panics, the timer ends. A period below a millisecond is read as a millisecond.
+    /// Sends a message to this actor every `period`, for the first time when one has passed, until
+    /// it is cancelled. `message` makes it and must not block; if it panics, the timer ends. A
+    /// period below a millisecond is read as a millisecond.
     ///
     /// # Panics
     ///
@@ -147,8 +151,9 @@ impl<A: Actor> Context<A> {
         self.set(later(period), plan)
     }
 
-    /// Sends a message to this actor each time it has been idle for this long, until cancelled. The time counts from
-    /// the end of the last handler; handling the timeout message counts as activity.
+    /// Sends a message to this actor each time it has been idle for this long, until cancelled. The
+    /// time counts from the end of the last handler; handling the timeout message counts as
+    /// activity.
     pub fn idle_timeout(
         &mut self,
         after: Duration,
@@ -162,8 +167,9 @@ impl<A: Actor> Context<A> {
         self.set(later(after), plan)
     }
 
-    /// Sends a message to this actor unless another one arrives first, like `receive ... after` in Erlang or the
-    /// timeout that a `gen_server` returns. The time counts from the end of this handler.
+    /// Sends a message to this actor unless another one arrives first, like `receive ... after` in
+    /// Erlang or the timeout that a `gen_server` returns. The time counts from the end of this
+    /// handler.
     pub fn receive_timeout(&mut self, after: Duration, message: A::Msg) -> Timer {
         self.cell.core.watch_idleness();
         let plan = Plan::Receive {
@@ -224,7 +230,8 @@ enum Plan<M> {
     },
 }
 
-/// Makes a message. It is the user's, and may cancel its timer, so it is taken out of the plan and called without a lock.
+/// Makes a message. It is the user's, and may cancel its timer, so it is taken out of the plan and
+/// called without a lock.
 type Make<M> = Box<dyn FnMut() -> M + Send>;
 
 /// A timer, and the slot in the mailbox that is reserved for it.

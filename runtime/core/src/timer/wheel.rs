@@ -1,8 +1,9 @@
 //! Where timers wait: one wheel for each tokio runtime on which actors of a system have timers.
 //!
-//! It is tokio-util's `DelayQueue`, a hashed hierarchical wheel (Varghese and Lauck, 1987): setting, cancelling and firing are O(1). A task
-//! turns it while there is anything in it. A wheel belongs to one runtime, because its clock does: when that is dropped, so are the actors
-//! that wait for it.
+//! It is tokio-util's `DelayQueue`, a hashed hierarchical wheel (Varghese and Lauck, 1987):
+//! setting, cancelling and firing are O(1). A task turns it while there is anything in it. A wheel
+//! belongs to one runtime, because its clock does: when that is dropped, so are the actors that
+//! wait for it.
 
 use std::collections::HashMap;
 use std::future::poll_fn;
@@ -28,8 +29,8 @@ pub(super) trait Due: Send + Sync {
     /// Its time may have come. It puts itself in again if it is to be due once more.
     fn fire(self: Arc<Self>, now: Instant);
 
-    /// Whether it is in a wheel. Changed with the wheel locked, and by the wheel alone: a key that was left is given to others, and must
-    /// not be emptied by who had it before.
+    /// Whether it is in a wheel. Changed with the wheel locked, and by the wheel alone: a key that
+    /// was left is given to others, and must not be emptied by who had it before.
     fn is_in(&self) -> &AtomicBool;
 }
 

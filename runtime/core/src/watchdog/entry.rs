@@ -3,10 +3,11 @@
 //! # Rules
 //!
 //! * All is under one lock, held for a few instructions.
-//! * The run loop of the current generation enters before each poll of a handler and leaves after it. Between the two it does not touch
-//!   the queue.
-//! * Only between the two can the watchdog give it up, by moving the generation on. From then on the address belongs to the next
-//!   generation, and a run loop that leaves learns that it has to end without touching anything.
+//! * The run loop of the current generation enters before each poll of a handler and leaves after
+//!   it. Between the two it does not touch the queue.
+//! * Only between the two can the watchdog give it up, by moving the generation on. From then on
+//!   the address belongs to the next generation, and a run loop that leaves learns that it has to
+//!   end without touching anything.
 //! * The watchdog cancels a handler by a flag that is read at the next enter.
 
 use std::panic::Location;

@@ -1,8 +1,10 @@
 //! The watchdog: handlers that exceed their budget are reported, cancelled, or given up.
 //!
-//! An address with a [`HandlerBudget`] has a [`WatchEntry`]: its run loop notes there when it enters and leaves a handler. One thread for each
-//! [`System`](crate::System), started by the first such address and ended with the last, looks at all posts in real time; so it sees a
-//! stuck handler also when all workers of the runtime are blocked. Addresses without a budget pay nothing.
+//! An address with a [`HandlerBudget`] has a [`WatchEntry`]: its run loop notes there when it
+//! enters and leaves a handler. One thread for each [`System`](crate::System), started by the first
+//! such address and ended with the last, looks at all posts in real time; so it sees a stuck
+//! handler also when all workers of the runtime are blocked. Addresses without a budget pay
+//! nothing.
 //!
 //! | file | subject |
 //! |---|---|
@@ -12,12 +14,15 @@
 //!
 //! # Giving up
 //!
-//! Rust cannot end a handler that blocks its thread. With [`OnOverrun::GiveUp`] the address is taken from it: the generation of the entry
-//! moves on, the incarnation counts as ended ([`ExitReason::Hung`](crate::ExitReason::Hung)), and a thread of its own serves the address
-//! from then on, with the same queue. A run loop gives its place as the consumer of the queue back before each poll of a handler, and
-//! takes it again only if the generation is still its own. So when the stuck handler comes back, all that happens is that its state is
-//! dropped. Until then it keeps its state, its thread, and whatever it has locked; that is why this has to be asked for, and why a system
-//! has no more than [`hung_max`](crate::SystemBuilder::hung_max) of them at a time.
+//! Rust cannot end a handler that blocks its thread. With [`OnOverrun::GiveUp`] the address is
+//! taken from it: the generation of the entry moves on, the incarnation counts as ended
+//! ([`ExitReason::Hung`](crate::ExitReason::Hung)), and a thread of its own serves the address from
+//! then on, with the same queue. A run loop gives its place as the consumer of the queue back
+//! before each poll of a handler, and takes it again only if the generation is still its own. So
+//! when the stuck handler comes back, all that happens is that its state is dropped. Until then it
+//! keeps its state, its thread, and whatever it has locked; that is why this has to be asked for,
+//! and why a system has no more than [`hung_max`](crate::SystemBuilder::hung_max) of them at a
+//! time.
 
 mod entry;
 mod thread;
@@ -56,8 +61,9 @@ impl HandlerBudget {
         }
     }
 
-    /// Cancels the handler at its await: the incarnation fails with [`HandlerOverran`], and its supervisor decides
-    /// about a restart as usual. A handler that blocks its thread is reported, and cancelled if it reaches an await.
+    /// Cancels the handler at its await: the incarnation fails with [`HandlerOverran`], and its
+    /// supervisor decides about a restart as usual. A handler that blocks its thread is reported,
+    /// and cancelled if it reaches an await.
     #[must_use]
     pub fn cancel(limit: Duration) -> Self {
         Self {

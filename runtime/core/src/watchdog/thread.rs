@@ -1,7 +1,7 @@
 //! The thread of the watchdog.
 //!
-//! It looks at each entry several times within its budget, and takes the time itself: run loops only count. So what it says about a
-//! duration is too short by at most the time between two looks.
+//! It looks at each entry several times within its budget, and takes the time itself: run loops
+//! only count. So what it says about a duration is too short by at most the time between two looks.
 //!
 //! A clock costs 25 ns for each look, a counter one or two.
 
@@ -31,8 +31,9 @@ pub(crate) trait WatchTarget: Send + Sync {
     fn report(&self, overrun: Overrun);
     /// Polls its run loop.
     fn wake(&self);
-    /// Starts a thread that serves the address if `take` says that it may, reports `overrun` and then the end of the incarnation.
-    /// False: it may not, or there is no thread; nothing was reported.
+    /// Starts a thread that serves the address if `take` says that it may, reports `overrun` and
+    /// then the end of the incarnation. False: it may not, or there is no thread; nothing was
+    /// reported.
     fn rescue(self: Arc<Self>, overrun: &Overrun, take: &dyn Fn() -> bool) -> bool;
 }
 
@@ -136,7 +137,8 @@ impl Watchdog {
             }
             let now = env::now();
             for tracked in &mut all {
-                // An address may end just now, and what its user gave it be dropped here. The others are still to be watched.
+                // An address may end just now, and what its user gave it be dropped here. The
+                // others are still to be watched.
                 if catch_unwind(AssertUnwindSafe(|| self.look(tracked, now))).is_err() {
                     tracing::error!("a panic while the watchdog checked an address");
                 }

@@ -1,11 +1,13 @@
-//! Replies that cross the network (feature `wire`), so that one type of message serves local and remote asks.
+//! Replies that cross the network (feature `wire`), so that one type of message serves local and
+//! remote asks.
 //!
-//! A [`Reply`] inside a message is serialized as a number. Which number, and what it stands for, is known to the two ends of the link: the
-//! asking side [exports](Export) the reply, which means that it will be answered with bytes; the answering side [imports](Import) the number
-//! as a reply that ships bytes back. Answers are encoded with postcard, through [`codec`].
+//! A [`Reply`] inside a message is serialized as a number. Which number, and what it stands for, is
+//! known to the two ends of the link: the asking side [exports](Export) the reply, which means that
+//! it will be answered with bytes; the answering side [imports](Import) the number as a reply that
+//! ships bytes back. Answers are encoded with postcard, through [`codec`].
 //!
-//! Serializing a reply anywhere else than in [`ship`], or deserializing one anywhere else than in [`receive`], is an
-//! error of the serializer.
+//! Serializing a reply anywhere else than in [`ship`], or deserializing one anywhere else than in
+//! [`receive`], is an error of the serializer.
 
 pub mod codec;
 
@@ -26,11 +28,12 @@ use crate::{ask::AskError, reply::Reply};
 /// Takes the encoded answer, or the reason why there is none, on the asking node.
 pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 
-/// Takes the encoded answer, or the reason why there is none, on the answering node, to ship it back.
+/// Takes the encoded answer, or the reason why there is none, on the answering node, to ship it
+/// back.
 pub type ReplySource = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 
-/// A reply leaves this node; the sink is to be called once. The number goes over the wire. A function and not an object: each message that
-/// leaves is encoded under one, and few have a reply.
+/// A reply leaves this node; the sink is to be called once. The number goes over the wire. A
+/// function and not an object: each message that leaves is encoded under one, and few have a reply.
 pub type Export = fn(ReplySink) -> u64;
 
 /// Wraps the function that ships an imported reply's answer. See [`intercept`].
@@ -43,7 +46,8 @@ pub trait Import: Send + Sync + 'static {
 }
 
 thread_local! {
-    /// How replies leave that are serialized just now on this thread. Needs no destructor, because each message that is sent sets it.
+    /// How replies leave that are serialized just now on this thread. Needs no destructor, because
+    /// each message that is sent sets it.
     static EXPORT: Cell<Option<Export>> = const { Cell::new(None) };
     /// How replies go back that are deserialized just now on this thread.
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
@@ -57,8 +61,8 @@ thread_local! {
     static WAS_UNDECODABLE: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Encodes something whose replies leave through `export`. Should `encode` fail, the replies that had been exported by then belong to
-/// `export` all the same.
+/// Encodes something whose replies leave through `export`. Should `encode` fail, the replies that
+/// had been exported by then belong to `export` all the same.
 #[inline]
 pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
     struct Restore(Option<Export>);

@@ -1,7 +1,7 @@
 //! One item in the hands of a worker.
 //!
-//! Its drop says what became of it, so that a panic, a kill, an error and a message that never reached its handler are all seen, and nobody has to
-//! watch the worker.
+//! Its drop says what became of it, so that a panic, a kill, an error and a message that never
+//! reached its handler are all seen, and nobody has to watch the worker.
 
 use std::{
     fmt,
@@ -51,14 +51,15 @@ impl<T: Send + 'static> Work<T> {
         item.value
     }
 
-    /// Returns the item to the head of the queue, for another worker. This does not count as an attempt.
+    /// Returns the item to the head of the queue, for another worker. This does not count as an
+    /// attempt.
     pub fn give_back(mut self) {
         let item = self.item.take().expect(SETTLED);
         self.queue.settle(|state| state.items.push_front(item));
     }
 
-    /// How often the item was given out, including now. Above 1, a worker has crashed with it before, and may have done
-    /// part of it.
+    /// How often the item was given out, including now. Above 1, a worker has crashed with it
+    /// before, and may have done part of it.
     pub fn attempt(&self) -> u32 {
         self.item.as_ref().expect(SETTLED).attempt
     }

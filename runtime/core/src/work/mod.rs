@@ -1,4 +1,5 @@
-//! Work pulling: a queue that workers take from when they are free, instead of a router that guesses who is.
+//! Work pulling: a queue that workers take from when they are free, instead of a router that
+//! guesses who is.
 //!
 //! | file | subject |
 //! |---|---|
@@ -6,9 +7,10 @@
 //! | `held` | [`Work`]: one item in the hands of a worker, and what becomes of it |
 //! | `pull` | how an actor asks for work: a message to itself |
 //!
-//! Rules. Nothing of the user's runs while the state is locked. An item is in one place: it waits, or a worker has it, or it is done or lost; each
-//! way it goes is counted. An item that comes back from a worker needs no room, so that giving it back never waits: there are at most as many items as
-//! the capacity and those that workers have.
+//! Rules. Nothing of the user's runs while the state is locked. An item is in one place: it waits,
+//! or a worker has it, or it is done or lost; each way it goes is counted. An item that comes back
+//! from a worker needs no room, so that giving it back never waits: there are at most as many items
+//! as the capacity and those that workers have.
 
 mod held;
 mod pull;
@@ -27,11 +29,12 @@ pub use self::held::Work;
 use self::pull::{Pull, WorkerId};
 use crate::insertion_map::InsertionMap;
 
-/// A bounded queue from which workers take items when they are free. Producers wait while it is full.
+/// A bounded queue from which workers take items when they are free. Producers wait while it is
+/// full.
 ///
-/// A worker is a task that awaits [`next`](Self::next), or an actor that [pulls](Self::pull). If it crashes while it
-/// has an item, that is counted. The item is given to another worker only if you [choose
-/// so](WorkQueueBuilder::redeliver), because it may have been partly done.
+/// A worker is a task that awaits [`next`](Self::next), or an actor that [pulls](Self::pull). If it
+/// crashes while it has an item, that is counted. The item is given to another worker only if you
+/// [choose so](WorkQueueBuilder::redeliver), because it may have been partly done.
 ///
 /// Cheap to clone; all clones are the same queue.
 ///
@@ -140,14 +143,16 @@ pub struct WorkQueueBuilder<T> {
 }
 
 impl<T: Send + 'static> WorkQueueBuilder<T> {
-    /// Gives out an item again after its worker crashed, up to this many times. It goes behind all waiting items, so
-    /// that one that crashes every worker does not block the rest. Default: never.
+    /// Gives out an item again after its worker crashed, up to this many times. It goes behind all
+    /// waiting items, so that one that crashes every worker does not block the rest. Default:
+    /// never.
     pub fn redeliver(mut self, times: u32) -> Self {
         self.attempts = times.saturating_add(1);
         self
     }
 
-    /// Called with each lost item: its worker crashed, and it is not given out again. Must not block.
+    /// Called with each lost item: its worker crashed, and it is not given out again. Must not
+    /// block.
     pub fn on_lost(mut self, lost: impl Fn(T) + Send + Sync + 'static) -> Self {
         self.on_lost = Some(Box::new(lost));
         self
@@ -293,8 +298,8 @@ impl<T: Send + 'static> WorkQueue<T> {
         }
     }
 
-    /// The next item, for a worker that is a task. Waits until there is one; `None` when the queue is closed and all
-    /// items are done or lost.
+    /// The next item, for a worker that is a task. Waits until there is one; `None` when the queue
+    /// is closed and all items are done or lost.
     ///
     /// Cancel safe: an item is taken only by a call that returns it.
     pub async fn next(&self) -> Option<Work<T>> {
@@ -450,7 +455,8 @@ impl<T: Send + 'static> Inner<T> {
     }
 }
 
-/// Who gets the next item: the one that has waited longest, unless it is the one that crashed with it and there is another.
+/// Who gets the next item: the one that has waited longest, unless it is the one that crashed with
+/// it and there is another.
 fn choose<P>(
     pulls: &InsertionMap<WorkerId, P>,
     crashed_with: Option<WorkerId>,

@@ -1,7 +1,9 @@
 //! How an actor asks for work: the next item comes as a message to itself.
 //!
-//! The message lies in a slot of its own beyond the capacity of the mailbox, as those of monitors and timers do, so that it is neither refused nor shed. A
-//! pull belongs to the incarnation that made it: when that ends, the pull is withdrawn, and an item that is in the mailbox by then goes back.
+//! The message lies in a slot of its own beyond the capacity of the mailbox, as those of monitors
+//! and timers do, so that it is neither refused nor shed. A pull belongs to the incarnation that
+//! made it: when that ends, the pull is withdrawn, and an item that is in the mailbox by then goes
+//! back.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -29,11 +31,11 @@ pub(super) trait Pull<T: Send + 'static>: Send + Sync {
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
-    /// Asks for one item, for a worker that is an actor: it comes as the message that `message` makes. To be called when the worker starts, and
-    /// again whenever it is free.
+    /// Asks for one item, for a worker that is an actor: it comes as the message that `message`
+    /// makes. To be called when the worker starts, and again whenever it is free.
     ///
-    /// An actor has at most one pull open at a time; to pull again before it has been answered does nothing. It ends with the incarnation. `message` must
-    /// not block.
+    /// An actor has at most one pull open at a time; to pull again before it has been answered does
+    /// nothing. It ends with the incarnation. `message` must not block.
     pub fn pull<A: Actor>(
         &self,
         cx: &Context<A>,

@@ -85,13 +85,15 @@ impl<T> Block<T> {
     #[inline(always)]
     pub(super) unsafe fn write(block: NonNull<Self>, index: usize, number: u64, value: T) {
         debug_assert!(index < SLOTS);
-        // SAFETY: the block lives at least until the reserved slot is marked and read. No reference to the whole block is
-        // made, since it may be freed as soon as `mark` is stored; `&AtomicU64` may dangle at the end of its call.
+        // SAFETY: the block lives at least until the reserved slot is marked and read. No reference
+        // to the whole block is made, since it may be freed as soon as `mark` is stored;
+        // `&AtomicU64` may dangle at the end of its call.
         unsafe {
             let slot = (&raw const (*block.as_ptr()).slots)
                 .cast::<Slot<T>>()
                 .add(index);
-            // The reservation makes this thread the only one to touch the value before it is marked.
+            // The reservation makes this thread the only one to touch the value before it is
+            // marked.
             (*slot).value.with_mut(|cell| (*cell).write(value));
             (*slot).mark.store(number + 1, Ordering::Release);
         }
@@ -139,7 +141,8 @@ impl<T> Block<T> {
     ///
     /// The caller reserved the last slot of this installed block and has not written it yet.
     pub(super) unsafe fn link(block: NonNull<Self>, next: NonNull<Self>) {
-        // SAFETY: the last slot is not marked, so the block is alive. Its mark publishes this store.
+        // SAFETY: the last slot is not marked, so the block is alive. Its mark publishes this
+        // store.
         unsafe { block.as_ref().next.store(next.as_ptr(), Ordering::Relaxed) }
     }
 
@@ -149,8 +152,8 @@ impl<T> Block<T> {
     ///
     /// The caller is the consumer, the block is its current one, and its last slot was seen ready.
     pub(super) unsafe fn next(block: NonNull<Self>) -> NonNull<Self> {
-        // SAFETY: only the consumer frees the block. The sender of the last slot linked a block before it made the slot
-        // ready, so the pointer is visible and not null.
+        // SAFETY: only the consumer frees the block. The sender of the last slot linked a block
+        // before it made the slot ready, so the pointer is visible and not null.
         unsafe { NonNull::new_unchecked(block.as_ref().next.load(Ordering::Relaxed)) }
     }
 }

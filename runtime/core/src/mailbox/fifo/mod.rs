@@ -1,4 +1,5 @@
-//! The block-linked FIFO: one compare-and-swap for each send, none for each receive, no lock on either path.
+//! The block-linked FIFO: one compare-and-swap for each send, none for each receive, no lock on
+//! either path.
 //!
 //! A sender reserves a slot by advancing the tail, writes the message and marks the slot with the
 //! message's number. The consumer reads the slots block by block, and rewinds to the start of its

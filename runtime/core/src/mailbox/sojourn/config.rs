@@ -54,8 +54,9 @@ impl Shedding {
     /// A sender's messages of one class stay in order while that class is not congested. Monitor
     /// messages come before all others.
     ///
-    /// Source: the detection of CoDel (RFC 8289); "controlled delay" and "adaptive LIFO" in Maurer, "Fail at Scale" (ACM
-    /// Queue 13:8, 2015); criticality in "Site Reliability Engineering", chapter 21.
+    /// Source: the detection of CoDel (RFC 8289); "controlled delay" and "adaptive LIFO" in Maurer,
+    /// "Fail at Scale" (ACM Queue 13:8, 2015); criticality in "Site Reliability Engineering",
+    /// chapter 21.
     pub fn adaptive() -> Self {
         Self::of(Discipline::Adaptive)
     }

@@ -410,7 +410,8 @@ fn a_flooding_key_neither_starves_nor_displaces_the_others() {
                 number += 1;
                 let _given_up = queue.try_push(keyed(number, 0));
             }
-            // Each modest key has at most two messages queued, so at most 17 of the 100 places are theirs.
+            // Each modest key has at most two messages queued, so at most 17 of the 100 places are
+            // theirs.
             let key = 1 + random.below(modest_keys);
             let own_queued = turns_waited
                 .iter()

@@ -175,7 +175,8 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
             12..=15 => {
                 let mut consumer = queue.consume().expect(&at);
                 for _ in 0..random.below(40) {
-                    // Publishing first makes the moment at which waiters are served the same as the model's.
+                    // Publishing first makes the moment at which waiters are served the same as the
+                    // model's.
                     consumer.publish();
                     assert_served(&queue, model.serve(), &at);
                     let popped = consumer.pop().map(|message| message.value);

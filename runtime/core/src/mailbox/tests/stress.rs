@@ -29,7 +29,8 @@ fn block_on<F: Future>(future: F) -> F::Output {
     }
 }
 
-/// Sends, waiting for room; sometimes gives up while waiting and starts again, as a dropped future does.
+/// Sends, waiting for room; sometimes gives up while waiting and starts again, as a dropped future
+/// does.
 fn send(queue: &Queue<Counted>, message: Counted, random: &mut Random) -> bool {
     let mut message = match queue.try_push(message) {
         Ok(_) => return true,
