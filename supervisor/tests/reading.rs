@@ -199,7 +199,7 @@ async fn totals_do_not_decrease_when_children_are_removed() {
     assert!(tree.actor::<Order>("temporary").is_err(), "it has left");
     let after = totals(&tree);
     assert_eq!(after.handled, before.handled);
-    assert!(after.shed.total() >= refused, "{after:?}"); // its remaining queue may have been shed too
+    assert!(after.shed.total() >= refused, "{after:?}"); // its queue may be shed too
 
     // The totals also survive the removal of a whole subtree.
     let sessions = tree.supervisor("sessions").expect("it is there");

@@ -1,14 +1,15 @@
-//! The text form of scripts: a supervisor and the fates of its children in a line, and what the machine makes of it.
+//! A small script language for testing the supervisor state machine. A script describes a
+//! supervisor and the behavior of its children.
 //!
 //! ```text
 //! supervisor one_for_all intensity 3 10s
 //! start a b:transient c:temporary; exit b panic; tick 5s; shutdown
 //! ```
 //!
-//! Steps are separated by semicolons or ends of lines; `#` begins a comment. [`parse`] reads them (the words are
-//! listed at [`Step`] and [`ChildOption`]), [`Simulation`] runs them in virtual time against children that obey at
-//! once unless the script says otherwise, and writes down every command of the machine. There is no shell, no task and no real
-//! time here.
+//! Steps are separated by semicolons or line breaks, and `#` starts a comment. [`parse`] reads
+//! them, with the keywords listed at [`Step`] and [`ChildOption`]. [`Simulation`] runs them in
+//! virtual time and records every command of the machine. Children obey commands immediately unless
+//! the script specifies otherwise. No driver, task or real clock is involved.
 
 mod parse;
 mod simulation;

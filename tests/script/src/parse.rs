@@ -1,4 +1,4 @@
-//! Words into steps.
+//! Parses the text of a script into steps.
 
 use std::error::Error;
 use std::fmt;
@@ -10,7 +10,7 @@ use treewarden_supervisor::machine::{
     Resolution, Restart, Shutdown, Strategy,
 };
 
-/// One step of a script. The words that make it are given with each.
+/// One step of a script. Each variant shows its syntax.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     /// `supervisor STRATEGY [intensity N PERIOD] [seconds] [any|all] [otp] [max N] [hung TIME] [abandon]`: the
@@ -18,7 +18,7 @@ pub enum Step {
     Supervisor(Flags),
     /// `start CHILD...`: adds the children and starts the supervisor.
     Begin(Vec<ChildLine>),
-    /// `exit ID normal|shutdown|killed|panic|error`: the child ends by itself.
+    /// `exit ID normal|shutdown|killed|panic|error`: the child exits unprompted.
     Exit(Arc<str>, Outcome),
     /// `tick TIME`: time passes, and timers that are due fire.
     Tick(Duration),
@@ -58,24 +58,24 @@ pub enum Fate {
     Fail,
     /// Its starts are declined.
     Ignore,
-    /// Its starts take for ever.
+    /// Its starts never complete.
     Hang,
     /// It does not stop when asked.
     Stubborn,
-    /// It does not even end when killed.
+    /// It does not exit even when killed.
     Stuck,
 }
 
 /// A child: `ID[:OPTION]...`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChildLine {
-    /// What the machine is given.
+    /// The specification that the machine receives.
     pub spec: ChildSpec,
     /// The options as written.
     pub options: Vec<ChildOption>,
 }
 
-/// The words after the id of a child.
+/// An option that follows the ID of a child.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ChildOption {
     /// `permanent`, `transient`, `temporary`.
@@ -96,12 +96,12 @@ pub enum ChildOption {
     Keep,
 }
 
-/// A word that makes no sense.
+/// A syntax error in a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptError {
-    /// The step it is in.
+    /// The step that contains the error.
     pub step: String,
-    /// What is wrong.
+    /// A description of the error.
     pub problem: String,
 }
 
@@ -113,11 +113,11 @@ impl fmt::Display for ScriptError {
 
 impl Error for ScriptError {}
 
-/// Reads a script.
+/// Parses a script.
 ///
 /// # Errors
 ///
-/// On the first word that makes no sense.
+/// Returns the first syntax error.
 pub fn parse(script: &str) -> Result<Vec<Step>, ScriptError> {
     script
         .lines()

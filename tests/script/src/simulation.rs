@@ -1,4 +1,4 @@
-//! A world of children that obey the machine, in virtual time.
+//! Runs the machine against simulated children, in virtual time.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::fmt;
@@ -27,7 +27,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// All of them.
+    /// All variants.
     pub const ALL: [Outcome; 5] = [
         Outcome::Normal,
         Outcome::Shutdown,
@@ -36,7 +36,7 @@ impl Outcome {
         Outcome::Error,
     ];
 
-    /// The word in scripts.
+    /// Returns the keyword that scripts use for this reason.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -66,10 +66,11 @@ impl Reason for Outcome {
     }
 }
 
-/// How much may follow from one event without time passing; a machine that is right never gets there.
+/// The maximum number of events that one event may cause without time passing. A correct machine
+/// never reaches it.
 const HAPPENINGS_MAX: u32 = 1_000;
 
-/// What the simulation keeps with each child: its name.
+/// The simulation's handle for each child, which is the child's name.
 pub type Handle = Arc<str>;
 
 type Happening = Event<Handle, Outcome>;
@@ -87,11 +88,11 @@ pub struct Simulation {
     calls_made: u64,
     transcript: Vec<String>,
     seen: Vec<Seen>,
-    /// The machine did not come to rest, so nothing happens any more.
+    /// Set when the machine exceeds `HAPPENINGS_MAX`. All later events are ignored.
     is_wild: bool,
 }
 
-/// What anybody outside the supervisor can see of it: enough to compare it with another one.
+/// An externally observable event of a supervisor, for comparison with another implementation.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Seen {
     /// A child was told to start.
@@ -105,7 +106,7 @@ pub enum Seen {
 }
 
 impl Simulation {
-    /// A one_for_one supervisor with OTP's defaults, until a script says otherwise.
+    /// Creates a `one_for_one` supervisor with OTP's defaults, which a script can replace.
     #[must_use]
     pub fn new() -> Self {
         Simulation {
@@ -127,7 +128,7 @@ impl Simulation {
     ///
     /// # Errors
     ///
-    /// If the script cannot be read.
+    /// Fails if the script cannot be parsed.
     pub fn transcript_of(script: &str) -> Result<String, ScriptError> {
         let mut simulation = Simulation::new();
         for step in parse(script)? {
@@ -142,13 +143,13 @@ impl Simulation {
         &self.machine
     }
 
-    /// The commands so far, a line each.
+    /// Returns the commands so far, one per line.
     #[must_use]
     pub fn lines(&self) -> &[String] {
         &self.transcript
     }
 
-    /// The commands so far.
+    /// Returns the commands so far as one string.
     #[must_use]
     pub fn transcript(&self) -> String {
         self.transcript
@@ -157,24 +158,24 @@ impl Simulation {
             .collect()
     }
 
-    /// What could be seen since the last time.
+    /// Takes the observable events since the last call.
     pub fn take_seen(&mut self) -> Vec<Seen> {
         std::mem::take(&mut self.seen)
     }
 
-    /// Fires the timers that are set, and those that follow from them, without letting time pass.
+    /// Fires all timers, including those that get set as a result, without advancing time.
     pub fn fire_timers_early(&mut self) {
         while let Some((_, timer)) = self.timers.pop_first() {
             self.happen(Event::TimerFired { timer });
         }
     }
 
-    /// Writes a line of its own into the transcript.
+    /// Adds a line to the transcript.
     pub fn note(&mut self, line: impl Into<String>) {
         self.transcript.push(line.into());
     }
 
-    /// Runs one step, and everything that follows from it without time passing.
+    /// Runs one step and all its immediate consequences.
     pub fn run(&mut self, step: &Step) {
         match step {
             Step::Supervisor(flags) => {
@@ -289,7 +290,7 @@ impl Simulation {
         self.now = until;
     }
 
-    /// Lets something happen, and the children react to what the machine commands.
+    /// Passes an event to the machine, followed by the children's responses to its commands.
     fn happen(&mut self, event: Happening) {
         let mut happenings = VecDeque::from([event]);
         let mut happened = 0;
@@ -426,7 +427,7 @@ impl Simulation {
         }
     }
 
-    /// The name of a child, also when it is gone; `?` if there never was one.
+    /// Returns the name of a child, even a removed one, or `?` for an unknown key.
     #[must_use]
     pub fn id(&self, key: ChildKey) -> Arc<str> {
         self.names.get(&key).cloned().unwrap_or_else(|| "?".into())
@@ -436,7 +437,8 @@ impl Simulation {
         self.fates.get(id).map_or(Fate::Obey, |(fate, _)| *fate)
     }
 
-    /// The fate of this start; failing and ignoring can be limited to so many starts.
+    /// Returns the child's behavior for this start, and counts the start if the behavior is limited
+    /// to a number of starts.
     fn fate_of_start(&mut self, id: &str) -> Fate {
         match self.fates.get_mut(id) {
             None => Fate::Obey,
@@ -456,7 +458,7 @@ impl Default for Simulation {
     }
 }
 
-/// Reports that say more than the commands around them.
+/// Describes the reports that add information to the surrounding commands.
 fn describe(report: &Report<Outcome>) -> Option<String> {
     Some(match report {
         Report::StartFailed {

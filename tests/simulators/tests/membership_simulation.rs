@@ -1,6 +1,8 @@
-//! The membership machine in the simulated network: random histories of faults, after which every live node has to end with the true view.
+//! Runs the membership machine through random fault histories in the simulated network. Every live
+//! node must end with a correct view.
 //!
-//! `TREEWARDEN_SEED=N` runs one history and prints its trace; `TREEWARDEN_SEEDS=N` says how many are run (default 30).
+//! `TREEWARDEN_SEED=N` runs one history and prints its trace. `TREEWARDEN_SEEDS=N` sets the number
+//! of histories (default 30).
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -52,10 +54,13 @@ fn every_live_node_ends_with_the_true_view() {
 }
 
 #[test]
-fn histories_that_once_did_not_come_to_rest_do() {
-    // 1 032 708: all who had seen a member die yielded, and those who joined meanwhile yielded and came back by turns, for ever, because
-    // each was a newcomer to the others and so had no vote.
-    // 2 043 484: those who had gone down wrote to the rest in the version of processes that were no longer there.
+fn regression_seeds_converge() {
+    // Seed 1 032 708: every node that saw a member die downs itself. Nodes that joined in the
+    // meantime must not take turns going down and rejoining forever, which happens if each is a
+    // newcomer without a vote to the others.
+    //
+    // Seed 2 043 484: nodes that went down must not write to the others in the protocol version of
+    // processes that no longer exist.
     for seed in [1_032_708, 2_043_484] {
         if let Err(report) = Scenario::from_seed(seed).run() {
             panic!("{report}");

@@ -1,20 +1,21 @@
-//! The same scripts against our machine and against the supervisor of Erlang/OTP; what can be seen must agree.
+//! Runs the same scripts against our state machine and Erlang/OTP's supervisor. Their observable
+//! behavior must agree.
 //!
-//! OTP's own `supervisor.erl` is found in the installation (Debian: `erlang-src`), copied under another name with its
-//! clock call replaced by a virtual clock, and compiled here; nothing of it is kept. Its children are processes of
-//! `tests/otp/tw_driver.erl`. Time passes in whole seconds; the shutdown timeouts of children that do not obey are
-//! scaled down to milliseconds.
+//! OTP's `supervisor.erl` is taken from the installation (Debian: `erlang-src`) and compiled as a
+//! temporary copy, with another name and a virtual clock. Its children are processes of
+//! `tests/otp/tw_driver.erl`. Time passes in whole seconds, and the shutdown timeouts of stubborn
+//! children are scaled down to milliseconds.
 //!
 //! ```text
 //! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-test-simulators --test all otp_differential
 //! ```
 //!
-//! Where `erl` is missing, traces that were recorded from the real thing are replayed (`tests/otp/recorded.txt`;
-//! written anew by `TREEWARDEN_BLESS=1`).
+//! If `erl` is missing, traces that were recorded from OTP are still replayed. They are in
+//! `tests/otp/recorded.txt`, which `TREEWARDEN_BLESS=1` regenerates.
 //!
-//! That mistakes are found is tested with [planted bugs](../../planted/run).
+//! [Planted bugs](../../planted/run) verify that the comparison detects mistakes.
 //!
-//! The differences that are meant are listed at [`treewarden_test_simulators::supervision`].
+//! The deliberate differences are listed at [`treewarden_test_simulators::supervision`].
 
 use std::fmt::Write as _;
 use std::path::Path;

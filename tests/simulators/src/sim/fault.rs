@@ -1,34 +1,35 @@
-//! What can be done to nodes and network.
+//! The faults and operations that can be applied to nodes and to the network.
 
 use std::fmt;
 use std::time::Duration;
 
-/// One deed. Nodes are named by index.
+/// One fault or operation. Nodes are identified by index.
 #[derive(Clone, Debug)]
 pub enum Fault {
-    /// The process ends without a word.
+    /// The process exits without notifying its peers.
     Crash(usize),
-    /// A new process begins, where none is.
+    /// A new process starts, unless the node already has one.
     Start(usize),
     /// SIGSTOP.
     Stop(usize),
     /// SIGCONT.
     Continue(usize),
-    /// Input and output are blocked, timers run.
+    /// The process's I/O is blocked, but its timers still run.
     BlockIo(usize),
-    /// Input and output go on.
+    /// The process's I/O resumes.
     UnblockIo(usize),
-    /// Everything the process does is late by up to this.
+    /// Every action of the process is delayed by up to this duration.
     SlowDown(usize, Duration),
-    /// No longer.
+    /// Ends a `SlowDown`.
     SpeedUp(usize),
-    /// The node says good-bye.
+    /// The node leaves the cluster gracefully.
     Leave(usize),
-    /// The first asks for the second to be declared down.
+    /// An operator at the first node declares the second node down.
     DownByOperator(usize, usize),
     /// The node changes its metadata.
     ChangeMetadata(usize),
-    /// Another program is installed at the node, which speaks the protocol up to this version: its next process runs it.
+    /// Installs a program that supports the protocol up to this version. The node's next process
+    /// runs it.
     Install(usize, u8),
     /// The node posts a notice under a name.
     Post(usize, &'static str),
@@ -36,15 +37,15 @@ pub enum Fault {
     BlockDatagrams(usize),
     /// Links are cut, each in one direction.
     Cut(Vec<(usize, usize)>),
-    /// One link gets a loss of its own.
+    /// Sets the loss probability of one link.
     LinkLoss((usize, usize), f64),
-    /// One link is mended.
+    /// Restores one link that was cut.
     Mend((usize, usize)),
-    /// All packets are lost with this probability.
+    /// Each packet is lost with this probability.
     Loss(f64),
-    /// All packets are doubled with this probability.
+    /// Each packet is duplicated with this probability.
     Duplicate(f64),
-    /// The network has no faults any more.
+    /// Clears all network faults.
     Heal,
 }
 
@@ -58,7 +59,7 @@ impl Fault {
         )
     }
 
-    /// Nothing gets from `from` to `to`; the way back works.
+    /// Cuts the links from `from` to `to`. The reverse direction still works.
     pub fn one_way(from: &[usize], to: &[usize]) -> Self {
         Self::Cut(pairs(from, to).collect())
     }

@@ -1,4 +1,4 @@
-//! Clusters that have formed, for tests of what then happens to them.
+//! Helpers for tests that start from a cluster that has already formed.
 
 use std::time::Duration;
 
@@ -12,12 +12,12 @@ use super::{Fault, Latency, Network, World, WorldConfig, keep_majority};
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A cluster with the settings for one machine, in which everybody knows everybody.
+/// Returns a cluster with the `Config::local` settings, in which all nodes know each other.
 pub fn formed(nodes: usize, seed: u64) -> World {
     formed_with(Config::local(), nodes, seed)
 }
 
-/// The same with other settings.
+/// Like `formed`, with other settings.
 pub fn formed_with(membership: Config, nodes: usize, seed: u64) -> World {
     form(membership, SECOND, nodes, seed)
 }
@@ -52,7 +52,8 @@ fn form(membership: Config, stable_after: Duration, nodes: usize, seed: u64) -> 
     world
 }
 
-/// Runs on until every view is true; panics if that takes longer than `limit`.
+/// Runs until every node's view is correct, and returns the elapsed time. Panics if that takes
+/// longer than `limit`.
 pub fn run_until_true(world: &mut World, limit: Duration) -> Duration {
     let start = world.now();
     loop {
@@ -69,7 +70,7 @@ pub fn run_until_true(world: &mut World, limit: Duration) -> Duration {
     }
 }
 
-/// Runs on; panics with the trace when an invariant does not hold.
+/// Runs for `span`. Panics with the trace if an invariant is violated.
 pub fn run_for(world: &mut World, span: Duration) {
     let end = world.now() + span;
     if let Err(broken) = world.run_until(end) {
@@ -77,7 +78,7 @@ pub fn run_for(world: &mut World, span: Duration) {
     }
 }
 
-/// After how long each node told something that `select` accepts, counted from `since`.
+/// Returns the node and the delay after `since` for each emitted event that `select` accepts.
 pub fn told(
     world: &World,
     since: Duration,
@@ -96,13 +97,13 @@ pub fn told(
     matching.collect()
 }
 
-/// Somebody is believed to be lost.
+/// Returns whether the event reports a member as unreachable.
 pub fn accused(event: &Event) -> bool {
     matches!(event, Event::MemberUnreachable { .. })
 }
 
 impl World {
-    /// Lets all members that run know each other without a packet, as if they had for long.
+    /// Gives all running members full knowledge of each other, without sending packets.
     pub fn introduce_all(&mut self) {
         let alive = self.processes.iter().filter_map(Process::alive);
         let infos: Vec<MemberInfo> = alive
@@ -119,14 +120,14 @@ impl World {
         }
     }
 
-    /// What is posted says how many were posted before it.
+    /// Posts a notice whose payload is the number of earlier notices.
     pub(super) fn post(&mut self, node: usize, name: &str) {
         let payload = self.truth.posted.len().to_le_bytes();
         let posted = self.ask(node, |machine, now| {
             let number = machine.post(now, name, &payload);
             (machine.id().clone(), number)
         });
-        // One that is down, pinned to an old version, or has posted too much lately refuses.
+        // A node rejects the post if it is down, pinned to an old version, or rate limited.
         if let Some((origin, Ok(number))) = posted {
             self.truth.posted.insert((origin, number), payload.into());
         }

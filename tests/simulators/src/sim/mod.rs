@@ -1,10 +1,12 @@
 //! A seeded discrete-event simulation of the membership layer.
 //!
-//! Many [`Machine`](treewarden_cluster::membership::Machine)s run in one thread and one virtual time. The network between them delays,
-//! loses, doubles and reorders packets and can be cut in any direction; processes crash, restart, stop, lose their I/O or become slow.
-//! Everything follows from one seed: the same seed gives the same bytes. After every step of a machine the [`invariants`] are checked.
+//! Many [`Machine`](treewarden_cluster::membership::Machine)s run in one thread on one virtual
+//! clock. The network delays, drops, duplicates and reorders packets, and can be cut in either
+//! direction. Processes crash, restart, pause, lose their I/O or become slow. The simulation is
+//! deterministic: the same seed gives the same bytes. The [`invariants`] are checked after every
+//! step of a machine.
 //!
-//! What is not modelled: bandwidth, clocks that run at different speeds, packets that are changed on the way (the wire tests do that).
+//! It does not model bandwidth, clock drift, or corrupted packets (the wire tests cover those).
 
 pub mod fault;
 pub mod formed;

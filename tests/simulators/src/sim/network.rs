@@ -1,13 +1,14 @@
-//! The network: how long a packet takes, and whether it arrives at all.
+//! The simulated network: packet latency, loss and duplication.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use treewarden_cluster::membership::Rng;
 
-/// After how long TCP repeats a packet first (RFC 6298 as Linux has it); each further time after twice as long.
+/// TCP's first retransmission timeout (RFC 6298, as implemented in Linux). It doubles with each
+/// retry.
 const REPEATED_AFTER: Duration = Duration::from_millis(200);
-/// Then the stream counts as broken.
+/// The number of attempts after which a stream counts as broken.
 const REPEATED_MAX: usize = 6;
 
 /// How long a packet takes: `least`, plus an exponentially distributed part with the mean `tail_mean`.
@@ -15,7 +16,7 @@ const REPEATED_MAX: usize = 6;
 pub struct Latency {
     /// The shortest time.
     pub least: Duration,
-    /// Mean of what comes on top.
+    /// The mean of the additional delay.
     pub tail_mean: Duration,
 }
 
@@ -26,10 +27,10 @@ impl Latency {
     }
 }
 
-/// Conditions between all nodes. Links have a direction: from, to.
+/// The network conditions between all nodes. A link is a directed pair `(from, to)`.
 #[derive(Clone, Debug)]
 pub struct Network {
-    /// For every packet anew, so that packets overtake each other.
+    /// The latency is drawn for each packet, so packets can be reordered.
     pub latency: Latency,
     /// Share of packets that get lost.
     pub loss: f64,
@@ -64,7 +65,8 @@ impl Network {
         self.no_datagrams.insert(node);
     }
 
-    /// How long a packet of a stream takes, repeated until it arrives; none where either direction is cut.
+    /// Returns the delay of a stream packet, including retransmissions. Returns `None` if either
+    /// direction is cut, or if every attempt is lost.
     pub fn carry_reliably(&self, from: usize, to: usize, rng: &mut Rng) -> Option<Duration> {
         if self.cut.contains(&(from, to)) || self.cut.contains(&(to, from)) {
             return None;
@@ -88,12 +90,12 @@ impl Network {
             .unwrap_or(self.loss)
     }
 
-    /// Mends one link in the given direction.
+    /// Restores one link in the given direction.
     pub fn mend(&mut self, link: (usize, usize)) {
         self.cut.remove(&link);
     }
 
-    /// Gives one link a loss of its own.
+    /// Sets the loss probability of one link.
     pub fn set_link_loss(&mut self, link: (usize, usize), loss: f64) {
         self.link_loss.insert(link, loss);
     }
@@ -107,7 +109,8 @@ impl Network {
         self.duplication = 0.0;
     }
 
-    /// After how long the copies of one packet arrive: none when it is lost, two when it is doubled.
+    /// Returns the delay of each copy of a packet. A lost packet has no copies, and a duplicated
+    /// one has two.
     pub fn carry(&self, from: usize, to: usize, rng: &mut Rng) -> [Option<Duration>; 2] {
         let blocked = self.no_datagrams.contains(&from) || self.no_datagrams.contains(&to);
         if blocked || self.cut.contains(&(from, to)) || rng.chance(self.loss_of(from, to)) {

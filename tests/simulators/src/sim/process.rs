@@ -1,4 +1,4 @@
-//! One node's process: a machine, and what can go wrong around it.
+//! The simulated process of one node: its machine, its buffers and its fault state.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -6,21 +6,22 @@ use std::time::Duration;
 
 use treewarden_cluster::membership::{Machine, NodeName};
 
-/// Packets that the receive buffer of a socket holds; later ones are lost.
+/// The capacity of a socket's receive buffer, in packets. Further packets are lost.
 pub const RECEIVE_BUFFER_PACKETS: usize = 256;
 
-/// How a process is.
+/// The fault state of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
     /// It runs.
     Running,
-    /// It does not exist (any more).
+    /// It has not started, or has exited.
     Dead,
-    /// It is stopped (SIGSTOP): packets wait in the buffer, timers do not run, and on resumption overdue timers meet waiting packets.
+    /// It is stopped (SIGSTOP). Packets wait in the buffer and timers do not run, so on resumption
+    /// it has both overdue timers and buffered packets.
     Stopped,
     /// Its input and output are blocked while its timers run.
     Blocked,
-    /// Everything that it does comes later by up to this.
+    /// Each of its actions is delayed by up to this duration.
     Slow(Duration),
 }
 
@@ -38,9 +39,10 @@ pub struct Process {
     pub name: NodeName,
     /// Its address.
     pub addr: SocketAddr,
-    /// The newest version of the protocol that its next process will speak: that of the program that is installed.
+    /// The newest protocol version of the installed program, which the node's next process will
+    /// use.
     pub wire_version_max: u8,
-    /// How it is.
+    /// Its fault state.
     pub condition: Condition,
     /// The machine of the current process, or of the last one.
     pub machine: Option<Machine>,
@@ -48,13 +50,13 @@ pub struct Process {
     pub inbox: VecDeque<(SocketAddr, Vec<u8>)>,
     /// Packets that could not be sent.
     pub outbox: VecDeque<(SocketAddr, Vec<u8>)>,
-    /// The wake-up that counts; earlier ones are stale.
+    /// The time of the current wake-up. Other scheduled wake-ups are stale.
     pub wake_at: Option<Duration>,
     /// True once it was stopped or slow.
     pub disturbed: bool,
-    /// True once it has left of its own will.
+    /// True once it has left the cluster gracefully.
     pub left: bool,
-    /// Rises with each process, so that happenings for an earlier one are ignored.
+    /// Increases with each process, so that events for an earlier one are ignored.
     pub generation: u64,
 }
 
@@ -64,7 +66,7 @@ impl Process {
         self.machine.as_ref().filter(|_| self.condition.exists())
     }
 
-    /// Puts a packet into the receive buffer; false if it was full.
+    /// Puts a packet into the receive buffer. Returns `false` if the buffer is full.
     pub fn buffer(&mut self, from: SocketAddr, bytes: Vec<u8>) -> bool {
         let room = self.inbox.len() < RECEIVE_BUFFER_PACKETS;
         if room {

@@ -1,4 +1,5 @@
-//! Random histories: a cluster forms, suffers, heals, and has to end with the true view.
+//! Random histories: a cluster forms, is subjected to faults, heals, and must converge on the
+//! correct view.
 
 use std::time::Duration;
 
@@ -20,30 +21,30 @@ const FORMING: Duration = Duration::from_secs(2);
 const SUFFERING: Duration = Duration::from_secs(12);
 /// Longest time from the heal until all views are true.
 const CONVERGING_MAX: Duration = Duration::from_secs(60);
-/// When everything is mended.
+/// The time at which all faults are cleared.
 const HEALED_AT: Duration = Duration::from_secs(1 + 2 + 12 + 7);
-/// For how long they then have to stay true.
+/// How long the views must stay correct after they converge.
 const CALM: Duration = Duration::from_secs(2);
 
-/// How a history went.
+/// The result of a successful history.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// From the heal until all views were true.
+    /// The time from the heal until all views were correct.
     pub converged_after: Duration,
     /// Fingerprint of all bytes sent.
     pub fingerprint: u64,
-    /// Steps of machines.
+    /// The total number of machine steps.
     pub steps: u64,
 }
 
-/// A history: what is done when, made from a seed.
+/// A history: a schedule of faults, generated from a seed.
 #[derive(Clone, Debug)]
 pub struct Scenario {
     seed: u64,
     nodes: usize,
     latency: Latency,
     faults: Vec<(Duration, Fault)>,
-    /// Nodes that do not run at the end: crashed or left for good.
+    /// The nodes that have permanently crashed or left, and so do not run at the end.
     gone: Vec<usize>,
 }
 
@@ -85,7 +86,8 @@ impl Scenario {
         }
     }
 
-    /// In one history of three there are programs of two versions, and which one a node runs may change with each start. Everybody posts.
+    /// Schedules notices from random nodes. One history in three also mixes two protocol versions,
+    /// and a node's version may change at each start.
     fn install_and_post(&mut self, rng: &mut Rng) {
         let two_versions = rng.chance(1.0 / 3.0);
         for node in (0..self.nodes).filter(|_| two_versions) {
@@ -111,7 +113,8 @@ impl Scenario {
         let other = (node + 1 + rng.below(self.nodes - 1)) % self.nodes;
         let until = at + MS * 200 + rng.duration_below(SECOND * 6);
         let (one_side, other_side) = self.sides(rng);
-        // Fewer than half may go for good: a keep-majority cluster that lost more stays down, as it should.
+        // Fewer than half of the nodes may be lost permanently. A keep-majority cluster that loses
+        // more correctly stays down.
         let may_go =
             node != 0 && (self.gone.len() + 1) * 2 < self.nodes && !self.gone.contains(&node);
         match rng.below(17) {
@@ -177,10 +180,10 @@ impl Scenario {
         (all, other)
     }
 
-    /// Lets the history happen.
+    /// Runs the history.
     ///
     /// # Errors
-    /// What went wrong, with the trace and the command that replays it.
+    /// Returns a description of the failure, with the trace and the command that replays it.
     pub fn run(&self) -> Result<Outcome, String> {
         let mut world = self.world(keep_majority);
         let healed_at = HEALED_AT;
@@ -219,11 +222,11 @@ impl Scenario {
         })
     }
 
-    /// Lets the history happen under another partition policy, up to the heal, and says when two members that were both up had each declared the
-    /// other down.
+    /// Runs the history up to the heal under another partition policy. Returns each occasion on
+    /// which two live members had declared each other down.
     ///
     /// # Errors
-    /// An invariant that did not hold, with the trace and the command that replays it.
+    /// Returns the violated invariant, with the trace and the command that replays it.
     pub fn two_majorities(
         &self,
         policy: fn(Duration, usize) -> Box<dyn PartitionPolicy>,
@@ -252,13 +255,13 @@ impl Scenario {
         world
     }
 
-    /// How many nodes it has.
+    /// Returns the number of nodes.
     #[must_use]
     pub fn nodes(&self) -> usize {
         self.nodes
     }
 
-    /// Everything is mended, and whoever is not gone for good runs.
+    /// Clears all faults, and starts every node that is not permanently lost.
     fn heal(&self, world: &mut World) {
         world.commit(Fault::Heal);
         for node in 0..self.nodes {

@@ -1,7 +1,9 @@
-//! Conversations over streams: slower than datagrams, reliable, and not stopped by what blocks datagrams.
+//! Exchanges over streams, which are slower than datagrams, reliable, and unaffected when datagrams
+//! are blocked.
 //!
-//! A connection costs its round trips; a lost packet is sent again a while later. Nothing gets through where either direction is cut, and a
-//! process that is stopped or blocked answers nobody. What is not here: a stream that breaks half-way.
+//! Connecting costs round trips, and a lost packet is retransmitted after a delay. Nothing is
+//! delivered if either direction is cut, and a stopped or blocked process does not respond. A
+//! stream that breaks halfway is not modeled.
 
 use std::time::Duration;
 
@@ -11,15 +13,16 @@ use treewarden_cluster::membership::wire::Packet;
 use super::process::Condition;
 use super::world::{Happening, World, index};
 
-/// Ways from the first packet of a connection until the first words have arrived.
+/// The number of one-way trips from the first packet of a connection until its first payload
+/// arrives.
 const WAYS_TO_CONNECT: usize = 5;
 
-/// Packets on their way, and where the conversation stands.
+/// Packets in flight on a stream, with the state of their exchange.
 #[derive(Debug)]
 pub(super) struct Words {
     from: usize,
     to: usize,
-    /// Of the two processes: a conversation ends with either.
+    /// The generations of the two processes. The exchange ends if either process exits.
     generations: (u64, u64),
     packets: Vec<Vec<u8>>,
     until: Duration,

@@ -1,4 +1,4 @@
-//! What happened, for a person to read when a seed fails.
+//! A readable record of a run, for debugging a failed seed.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,27 +10,27 @@ use super::fault::Fault;
 /// One entry.
 #[derive(Clone, Debug)]
 pub enum Entry {
-    /// Something was done to the world.
+    /// A fault was applied.
     Fault(Fault),
-    /// A machine told something.
+    /// A machine emitted an event.
     Told {
-        /// Which node's.
+        /// The index of the node.
         node: usize,
-        /// What.
+        /// The event.
         event: Event,
     },
     /// A notice arrived.
     Heard {
-        /// At which node.
+        /// The index of the receiving node.
         node: usize,
-        /// Which.
+        /// The notice.
         notice: Notice,
     },
     /// A process began a boot.
     Boot {
-        /// Which node's.
+        /// The index of the node.
         node: usize,
-        /// Under which boot.
+        /// The ID of the new boot.
         boot: BootUid,
     },
 }

@@ -1,4 +1,4 @@
-//! What is really the case, as opposed to what the nodes believe.
+//! The ground truth of the simulation, as opposed to the views of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,30 +6,30 @@ use treewarden_cluster::membership::{DownReason, Event, Machine, NodeId, NodeNam
 
 use super::process::Process;
 
-/// Facts that invariants compare beliefs with.
+/// The facts with which invariants compare the nodes' views.
 #[derive(Clone, Debug, Default)]
 pub struct Truth {
     /// The incarnation that each boot has reached by its own decision.
     pub incarnations: BTreeMap<NodeId, u64>,
-    /// Boots that somebody was entitled to declare down and did.
+    /// The boots that a node has legitimately declared down, with the reason.
     pub verdicts: BTreeSet<(NodeId, DownReason)>,
     /// The greatest boot of each name.
     pub newest: BTreeMap<NodeName, NodeId>,
     /// The newest version of the protocol that each boot reads.
     pub reads: BTreeMap<NodeId, u8>,
-    /// What was posted, by origin and number.
+    /// The payloads of posted notices, by origin and number.
     pub posted: BTreeMap<(NodeId, u64), Vec<u8>>,
 }
 
 impl Truth {
-    /// A boot begins.
+    /// Records the start of a boot.
     pub fn begin(&mut self, id: &NodeId, wire_version_max: u8) {
         self.reads.insert(id.clone(), wire_version_max);
         self.incarnations.insert(id.clone(), 0);
         self.newest.insert(id.name.clone(), id.clone());
     }
 
-    /// Takes in what a machine did.
+    /// Records the incarnation and the verdicts of a machine after a step.
     pub fn note(&mut self, machine: &Machine, events: &[Event]) {
         self.incarnations
             .insert(machine.id().clone(), machine.incarnation());
@@ -52,7 +52,8 @@ impl Truth {
     }
 }
 
-/// Where views differ from the truth; empty when every existing node sees every other as it is.
+/// Describes where the views differ from the truth. The result is empty if every live node has a
+/// correct view of every other node.
 pub fn differences(processes: &[Process]) -> Vec<String> {
     let mut found = Vec::new();
     for observer in processes {

@@ -21,40 +21,41 @@ use super::streams::Words;
 use super::trace::{Entry, Trace};
 use super::truth::Truth;
 
-/// The majority goes on, and of two nodes the older one: somebody has to, or a history of two would not end.
+/// Returns a keep-majority policy in which the older of two nodes survives. Without that rule, a
+/// history with two nodes would never converge.
 pub fn keep_majority(stable_after: Duration, _nodes: usize) -> Box<dyn PartitionPolicy> {
     Box::new(KeepMajority::new(stable_after).of_two(OfTwo::KeepOldest))
 }
 
-/// How a world begins.
+/// The initial configuration of a simulation.
 #[derive(Clone, Debug)]
 pub struct WorldConfig {
     /// Settings of all machines.
     pub membership: Config,
-    /// Patience of the partition policy.
+    /// How long the partition policy waits before it decides.
     pub stable_after: Duration,
-    /// The partition policy of all machines, made from the patience and the number of nodes.
+    /// Creates each machine's partition policy from `stable_after` and the number of nodes.
     pub policy: fn(Duration, usize) -> Box<dyn PartitionPolicy>,
-    /// How many nodes there can be; none runs at first.
+    /// The number of nodes. None is running at first.
     pub nodes: usize,
-    /// The first so many nodes are everybody's seeds.
+    /// The number of seed nodes, which are the nodes with the lowest indexes.
     pub seeds: usize,
-    /// Invariants are checked after every so many steps; 0 for never.
+    /// The number of steps between invariant checks. 0 disables the checks.
     pub check_every: u64,
     /// Whether a trace is kept.
     pub trace: bool,
 }
 
-/// An invariant that did not hold.
+/// A violation of an invariant.
 #[derive(Clone, Debug)]
 pub struct Broken {
-    /// When.
+    /// The time of the violation.
     pub at: Duration,
-    /// At which node.
+    /// The index of the node.
     pub node: usize,
-    /// Which invariant.
+    /// The name of the invariant.
     pub invariant: &'static str,
-    /// What was seen.
+    /// A description of the violation.
     pub what: String,
 }
 
@@ -87,7 +88,7 @@ pub(super) enum Happening {
     Fault(Fault),
 }
 
-/// Happenings are ordered by time, and by when they were thought of.
+/// A queued event. Events are ordered by time, and then by the order in which they were scheduled.
 struct Scheduled(Duration, u64, Happening);
 
 impl PartialEq for Scheduled {
@@ -107,7 +108,7 @@ impl Ord for Scheduled {
     }
 }
 
-/// The world.
+/// A simulated cluster with its network and clock.
 pub struct World {
     config: WorldConfig,
     rng: Rng,
@@ -116,14 +117,14 @@ pub struct World {
     scheduled: u64,
     /// The nodes.
     pub processes: Vec<Process>,
-    /// What lies between them.
+    /// The network between the nodes.
     pub network: Network,
-    /// What happened.
+    /// The record of the run.
     pub trace: Trace,
-    /// What is the case.
+    /// The ground truth.
     pub truth: Truth,
     invariants: Vec<Box<dyn Invariant>>,
-    /// Who declared whom down while the other did the same to it, and when.
+    /// Each occasion on which two members had declared each other down: the time and both members.
     pub two_majorities: Vec<(Duration, NodeId, NodeId)>,
     steps: u64,
     fingerprint: u64,
@@ -190,7 +191,7 @@ impl World {
         self.fingerprint
     }
 
-    /// Has something done at a time.
+    /// Schedules a fault for the given time.
     pub fn schedule(&mut self, at: Duration, fault: Fault) {
         self.push(at, Happening::Fault(fault));
     }
@@ -224,7 +225,8 @@ impl World {
         Ok(())
     }
 
-    /// Lets the owner of a machine ask it something, which it may do something about; `None` if the process does not exist.
+    /// Calls `question` on a node's machine as one step, including its effects. Returns `None` if
+    /// the process does not exist.
     pub fn ask<R>(
         &mut self,
         node: usize,
@@ -238,7 +240,7 @@ impl World {
         answer
     }
 
-    /// Does something now.
+    /// Applies a fault now.
     pub fn commit(&mut self, fault: Fault) {
         if self.config.trace {
             self.trace.push(self.now, Entry::Fault(fault.clone()));
@@ -269,13 +271,13 @@ impl World {
             }
             Fault::Leave(node) => {
                 self.step(node, None, |machine, now| {
-                    let _ = machine.leave(now); // one that is down already has nothing to leave
+                    let _ = machine.leave(now); // fails if the node is already down
                 });
             }
             Fault::DownByOperator(by, node) => {
                 let name = self.processes[node].name.clone();
                 self.step(by, None, |machine, now| {
-                    let _ = machine.down(now, &name); // it may not know it
+                    let _ = machine.down(now, &name); // fails if the member is unknown
                 });
             }
             Fault::ChangeMetadata(node) => {
@@ -400,7 +402,7 @@ impl World {
     fn receive(&mut self, node: usize, from: SocketAddr, bytes: &[u8]) {
         let packet = Packet::decode(bytes).ok();
         self.step(node, packet.as_ref(), |machine, now| {
-            let _ = machine.handle_packet(now, from, bytes); // seeds may be a node's own address: refused, as is right
+            let _ = machine.handle_packet(now, from, bytes); // rightly rejected if self-addressed
         });
     }
 
@@ -423,7 +425,7 @@ impl World {
         }
     }
 
-    /// What an honest shell does after a pause: packets first, then timers.
+    /// Resumes a paused process as a correct driver does: packets first, then timers.
     fn work_off(&mut self, node: usize) {
         if self.processes[node].condition != Condition::Running {
             return;
@@ -451,7 +453,7 @@ impl World {
         }
     }
 
-    /// Lets a machine do something, and carries out and checks what follows.
+    /// Runs one step of a machine, checks the invariants, and processes its outputs.
     pub(super) fn step(
         &mut self,
         node: usize,
@@ -520,8 +522,8 @@ impl World {
         self.plan_wake(node);
     }
 
-    /// Two members that are both up, of which each has the other down by the policy, and neither has anybody unreachable left to decide about, act
-    /// as two majorities.
+    /// Records a split brain: two live members have each marked the other as down by policy, and
+    /// neither has an unreachable member left to decide about.
     fn note_two_majorities(&mut self, node: usize, events: &[Event]) {
         let Some(me) = self.processes[node].alive() else {
             return;
@@ -593,7 +595,7 @@ impl World {
         }
     }
 
-    /// What the application of a node does when its machine tells something.
+    /// Simulates how a node's application responds to an event of its machine.
     fn react(&mut self, node: usize, event: Event) {
         if self.config.trace {
             self.trace.push(

@@ -1,4 +1,4 @@
-//! Random scripts, each a function of its seed.
+//! Generates random scripts deterministically from a seed.
 
 use treewarden_base::random::Random;
 
@@ -9,7 +9,7 @@ fn pick<T: Copy>(random: &mut Random, from: &[T]) -> T {
 const REASONS: [&str; 6] = ["normal", "shutdown", "killed", "panic", "error", "panic"];
 const IDS: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
 
-/// A supervisor, its first children, and what happens to them.
+/// Returns a script with a supervisor, its initial children, and a series of events.
 #[must_use]
 pub fn script(seed: u64) -> String {
     let mut random = Random::new(seed.wrapping_mul(0xD134_2543_DE82_EF95));
@@ -31,7 +31,8 @@ pub fn script(seed: u64) -> String {
     };
     let first = if dynamic { 0 } else { random.below(6) };
     let stubborn: Vec<_> = IDS.iter().filter(|_| random.one_in(6)).collect();
-    // A child that does not obey would make its supervisor wait for ever if it had all the time it wants.
+    // No child has an infinite shutdown timeout, because a stubborn one would block its supervisor
+    // forever.
     let start: Vec<_> = IDS[..first]
         .iter()
         .map(|id| child(&mut random, id, false))
@@ -69,7 +70,7 @@ pub fn script(seed: u64) -> String {
                     pick(&mut random, &["started", "failed"]),
                     hanging.take().unwrap_or_default(),
                 );
-                // In case that it has not hung yet.
+                // Cancel the hang, in case the child has not started since.
                 steps.push(format!("obey {id}"));
                 format!("{verb} {id}")
             }
@@ -107,6 +108,6 @@ fn options(random: &mut Random, auto: &str, refusable: bool) -> String {
     } else {
         ""
     };
-    // The role comes first: it changes the default of the shutdown.
+    // The role comes first, because it changes the default shutdown.
     format!("{role}{restart}{significant}{shutdown}")
 }

@@ -1,4 +1,4 @@
-//! What can be seen of our machine, in the words in which the Erlang driver writes down OTP's.
+//! Traces the supervisor state machine, in the format that the Erlang driver uses for OTP.
 
 use std::fmt::Write as _;
 
@@ -10,7 +10,7 @@ use treewarden_supervisor::machine::{AdminError, Answer, ExitCause, Status, Stra
 ///
 /// # Panics
 ///
-/// If the script cannot be read.
+/// Panics if the script cannot be parsed.
 #[must_use]
 pub fn trace(script: &str) -> String {
     let steps = parse(script).unwrap_or_else(|error| panic!("{error} in {script}"));
@@ -28,10 +28,10 @@ pub fn trace(script: &str) -> String {
         if let Step::Begin(_) = step {
             number = Some(0);
         }
-        // What comes before the start only prepares it.
+        // Steps before the start only configure the run, and are not traced.
         let Some(this) = number else { continue };
         number = Some(this + 1);
-        // OTP's timeouts are real; here they are over as soon as somebody waits for them.
+        // OTP's timeouts run in real time, so here they expire immediately.
         simulation.fire_timers_early();
         writeln!(trace, "step {this}").expect("writing to a string");
         write_seen(&mut trace, &mut simulation);
@@ -45,7 +45,8 @@ pub fn trace(script: &str) -> String {
     trace
 }
 
-/// Callers learn the key of a dynamic child, in OTP its pid, when it has started for the first time.
+/// Returns whether the step targets a dynamic child that has no key yet. Callers learn the key (in
+/// OTP, the pid) only after the child's first start.
 fn names_what_has_no_name(step: &Step, simulation: &Simulation) -> bool {
     let Step::Terminate(id) = step else {
         return false;
@@ -58,7 +59,8 @@ fn names_what_has_no_name(step: &Step, simulation: &Simulation) -> bool {
         })
 }
 
-/// A child whose start function has not returned has no process in OTP that could exit.
+/// Returns whether the step exits a child that is still starting. In OTP such a child has no
+/// process that could exit.
 fn is_impossible_in_otp(step: &Step, simulation: &Simulation) -> bool {
     let Step::Exit(id, _) = step else {
         return false;
@@ -78,7 +80,7 @@ fn write_seen(trace: &mut String, simulation: &mut Simulation) {
             .collect();
         lines
     };
-    // Answers reach their callers at any time, so they are listed after everything else of the step.
+    // The timing of replies is arbitrary, so they are listed after the step's starts and exits.
     trace.extend(lines(|seen, _| match seen {
         Seen::Start(id) => Some(format!("start {id}")),
         Seen::Down(id, reason) => Some(format!("down {id} {reason}")),

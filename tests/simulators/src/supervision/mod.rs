@@ -1,26 +1,31 @@
-//! The same scripts in three worlds: OTP's own supervisor, our decision machine, and our supervisors as they really run.
+//! Runs the same scripts against three implementations: OTP's supervisor, our state machine, and
+//! our complete supervisor on tokio.
 //!
-//! A [script] gives a *trace* in each of them: after `step N` the starts
-//! and ends of children in their order, the answers to calls, and, when nothing is under way, the children and their
-//! counts. Traces of the three worlds are comparable line by line.
+//! Each implementation turns a [script] into a *trace*. After `step N`, a trace lists the starts
+//! and exits of children in order, and the replies to calls. If the supervisor is idle, it also
+//! lists the children and their counts. The three traces can be compared line by line.
 //!
-//! | world | where |
-//! |---|---|
-//! | OTP | [`otp`], with the driver in `tests/otp/tw_driver.erl` |
-//! | the machine | [`machine`], in virtual time |
-//! | the shell | [`stage`], on tokio in paused time |
+//! - [`otp`] runs OTP, with the driver in `tests/otp/tw_driver.erl`.
+//! - [`machine`] runs the state machine in virtual time.
+//! - [`stage`] runs the complete supervisor on tokio in paused time.
 //!
-//! # The differences that are meant
+//! # Deliberate differences from OTP 25
 //!
-//! | in OTP 25 | here | how scripts avoid it |
-//! |---|---|---|
-//! | a shutdown order waits until the start or stop that is under way is over | it interrupts a start | no shutdown while a start hangs |
-//! | a `simple_one_for_one` child that declines its restart is kept as a child without a process | it is removed, as in later OTP | dynamic children do not decline |
-//! | `which_children` lists the latest child first | in start order | the list is turned round |
-//! | escalation ends with `shutdown` | with a failure, unless `Escalation::Shutdown` is chosen | it is chosen |
-//! | a `simple_one_for_one` child that is terminated while it is restarting is missing from `active` ever after | the count is right | `active` is not compared for dynamic scripts in which that can happen |
-//! | a killed supervisor takes children along that do not trap exits, at once and unordered | it kills all of them and waits | no kill |
-//! | time is measured in whole seconds | exactly, unless `Resolution::WholeSeconds` is chosen | it is chosen |
+//! - In OTP, a shutdown waits for a start or stop in progress. Here it interrupts a start. Scripts
+//!   never shut down while a start hangs.
+//! - In OTP, a `simple_one_for_one` child that declines its restart is kept without a process. Here
+//!   it is removed, as in later OTP versions. Dynamic children in scripts never decline.
+//! - In OTP, `which_children` lists the latest child first. Here it uses start order, so OTP's list
+//!   is reversed.
+//! - In OTP, an escalation exits with `shutdown`. Here it is a failure by default, so scripts
+//!   choose `Escalation::Shutdown`.
+//! - In OTP, a `simple_one_for_one` child that is terminated while restarting is permanently
+//!   missing from `active`. Here the count is correct. `active` is not compared for dynamic scripts
+//!   in which that can happen.
+//! - In OTP, killing a supervisor immediately kills the children that do not trap exits, in no
+//!   order. Here it kills all children and waits for them. Scripts never kill the supervisor.
+//! - OTP measures time in whole seconds. Here it is exact by default, so scripts choose
+//!   `Resolution::WholeSeconds`.
 
 pub mod generate;
 pub mod machine;
@@ -29,10 +34,12 @@ pub mod stage;
 
 pub use treewarden_test_script as script;
 
-/// The last line of a trace that ends here because its world cannot go on; what follows is not compared.
+/// The last line of a trace whose implementation cannot run the rest of the script. Later steps are
+/// not compared.
 pub const CUT: &str = "(cut)";
 
-/// The first step in which two traces of a script differ, with both traces; `None` if they agree.
+/// Describes the first step in which two traces of a script differ, and includes both traces.
+/// Returns `None` if they agree.
 #[must_use]
 pub fn difference(script: &str, ours: (&str, &str), theirs: (&str, &str)) -> Option<String> {
     let unordered = script.starts_with("supervisor dynamic");
@@ -63,7 +70,7 @@ pub fn difference(script: &str, ours: (&str, &str), theirs: (&str, &str)) -> Opt
     None
 }
 
-/// Dynamic children are stopped together, so the order in which they end means nothing.
+/// Sorts consecutive exits. Dynamic children stop concurrently, so their order is meaningless.
 fn in_any_order(trace: &str) -> String {
     let mut lines: Vec<_> = trace.lines().collect();
     for downs in lines.chunk_by_mut(|a, b| a.starts_with("down") && b.starts_with("down")) {
@@ -72,7 +79,7 @@ fn in_any_order(trace: &str) -> String {
     lines.into_iter().flat_map(|line| [line, "\n"]).collect()
 }
 
-/// The trace without the second number of the counts.
+/// Returns the trace with the `active` count masked.
 fn without_active(trace: &str) -> String {
     let line = |line: &str| match line.split(' ').collect::<Vec<_>>()[..] {
         ["counts", specs, _, supervisors, workers] => {

@@ -1,4 +1,4 @@
-//! OTP's supervisor, compiled with a virtual clock, and scripts in Erlang's terms.
+//! Compiles OTP's supervisor with a virtual clock, and converts scripts to Erlang terms.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -10,7 +10,7 @@ use treewarden_test_support::{TempDir, temp_dir};
 use super::script::{ChildLine, Fate, Step, parse};
 use treewarden_supervisor::machine::{AutoShutdown, ChildRole, Flags, Restart, Shutdown, Strategy};
 
-/// How often the real clock call stands in OTP's module.
+/// The call that reads the real clock in OTP's module.
 const CLOCK_CALL: &str = "erlang:monotonic_time(1)";
 
 /// An Erlang installation with the source of its supervisor, and a folder of compiled modules.
@@ -20,11 +20,11 @@ pub struct Erlang {
 }
 
 impl Erlang {
-    /// The installation, or `None` if there is none.
+    /// Finds the Erlang installation. Returns `None` if there is none.
     ///
     /// # Panics
     ///
-    /// If it is there, but its supervisor cannot be compiled with another clock.
+    /// Panics if Erlang is installed, but its supervisor cannot be compiled with the virtual clock.
     #[must_use]
     pub fn find() -> Option<Erlang> {
         let output = Command::new("erl")
@@ -76,11 +76,11 @@ impl Erlang {
         Some(Erlang { folder })
     }
 
-    /// The traces of the scripts, in their order.
+    /// Runs the scripts, and returns their traces in order.
     ///
     /// # Panics
     ///
-    /// If Erlang does not run them all.
+    /// Panics if Erlang fails to run all of them.
     #[must_use]
     pub fn run(&self, scripts: &[String]) -> Vec<String> {
         let terms: String = scripts
@@ -156,7 +156,7 @@ fn term(number: usize, script: &str) -> String {
             Step::Which | Step::Count | Step::Kill => panic!("{step:?} has no counterpart"),
         }
     }
-    // The template of dynamic children, all of which are alike, is the first that is added.
+    // Dynamic children share one template, which is taken from the first child that is added.
     if flags.contains("simple_one_for_one") {
         let added = steps.iter().find_map(|step| {
             if let Step::Add(child) = step {
@@ -169,7 +169,8 @@ fn term(number: usize, script: &str) -> String {
             .map(|child| child_term(child, &stubborn))
             .into_iter()
             .collect();
-        // Their shutdown is the template's as well, so one that does not obey shortens it for all, but not too much.
+        // They also share its shutdown timeout. If any child is stubborn, use a short timeout that
+        // is still long enough for the others.
         if !stubborn.is_empty() {
             children = children
                 .iter()
@@ -222,7 +223,7 @@ fn child_term(ChildLine { spec, .. }: &ChildLine, stubborn: &[std::sync::Arc<str
     let shutdown = match spec.shutdown {
         Shutdown::BrutalKill => "brutal_kill".to_owned(),
         Shutdown::Infinity => "infinity".to_owned(),
-        // Nobody waits for the end of this but for children that do not obey.
+        // This timeout expires only for stubborn children, so only theirs is short.
         Shutdown::Timeout(_) if stubborn => "5".to_owned(),
         Shutdown::Timeout(time) => (time.as_millis().max(5000)).to_string(),
     };

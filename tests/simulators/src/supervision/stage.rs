@@ -1,7 +1,8 @@
-//! Scripts against supervisors as they really run: the shell, on tokio, in paused time.
+//! Runs scripts against complete supervisors, including the driver, on tokio in paused time.
 //!
-//! The children are of a kind of their own that does what the script says. Shutdown timeouts are a millisecond, so that
-//! waiting for them does not move the clock by a second that would matter to the intensity.
+//! The children are of a custom kind that follows the script. Shutdown timeouts are one
+//! millisecond, so that waiting for them does not advance the clock by a second and affect the
+//! intensity.
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -25,11 +26,11 @@ use treewarden_supervisor::{
 const STEP: Duration = Duration::from_millis(12);
 const DEADLINE: Duration = Duration::from_millis(1);
 
-/// The trace of a script. To be called in paused time.
+/// Returns the trace of a script. Call it in paused time.
 ///
 /// # Panics
 ///
-/// If the script cannot be read.
+/// Panics if the script cannot be parsed.
 pub async fn trace(script: &str) -> String {
     let steps = parse(script).unwrap_or_else(|error| panic!("{error} in {script}"));
     let mut stage = Stage::default();
@@ -61,7 +62,7 @@ struct Stage {
 }
 
 impl Stage {
-    /// Runs a step; false when the supervisor has ended.
+    /// Runs a step. Returns `false` if the script cannot continue.
     async fn run(&mut self, step: &Step) -> bool {
         match step {
             Step::Supervisor(flags) => self.flags = flags.clone(),
@@ -92,7 +93,7 @@ impl Stage {
                 let (id, handle) = (id.clone(), self.handles.locked().get(id).cloned());
                 let is_dynamic = self.flags.strategy == Strategy::Dynamic;
                 if is_dynamic && handle.is_none() && self.added.contains(&id) {
-                    // Only a child that has started once has a key that its caller knows.
+                    // The caller knows a child's key only after its first start.
                     self.write(CUT);
                     return false;
                 }
@@ -137,7 +138,8 @@ impl Stage {
             return true;
         };
         self.steps_made = Some(number + 1);
-        // Time that is paused moves when nothing else can: then everything that follows has happened.
+        // Paused time advances only when all tasks are idle, so the step has taken full effect
+        // after this sleep.
         tokio::time::sleep(STEP).await;
         self.write(&format!("step {number}"));
         self.write_what_followed().await
@@ -266,14 +268,14 @@ fn answer(result: Result<String, CallError>) -> String {
     }
 }
 
-/// What the children do, and what was seen of them.
+/// The scripted behavior of the children, and the events observed so far.
 #[derive(Clone, Default)]
 struct World(Arc<Mutex<Inner>>);
 
 #[derive(Default)]
 struct Inner {
     fates: HashMap<Arc<str>, (Fate, u32)>,
-    /// The place and the incarnation of the latest child with an id that runs.
+    /// The context and incarnation of the latest running child with each ID.
     running: HashMap<Arc<str>, (ChildContext, u64)>,
     hanging: HashMap<Arc<str>, (ChildContext, u64)>,
     seen: Vec<String>,
@@ -370,7 +372,7 @@ impl World {
     }
 }
 
-/// A child that does what the script says.
+/// A child that follows the script.
 struct Scripted {
     world: World,
     id: Arc<str>,
@@ -404,7 +406,7 @@ impl ChildKind for Scripted {
     }
 
     fn start(&mut self, incarnation: u64) {
-        // The exits that the script ordered went past this object.
+        // Exits that the script triggers bypass this object, so `live` may be stale.
         self.live.clear();
         self.live.insert(incarnation);
         self.world.locked().seen.push(format!("start {}", self.id));

@@ -1,5 +1,5 @@
-//! A member that has read an accusation of its present boot has a greater incarnation than the accusation, or is down, or knows that the boot of
-//! whoever told it is over.
+//! After a member receives an accusation against its current boot, it has a higher incarnation than
+//! the accusation, or is down, or knows that the sender's boot has ended.
 //!
 //! Source: SWIM, section 4.2: a suspected member refutes with a new incarnation.
 

@@ -1,10 +1,12 @@
-//! One packet or timer never sets off more than a bounded number of packets.
+//! One packet or timer causes only a bounded number of packets.
 //!
-//! Source: No amplification: SWIM, section 3.1, has a constant load for each member and period.
+//! Source: SWIM, section 3.1. The load per member and period is constant, so there is no
+//! amplification.
 
 use super::{Invariant, Step};
 
-/// Answers to one packet besides the rows of anti-entropy; for a timer, helpers, gossip and nacks together.
+/// The maximum number of packets for a step without a received packet: indirect probes, gossip and
+/// nacks together.
 const OTHERS_MAX: usize = 64;
 
 #[derive(Debug, Default)]

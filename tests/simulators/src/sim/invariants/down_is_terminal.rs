@@ -1,6 +1,7 @@
-//! A boot that an observer holds as down never has another state there, and never comes back once it is forgotten.
+//! Once an observer has marked a boot as down, the boot never has another state there, even after
+//! its entry is removed.
 //!
-//! Source: The design: unreachable can be refuted, down is terminal for the boot.
+//! Source: the design. Unreachable can be refuted, but down is terminal for the boot.
 
 use std::collections::HashSet;
 

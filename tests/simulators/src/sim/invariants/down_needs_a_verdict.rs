@@ -1,6 +1,7 @@
-//! Nobody holds a boot as down unless a policy, an operator, a successor or the boot itself has decided so.
+//! A boot is marked as down only by the decision of a policy, an operator, a successor or the boot
+//! itself.
 //!
-//! Source: The design: expiry of a suspicion alone never gives down.
+//! Source: the design. An expired suspicion alone never makes a member down.
 
 use treewarden_cluster::membership::{DownReason, State};
 

@@ -1,4 +1,4 @@
-//! What an observer holds as a boot's incarnation only grows, until the boot is down.
+//! The incarnation that an observer records for a boot never decreases, until the boot is down.
 //!
 //! Source: SWIM, section 4.2: incarnations order the messages about a member.
 

@@ -1,4 +1,5 @@
-//! What has to hold after every step of every machine. One property, one file, one source.
+//! Invariants that must hold after every step of every machine. Each has its own file, which cites
+//! its source.
 
 mod accusations_are_refuted;
 mod answers_are_bounded;
@@ -24,43 +25,43 @@ use treewarden_cluster::membership::{Event, Machine, MemberInfo, Notice, Transmi
 
 use super::truth::Truth;
 
-/// What a machine has just done.
+/// The inputs and outputs of one step of a machine.
 #[derive(Debug)]
 pub struct Step<'a> {
-    /// When.
+    /// The time of the step.
     pub now: Duration,
-    /// Whose machine, by index.
+    /// The index of the node.
     pub node: usize,
     /// Whether the process was ever stopped or slow.
     pub disturbed: bool,
-    /// The machine, afterwards.
+    /// The machine after the step.
     pub machine: &'a Machine,
-    /// Its table, afterwards.
+    /// Its membership table after the step.
     pub rows: &'a [MemberInfo],
     /// The packet that it handled, if that was the step.
     pub received: Option<&'a Packet>,
-    /// What it sent.
+    /// The packets that it sent.
     pub sent: &'a [Transmit],
-    /// What it told.
+    /// The events that it emitted.
     pub events: &'a [Event],
     /// The notices that arrived.
     pub notices: &'a [Notice],
-    /// What is the case.
+    /// The ground truth of the simulation.
     pub truth: &'a Truth,
 }
 
 /// A property of every step.
 pub trait Invariant: Debug + Send {
-    /// Its name, that of its file.
+    /// Returns the invariant's name, which is also its file name.
     fn name(&self) -> &'static str;
-    /// Looks at a step.
+    /// Checks a step.
     ///
     /// # Errors
-    /// What was seen, when the property does not hold.
+    /// Returns a description of the violation.
     fn check(&mut self, step: &Step<'_>) -> Result<(), String>;
 }
 
-/// All of them, with nothing seen so far.
+/// Returns all invariants in their initial state.
 pub fn all() -> Vec<Box<dyn Invariant>> {
     vec![
         Box::new(accusations_are_refuted::AccusationsAreRefuted),

@@ -1,4 +1,4 @@
-//! Once an observer has seen a boot of a name, it never holds a smaller one.
+//! Once an observer has seen a boot of a node, it never records an older boot of that node.
 //!
 //! Source: The lattice of claims, rule 1.
 

@@ -1,4 +1,4 @@
-//! Nobody is listed in its own table, and no accusation names its subject as accuser.
+//! No member is listed in its own table, and no accusation names its subject as the accuser.
 //!
 //! Source: SWIM, section 4.2: suspicions come from probers.
 

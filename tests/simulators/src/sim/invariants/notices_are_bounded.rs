@@ -1,10 +1,11 @@
-//! A bounded number of notices waits, and each is sent a bounded number of times.
+//! The number of queued notices is bounded, and each is sent a bounded number of times.
 //!
-//! Source: as for news, SWIM, section 4.1; twice as often, because no anti-entropy repairs them.
+//! Source: SWIM, section 4.1, as for updates. Notices are sent twice as often, because anti-entropy
+//! does not repair them.
 
 use super::{Invariant, Step};
 
-/// What the documentation promises.
+/// The documented limit on queued notices.
 const WAITING_MAX: usize = 512;
 
 #[derive(Debug, Default)]

@@ -1,6 +1,7 @@
-//! A notice arrives at most once at each boot, is never told to its origin, and says what its origin posted.
+//! A notice is delivered at most once to each boot, never to its origin, and with the payload that
+//! its origin posted.
 //!
-//! Source: what the machine promises of notices.
+//! Source: the machine's guarantees for notices.
 
 use std::collections::BTreeSet;
 

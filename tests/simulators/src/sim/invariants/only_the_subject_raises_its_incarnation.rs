@@ -1,4 +1,4 @@
-//! Nobody holds an incarnation that its subject has not reached.
+//! No observer records an incarnation that its subject has not reached.
 //!
 //! Source: SWIM, section 4.2: only the member itself increments its incarnation.
 

@@ -1,4 +1,4 @@
-//! No packet is larger than the setting, and every packet can be read.
+//! No packet exceeds the configured size, and every packet can be decoded.
 //!
 //! Source: The bounds that the configuration promises.
 

@@ -1,6 +1,7 @@
-//! Only a process that was stopped or slow notices a pause.
+//! Only a process that was stopped or slow detects a pause.
 //!
-//! Source: the design: what a pause forgives, a running process must not be forgiven, or detection would be late.
+//! Source: the design. A running process must not get the allowances of a pause, or failure
+//! detection would be late.
 
 use treewarden_cluster::membership::Event;
 

@@ -1,4 +1,4 @@
-//! News about a member are sent a bounded number of times, and wait in at most one entry.
+//! An update about a member is sent a bounded number of times, and has at most one queue entry.
 //!
 //! Source: SWIM, section 4.1: each update is piggybacked at most lambda log n times.
 
@@ -14,7 +14,8 @@ impl Invariant for RetransmitsAreBounded {
 
     fn check(&mut self, step: &Step<'_>) -> Result<(), String> {
         let (waiting, transmits) = step.machine.broadcasts_waiting();
-        // The bound follows the live members; news begun under a greater count may be a step above the present one.
+        // The machine's bound depends on the live members. An update queued when there were more of
+        // them may exceed the current bound, so count all rows.
         let allowed = step.machine.config().retransmits(step.rows.len() + 1);
         if transmits > allowed {
             return Err(format!("sent {transmits} times, of at most {allowed}"));

@@ -1,12 +1,14 @@
-//! After a step nothing is overdue by more than the pause that would count: a machine never asks to be woken again and again at once.
+//! A machine never repeatedly requests an immediate wake-up.
 //!
-//! Source: Sans-IO owners loop on the timeout; an overdue one that stays would spin.
+//! Source: a sans-I/O driver loops on the timeout, so a timeout that stays overdue would make it
+//! spin.
 
 use std::time::Duration;
 
 use super::{Invariant, Step};
 
-/// So many wake-ups at one moment are still no spin: news that came in the same moment may each set a timer.
+/// The number of wake-ups at one instant that does not yet count as spinning. Each update that
+/// arrives at that instant may set a timer.
 const AT_ONE_MOMENT_MAX: u32 = 1000;
 
 #[derive(Debug, Default)]

@@ -1,7 +1,8 @@
-//! A packet is in a version that whoever it is meant for reads: the member that is known at its address, or the sender of the packet that it
-//! answers. Where neither is known it is in the first.
+//! Every packet has a version that its recipient supports. The recipient is the known member at the
+//! address, or the sender of the packet being answered. If neither is known, the packet has the
+//! first version.
 //!
-//! Source: what the machine promises about members of two versions side by side.
+//! Source: the machine's guarantees for clusters with two protocol versions.
 
 use treewarden_cluster::membership::wire::VERSION_MIN;
 
