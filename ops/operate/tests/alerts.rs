@@ -348,8 +348,7 @@ fn fires_at(name: &str, history: &History) -> Option<usize> {
 }
 
 #[test]
-fn sustained_errors_page_after_five_minutes_but_one_does_not()
-{
+fn sustained_errors_page_after_five_minutes_but_one_does_not() {
     let requests = |outcome, values| {
         (
             format!("treewarden_requests_total{{service=\"shop\", outcome={outcome:?}}}"),

@@ -87,8 +87,7 @@ async fn leaving_edge_keeps_serving_and_closes_after_each_response() {
 }
 
 #[tokio::test]
-async fn drain_times_out_but_a_running_request_gets_its_response()
-{
+async fn drain_times_out_but_a_running_request_gets_its_response() {
     let edge = Edge::new()
         .notice(Duration::ZERO)
         .drain_timeout(Duration::from_millis(300));

@@ -1,4 +1,4 @@
-//! The decisions of the allocator, and that the assignment converges.
+//! Tests of the allocator's decisions, and of the convergence of the assignment.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -295,7 +295,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             }
             None => false,
         };
-        // Messages from previous owners go on to the next owner.
+        // Messages from previous owners are forwarded to the next owner.
         let mut received = self.received.locked();
         let received = received.extract_if(|key, _| key.0 == range);
         self.prepend_pending(range, received.flat_map(|(_, all)| all).flatten().collect());
