@@ -6,7 +6,8 @@
 //!   Hello { protocols, cluster, who, whom,
 //!           number, lane, limit,
 //!           challenge }                 ->
-//!                                       <-  Welcome { protocol, limit, challenge } + proof, or Refuse
+//!                                       <-  Welcome { protocol, limit, challenge } + proof,
+//!                                           or Refuse
 //!   Confirm { proof }, or Refuse        ->
 //!                                       <-  nothing, or Refuse
 //! ```

@@ -1,4 +1,4 @@
-//! What a policy refuses to be built from, and the few checks that find it.
+//! [`ConfigError`], and the range checks that the builders of all policies share.
 
 use std::fmt::{self, Debug};
 use std::ops::RangeInclusive;
@@ -16,13 +16,13 @@ use std::ops::RangeInclusive;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConfigError {
-    /// The policy that was to be built, by the name of its module.
+    /// The module name of the policy.
     pub policy: &'static str,
     /// The builder's method that was given the value.
     pub field: &'static str,
     /// The value, as text.
     pub got: String,
-    /// What the value must be, so that "must ..." reads as a sentence.
+    /// The violated constraint, phrased to follow the word "must".
     pub bound: String,
 }
 
@@ -43,7 +43,7 @@ impl std::error::Error for ConfigError {}
 pub(crate) struct Bounds(pub(crate) &'static str);
 
 impl Bounds {
-    /// `value`, if it lies in `range`; not-a-number lies in none.
+    /// Returns `value` if it is in `range`. NaN is in no range.
     pub(crate) fn within<T: PartialOrd + Debug>(
         self,
         field: &'static str,
@@ -57,7 +57,7 @@ impl Bounds {
         Err(self.refuse(field, &value, bound))
     }
 
-    /// The error itself, for bounds that are no range. `bound` continues "must ...".
+    /// Creates the error for a constraint that is not a range. `bound` follows the word "must".
     pub(crate) fn refuse(
         self,
         field: &'static str,

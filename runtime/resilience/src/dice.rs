@@ -1,10 +1,10 @@
-//! Randomness for the shells: seeded, shareable, and not for secrets.
+//! A seeded, shareable random number generator for jitter. It is not cryptographically secure.
 
 use treewarden_base::random::{SharedRandom, fresh_seed};
 
 /// A source of uniform `u64`s. The same seed gives the same values in the same order.
 ///
-/// Good enough for jitter; predictable, so never for keys or tokens.
+/// It is predictable, so use it for jitter and never for keys or tokens.
 #[derive(Debug)]
 pub struct Dice(SharedRandom);
 
@@ -15,20 +15,20 @@ impl Dice {
         Dice(SharedRandom::new(seed))
     }
 
-    /// Values that differ from process to process and from one `Dice` to the next.
+    /// Creates a generator whose values differ between processes and between instances.
     #[must_use]
     pub fn unseeded() -> Self {
         Dice::seeded(fresh_seed())
     }
 
-    /// The next value, uniform over all of `u64`.
+    /// Returns the next value, which is uniform over all of `u64`.
     pub fn roll(&self) -> u64 {
         self.0.next_u64()
     }
 }
 
 impl Default for Dice {
-    /// [`unseeded`](Dice::unseeded).
+    /// Returns an [`unseeded`](Dice::unseeded) generator.
     fn default() -> Self {
         Dice::unseeded()
     }
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_seed_rolls_the_same_values_and_another_seed_others() {
+    fn seed_determines_the_sequence() {
         let roll = |seed| {
             let dice = Dice::seeded(seed);
             [dice.roll(), dice.roll(), dice.roll()]

@@ -8,10 +8,10 @@
 //! | wait between attempts | [`backoff`] |
 //! | retry a limited number of times | [`retry`] |
 //! | keep the retries of many callers from adding to the load | [`budget`] |
-//! | stop calling what keeps failing | [`breaker`] |
-//! | have a time-out, a breaker and retries for one dependency, in the right order | `dependency` (feature `tokio`) |
+//! | stop calling a failing dependency | [`breaker`] |
+//! | combine a timeout, a breaker and retries for one dependency | `dependency` (feature `tokio`) |
 //! | admit only as much as can be served now | [`limiter`] |
-//! | send less to a server that refuses much | [`throttle`] |
+//! | send fewer requests to a server that rejects many | [`throttle`] |
 //! | keep to an agreed rate | [`rate`] |
 //! | limit how much of the process one dependency can use | [`bulkhead`] |
 //! | cut tail latency with a second request | [`hedge`] |
@@ -23,15 +23,16 @@
 //!
 //! # Combining them
 //!
-//! From the outside in: the deadline of the request; the retries with their budget; then, for each
-//! attempt, the throttle or rate limit, the breaker, the bulkhead, and the timeout of the call
-//! itself. `dependency` has the usual ones of them in this order.
+//! The order from the outside in is the deadline of the request, and then the retries with their
+//! budget. Each attempt then passes through the throttle or rate limit, the breaker, the bulkhead,
+//! and the timeout of the call itself. `dependency` combines the most common policies in this
+//! order.
 //!
 //! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless
 //!   it is told to wait.
 //! - A call that the breaker rejects takes no place in the bulkhead.
 //! - The timeout is *inside* the breaker. Outside, it would cancel the call, which the breaker does
-//!   not count, so a dependency that hangs would never open it. The throttle is no different.
+//!   not count, so a dependency that hangs would never open it. The same applies to the throttle.
 //! - A cancelled call releases its queue position, permits, probes and unused retries.
 //!
 //! ```
@@ -97,7 +98,7 @@
 //! async methods.
 
 #![forbid(unsafe_code)]
-// A struct with public fields can grow only if nobody can write it as a literal.
+// A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 
 pub mod backoff;

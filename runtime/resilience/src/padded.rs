@@ -2,7 +2,8 @@
 
 use std::ops::Deref;
 
-/// 128 bytes: two lines of 64, because x86 prefetches the neighbour; and one line of some ARM cores.
+/// Aligned to 128 bytes, because x86 prefetches pairs of 64-byte lines and some ARM cores have
+/// 128-byte lines.
 #[derive(Debug, Default)]
 #[repr(align(128))]
 pub(crate) struct Padded<T>(pub(crate) T);

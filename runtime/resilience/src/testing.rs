@@ -1,10 +1,10 @@
-//! What the tests of all policies share: a generator of their own, seeds that can be replayed, and short durations.
+//! Shared test helpers: a random number generator, replayable seeds, and duration shorthands.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
-/// Marsaglia's xorshift64 ("Xorshift RNGs", 2003): apart from [`Dice`](crate::Dice), so that a test does not judge a
-/// generator by itself.
+/// Marsaglia's xorshift64 ("Xorshift RNGs", 2003). It is independent of [`Dice`](crate::Dice), so
+/// that no generator is tested against itself.
 pub(crate) struct Xorshift(u64);
 
 impl Xorshift {
@@ -20,7 +20,7 @@ impl Xorshift {
         self.0
     }
 
-    /// Uniform enough below `end`, which must not be 0.
+    /// Returns a nearly uniform value below `end`, which must not be 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         (self.next() >> 16) % end
     }
@@ -30,7 +30,8 @@ impl Xorshift {
     }
 }
 
-/// Runs `property` for seeds 1 to `count`, and prints the seed that fails. `TREEWARDEN_SEED=n` replays one.
+/// Runs `property` for seeds 1 to `count`, and prints the seed that fails. `TREEWARDEN_SEED=n`
+/// replays one.
 pub(crate) fn for_seeds(count: u64, property: impl Fn(&mut Xorshift)) {
     let only = std::env::var("TREEWARDEN_SEED")
         .ok()

@@ -1,6 +1,7 @@
-//! Counts over the last stretch of time, in buckets that expire one by one.
+//! Counters over a sliding time window, in buckets that expire one at a time.
 //!
-//! Forgets a count between one window and one bucket less after it was made: the buckets are aligned to the first `now`.
+//! Buckets are aligned to the first `now`, so a count expires up to one bucket earlier than a full
+//! window after it was made.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +18,7 @@ pub(crate) struct Window<const FIELDS: usize> {
 }
 
 impl<const FIELDS: usize> Window<FIELDS> {
-    /// `length` must be at least 10 ns, one for each bucket; the builders' bounds are far above.
+    /// `length` must be at least 10 ns, which is 1 ns per bucket. The builders require much more.
     pub(crate) fn new(length: Duration) -> Self {
         Self {
             bucket: (length / BUCKETS as u32).max(Duration::from_nanos(1)),
@@ -34,7 +35,7 @@ impl<const FIELDS: usize> Window<FIELDS> {
         *count = count.saturating_add(amount);
     }
 
-    /// Takes back 1 that was added at `counted`; nothing, if that is forgotten already.
+    /// Subtracts 1 that was added at `counted`, unless that count has already expired.
     pub(crate) fn take_back(&mut self, field: usize, counted: Instant) {
         let Some(began) = self.newest_began else {
             return;
@@ -48,7 +49,7 @@ impl<const FIELDS: usize> Window<FIELDS> {
         }
     }
 
-    /// What each counter counted within the window that ends at `now`.
+    /// Returns the sum of each counter over the window that ends at `now`.
     pub(crate) fn sums(&mut self, now: Instant) -> [u64; FIELDS] {
         self.advance(now);
         let mut sums = [0u64; FIELDS];
@@ -60,7 +61,7 @@ impl<const FIELDS: usize> Window<FIELDS> {
         sums
     }
 
-    /// Empties the buckets that `now` has left behind. A `now` in the past changes nothing.
+    /// Clears the buckets that have expired at `now`. A `now` in the past changes nothing.
     fn advance(&mut self, now: Instant) {
         let Some(began) = self.newest_began else {
             self.newest_began = Some(now);
@@ -89,7 +90,7 @@ mod tests {
     use crate::testing::{for_seeds, ms};
 
     #[test]
-    fn a_count_is_kept_for_nine_tenths_of_the_window_and_never_longer_than_the_window() {
+    fn count_expires_in_the_last_tenth_of_the_window() {
         for_seeds(200, |random| {
             let epoch = Instant::now();
             let mut window = Window::<1>::new(ms(1000));
@@ -115,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_back_leaves_the_window_as_if_it_had_not_been_counted() {
+    fn take_back_undoes_a_count() {
         for_seeds(200, |random| {
             let epoch = Instant::now();
             let (mut window, mut without) =

@@ -1,4 +1,4 @@
-//! How delays grow and how random they are.
+//! The configuration of a backoff: growth, cap and jitter.
 
 use std::time::Duration;
 
@@ -7,17 +7,19 @@ use crate::bounds::{Bounds, ConfigError};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// How a delay is randomised. `grown` is the delay without jitter, already under the cap.
+/// The strategy for randomizing a delay. `grown` is the capped delay without jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Jitter {
     /// Exactly `grown`. Callers that failed together retry together.
     None,
-    /// A random delay from zero to `grown`. The least work in total; some attempts follow at once.
+    /// A random delay from zero to `grown`. It causes the least total work, but some attempts
+    /// follow almost immediately.
     #[default]
     Full,
-    /// Half of `grown`, and anything up to as much again. Keeps a minimal pause.
+    /// A random delay from half of `grown` to `grown`, which guarantees a minimum pause.
     Equal,
-    /// Anything from `first` to three times the previous delay, under the cap. Ignores the factor.
+    /// A random delay from `first` to three times the previous delay, limited by the cap. It
+    /// ignores the factor.
     Decorrelated,
 }
 
@@ -31,7 +33,7 @@ pub struct BackoffConfig {
 }
 
 impl Default for BackoffConfig {
-    /// 100 ms, doubling, at most 10 s, full jitter.
+    /// Starts at 100 ms and doubles up to 10 s, with full jitter.
     fn default() -> Self {
         Self {
             first: Duration::from_millis(100),
@@ -43,7 +45,8 @@ impl Default for BackoffConfig {
 }
 
 impl BackoffConfig {
-    /// The delay after the first failure, before jitter: up to an hour. Zero means no delay at all.
+    /// Sets the delay after the first failure, before jitter, up to an hour. Zero disables all
+    /// delays.
     #[must_use]
     pub fn first(mut self, first: Duration) -> Self {
         self.first = first;
@@ -64,7 +67,7 @@ impl BackoffConfig {
         self
     }
 
-    /// How delays are randomised.
+    /// Sets the jitter strategy.
     #[must_use]
     pub fn jitter(mut self, jitter: Jitter) -> Self {
         self.jitter = jitter;

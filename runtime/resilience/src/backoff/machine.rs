@@ -1,4 +1,4 @@
-//! The delays themselves.
+//! Computes the sequence of delays.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use super::{BackoffConfig, Jitter};
 pub struct Backoff(pub(super) BackoffConfig);
 
 impl Backoff {
-    /// The delays of one operation, beginning with the first.
+    /// Returns a new sequence of delays for one operation.
     #[must_use]
     pub fn delays(&self) -> Delays {
         Delays {
@@ -34,12 +34,13 @@ impl Backoff {
 pub struct Delays {
     backoff: Backoff,
     failures: u32,
-    /// Before any failure: `first`.
+    /// The previous delay, or `first` before any failure.
     previous: Duration,
 }
 
 impl Delays {
-    /// The delay after one more failure: at most [`Backoff::cap`]. `random` is uniform over all of `u64`.
+    /// Records a failure and returns the next delay, which is at most [`Backoff::cap`]. `random`
+    /// must be uniform over all of `u64`.
     pub fn next(&mut self, random: u64) -> Duration {
         let BackoffConfig {
             first,
@@ -55,12 +56,12 @@ impl Delays {
             Jitter::Equal => between(grown / 2, grown, random),
             Jitter::Decorrelated => between(first, self.previous.saturating_mul(3), random),
         };
-        // Jitter comes first and the cap last, so that no rounding and no jitter passes the cap.
+        // Apply the cap last, so that neither jitter nor rounding can exceed it.
         self.previous = delay.min(cap);
         self.previous
     }
 
-    /// Failures in a row so far.
+    /// Returns the number of consecutive failures.
     #[must_use]
     pub fn failures(&self) -> u32 {
         self.failures
@@ -72,7 +73,7 @@ impl Delays {
     }
 }
 
-/// A duration from `low` to `high`, uniformly.
+/// Returns a uniformly distributed duration from `low` to `high`.
 fn between(low: Duration, high: Duration, random: u64) -> Duration {
     let span = high.saturating_sub(low);
     low.saturating_add(span.mul_f64(share(random)))

@@ -1,13 +1,14 @@
-//! How long to wait before the next attempt: exponential growth under a cap, with jitter.
+//! Exponential backoff with a cap and jitter, for the delays between attempts.
 //!
-//! **Source.** Marc Brooker, "Exponential Backoff and Jitter" (AWS Architecture Blog, 2015): full, equal and decorrelated
-//! jitter. One rule is added: the cap holds *after* jitter, so that a delay never exceeds it.
+//! **Source.** Marc Brooker, "Exponential Backoff and Jitter" (AWS Architecture Blog, 2015): full,
+//! equal and decorrelated jitter. One rule is added: the cap holds *after* jitter, so that a delay
+//! never exceeds it.
 //!
-//! **Defaults.** 100 ms, doubling, at most 10 s, full jitter.
+//! **Defaults.** The delay starts at 100 ms and doubles up to 10 s, with full jitter.
 //!
-//! **When not to use it.** When the server says when to come back, obey it ([`retry`](crate::retry) does). Backoff spreads
-//! attempts in time but hardly lowers how many there are while new work keeps arriving: that needs a
-//! [`budget`](crate::budget).
+//! **When not to use it.** If the server specifies a retry delay, obey it, as
+//! [`retry`](crate::retry) does. Backoff spreads attempts over time, but hardly reduces their
+//! number while new work keeps arriving. That needs a [`budget`](crate::budget).
 //!
 //! ```
 //! use std::time::Duration;

@@ -14,7 +14,7 @@ fn backoff(jitter: Jitter) -> Backoff {
         .unwrap()
 }
 
-/// The first six delays in milliseconds, rounded, with the same random value each time.
+/// Checks the first six delays, rounded to milliseconds, for a constant random value.
 #[track_caller]
 fn check(jitter: Jitter, random: u64, expected_ms: [u64; 6]) {
     let mut delays = backoff(jitter).delays();
@@ -23,7 +23,7 @@ fn check(jitter: Jitter, random: u64, expected_ms: [u64; 6]) {
 }
 
 #[test]
-fn delays_grow_up_to_the_cap_and_jitter_only_moves_them_in_its_own_range() {
+fn delays_grow_to_the_cap_within_the_jitter_range() {
     check(Jitter::None, 0, [100, 200, 400, 800, 1000, 1000]);
     check(Jitter::None, LARGEST, [100, 200, 400, 800, 1000, 1000]);
     check(Jitter::Full, 0, [0; 6]);
@@ -87,7 +87,7 @@ fn full_jitter_is_uniform_so_that_its_mean_is_half_the_delay() {
 }
 
 #[test]
-fn a_success_begins_again_with_the_first_delay() {
+fn reset_restarts_at_the_first_delay() {
     let mut delays = backoff(Jitter::None).delays();
     delays.next(0);
     delays.next(0);
@@ -113,7 +113,7 @@ fn a_first_delay_of_zero_means_no_delay() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = BackoffConfig::default();
     let bad = [
         (

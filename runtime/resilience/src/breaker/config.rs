@@ -1,4 +1,4 @@
-//! When a breaker opens, for how long, and what closes it.
+//! The configuration of a circuit breaker: its window, thresholds, open time and probes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -48,8 +48,8 @@ pub(super) struct Slow {
 }
 
 impl Default for BreakerConfig {
-    /// The last 100 calls, at least 20; 50 % failed; slow calls off; open for 5 s to 60 s; 5 probes
-    /// with a timeout of 30 s.
+    /// Opens if 50% of the last 100 calls failed, with a minimum of 20 calls, and ignores slow
+    /// calls. Stays open for 5 s to 60 s, and then admits 5 probes with a timeout of 30 s.
     fn default() -> Self {
         Self {
             window: WindowLength::Calls(100),
@@ -80,21 +80,23 @@ impl BreakerConfig {
         self
     }
 
-    /// Does not open on fewer calls than this in the window: 1 up to the length of a count window.
+    /// Sets the number of calls that the window must contain before the breaker can open. It must
+    /// be at least 1, and at most the length of a count window.
     #[must_use]
     pub fn min_calls(mut self, min_calls: u32) -> Self {
         self.min_calls = min_calls;
         self
     }
 
-    /// Opens when at least this share of the calls failed: 0.001 to 1.
+    /// Sets the share of failed calls at which the breaker opens, from 0.001 to 1.
     #[must_use]
     pub fn failure_ratio(mut self, failure_ratio: f64) -> Self {
         self.failure_ratio = failure_ratio;
         self
     }
 
-    /// Opens also when at least `slow_ratio` (0.001 to 1) of the calls took `slow_after` (1 ms to an hour) or longer, failed or not.
+    /// Also opens the breaker when at least `slow_ratio` (0.001 to 1) of the calls took
+    /// `slow_after` (1 ms to an hour) or longer, whether or not they failed.
     #[must_use]
     pub fn slow_calls(mut self, slow_after: Duration, slow_ratio: f64) -> Self {
         self.slow = Some(Slow {
@@ -104,7 +106,8 @@ impl BreakerConfig {
         self
     }
 
-    /// Rejects for this long after it opens: 1 ms to an hour. Doubled for each round of probes that failed since it was closed.
+    /// Sets how long the breaker rejects calls after it opens, from 1 ms to an hour. The time
+    /// doubles with each failed round of probes until the breaker closes.
     #[must_use]
     pub fn open_for(mut self, open_for: Duration) -> Self {
         self.open_for = open_for;

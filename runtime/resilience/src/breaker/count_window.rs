@@ -1,14 +1,15 @@
-//! The last so many calls: a ring of one byte for each, and the sums over it.
+//! A lock-free sliding window of the last N calls: a ring with one byte per call, and running sums.
 //!
-//! A slot is exchanged atomically, and whoever exchanged it corrects the sums by the difference. So the sums equal the
-//! slots whenever no thread is in between, however the threads interleave, and never drift. A success that replaces a
-//! success changes neither: in a healthy service a call costs one addition to the cursor and one load.
+//! A thread swaps a slot atomically and then adjusts the sums by the difference. The sums therefore
+//! match the slots whenever no thread is between these two steps, and never drift under any
+//! interleaving. A success that replaces a success changes nothing, so in a healthy service a call
+//! costs one increment of the cursor and one load.
 
 use super::sync::atomic::{AtomicI64, AtomicU8, AtomicU32, Ordering};
 use super::window::{Counts, Outcome};
 use crate::padded::Padded;
 
-/// An empty slot; otherwise [`USED`], with [`FAILED`] and [`SLOW`] added.
+/// An empty slot. Other slots contain [`USED`], and optionally [`FAILED`] and [`SLOW`].
 const EMPTY: u8 = 0;
 const USED: u8 = 1;
 const FAILED: u8 = 2;
@@ -17,13 +18,13 @@ const SLOW: u8 = 4;
 #[derive(Debug)]
 pub(super) struct CountWindow {
     slots: Box<[AtomicU8]>,
-    /// Written by every call. When it overflows, one lap begins at another slot.
+    /// Incremented by every call. When it wraps, one lap starts at a different slot.
     cursor: Padded<AtomicU32>,
-    /// Written only when a slot changes its kind.
+    /// Written only when the value of a slot changes.
     sums: Padded<Sums>,
 }
 
-/// Signed, because a correction may overtake the one that it corrects.
+/// The sums are signed, because a decrement may overtake the increment that it undoes.
 #[derive(Debug, Default)]
 struct Sums {
     calls: AtomicI64,
@@ -46,7 +47,8 @@ impl CountWindow {
         let slow = if outcome.slow { SLOW } else { 0 };
         // Relaxed: the cursor only spreads the calls over the slots.
         let turn = self.cursor.fetch_add(1, Ordering::Relaxed);
-        // A division of 32 bits is several times cheaper than one of 64; the length fits by the builder's bound.
+        // A 32-bit division is several times cheaper than a 64-bit one. The builder limits the
+        // length, so it fits.
         let slot = &self.slots[(turn % self.slots.len() as u32) as usize];
         self.replace(slot, USED | failed | slow);
     }
@@ -80,7 +82,7 @@ impl CountWindow {
                 sum.fetch_add(change, Ordering::SeqCst);
             }
         };
-        // Calls first: see the rule of `window`.
+        // Update `calls` first. See the ordering rule in the `window` module.
         correct(&self.sums.calls, USED);
         correct(&self.sums.slow, SLOW);
         correct(&self.sums.failed, FAILED);

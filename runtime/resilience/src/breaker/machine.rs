@@ -1,10 +1,13 @@
-//! The breaker itself.
+//! The sans-I/O state machine of the circuit breaker.
 //!
-//! Rules of its shared state:
-//! - `word` decides about calls. It is loaded by every call, and changed to another *state* only under the lock of `round`.
-//! - Without the lock a permit of the current round is taken or returned, by compare-and-swap on the whole word; this fails if the
-//!   generation has changed. A change of state may overwrite such a permit: it belonged to the generation that ends.
-//! - The window is cleared before the word says closed, so that no call is counted on top of the old ones.
+//! Invariants of the shared state:
+//! - `word` decides whether a call is admitted. Every call loads it, and it changes to another
+//!   *state* only under the lock of `round`.
+//! - Probe permits are taken and returned without the lock, by a compare-and-swap on the whole
+//!   word, which fails if the generation has changed. A state change may overwrite such an update,
+//!   because the permit belonged to the generation that ends.
+//! - The window is cleared before the word becomes closed, so that new calls are not added to old
+//!   counts.
 //! - Listeners are called after the lock is released.
 
 use std::fmt;
@@ -26,36 +29,36 @@ use crate::padded::Padded;
 pub struct Breaker {
     word: Padded<AtomicU64>,
     config: BreakerConfig,
-    /// The bits of the share of failed calls that opens it, which can be changed. Looked at only after a bad call.
+    /// The failure ratio as `f64` bits. It can be changed, and is read only after a bad call.
     failure_ratio: AtomicU64,
     window: Window,
-    /// The first `now` that was needed; times in the word count from here.
+    /// The first `now` that was needed. Times in the word are relative to it.
     epoch: OnceLock<Instant>,
     round: Mutex<Round>,
 }
 
-/// What only changes of state need.
+/// The state that only transitions use.
 #[derive(Debug, Default)]
 struct Round {
     transitions: u64,
-    /// Times opened since it was closed.
+    /// How often the breaker has opened since it was last closed.
     opened_in_a_row: u32,
-    /// Times opened at all, by calls and not by an operator.
+    /// How often calls have opened the breaker. Forced openings are not counted.
     opened: u64,
     /// When the state changed last.
     changed_at: Option<Instant>,
     probes: Counts,
 }
 
-/// What became of a breaker.
+/// A snapshot of a breaker's state and history.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct History {
     pub(crate) state: State,
     /// `None` if it never changed.
     pub(crate) since: Option<Duration>,
-    /// Times opened by calls.
+    /// How often calls have opened the breaker.
     pub(crate) opened: u64,
-    /// Open, and the wait is over: the next call is a probe.
+    /// Whether the breaker is open and its wait has elapsed, so that the next call is a probe.
     pub(crate) probes_next: bool,
 }
 
@@ -63,9 +66,10 @@ pub(crate) struct History {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rejected {
-    /// Open, forced open, or half-open with all probes under way.
+    /// The state of the breaker: open, forced open, or half-open with all probes in flight.
     pub state: State,
-    /// When the breaker will admit a probe; `None` if that depends on others.
+    /// The time until the breaker admits a probe, or `None` if that depends on other probes or on
+    /// an operator.
     pub retry_after: Option<Duration>,
 }
 
@@ -93,19 +97,20 @@ impl Breaker {
         }
     }
 
-    /// The state. Open stays open until a call comes after the wait.
+    /// Returns the state. An open breaker becomes half-open only at the first call after its wait.
     #[must_use]
     pub fn state(&self) -> State {
         self.load().state()
     }
 
-    /// The share of failed calls that opens it.
+    /// Returns the share of failed calls at which the breaker opens.
     #[must_use]
     pub fn failure_ratio(&self) -> f64 {
         f64::from_bits(self.failure_ratio.load(Ordering::Relaxed))
     }
 
-    /// Changes the share of failed calls that opens it: 0.001 to 1. It counts from the next failed call on, and closes nothing that is open.
+    /// Changes the share of failed calls at which the breaker opens, from 0.001 to 1. It applies
+    /// from the next failed call, and does not close an open breaker.
     ///
     /// # Errors
     ///
@@ -122,7 +127,7 @@ impl Breaker {
         self.window.counts(|| self.ms(now))
     }
 
-    /// For those who look from outside.
+    /// Returns a snapshot for monitoring.
     pub(crate) fn history(&self, now: Instant) -> History {
         let (changed_at, opened, word) = {
             let round = lock(&self.round);
@@ -143,8 +148,8 @@ impl Breaker {
         self.try_acquire_with(|| now)
     }
 
-    /// As [`try_acquire`](Breaker::try_acquire); `now` is called only if the time is needed. A closed breaker that does not judge slow
-    /// calls does not need it.
+    /// Like [`try_acquire`](Breaker::try_acquire), but calls `now` only if the time is needed. A
+    /// closed breaker needs it only to detect slow calls.
     #[inline]
     pub fn try_acquire_with(&self, now: impl Fn() -> Instant) -> Result<Permit<'_>, Rejected> {
         let word = self.load();
@@ -190,7 +195,7 @@ impl Breaker {
                 }
                 State::HalfOpen if word.permits() > 0 => {
                     let taken = word.take_permit().0;
-                    // Acquire: a probe sees what the thread that began the round saw.
+                    // Acquire: a probe sees the writes of the thread that started the round.
                     let exchange = self.word.compare_exchange(
                         word.0,
                         taken,
@@ -253,7 +258,8 @@ impl Breaker {
         }
     }
 
-    /// Counts the outcome of a probe, and decides as soon as the others can no longer change it.
+    /// Counts the outcome of a probe, and ends the round as soon as the remaining probes cannot
+    /// change its result.
     pub(super) fn record_probe(&self, generation: u16, outcome: Outcome, now: Instant) {
         self.transition(now, |word, round| {
             if word.generation() != generation {
@@ -273,7 +279,7 @@ impl Breaker {
         });
     }
 
-    /// A probe was not made after all: another call may take its place.
+    /// Releases the permit of a cancelled probe, so that another call can use it.
     pub(super) fn return_probe(&self, generation: u16) {
         let give_back = |word: u64| {
             let word = Word(word);
@@ -285,7 +291,7 @@ impl Breaker {
             .fetch_update(Ordering::AcqRel, Ordering::Acquire, give_back);
     }
 
-    /// Why `counts`, as a share of `calls`, are bad enough to open.
+    /// Returns the cause for opening, if the failed or slow calls reach their ratio of `calls`.
     fn too_bad(&self, counts: Counts, calls: u64) -> Option<Cause> {
         let reaches = |bad: u64, ratio: f64| bad > 0 && bad as f64 >= ratio * calls as f64;
         let slow = self.config.slow;
@@ -307,7 +313,8 @@ impl Breaker {
         (word.next(State::Open, 0, until_ms), cause)
     }
 
-    /// From open, or from a round whose probes were lost, unless another thread was quicker.
+    /// Starts a round of probes after the wait or a probe timeout, unless another thread already
+    /// has.
     fn begin_round(&self, seen: Word, cause: Cause, now: Instant) {
         self.transition(now, |word, round| {
             (word.generation() == seen.generation()).then(|| {
@@ -328,7 +335,7 @@ impl Breaker {
         });
     }
 
-    /// Changes the state under the lock, if `change` wants to, and tells the listener afterwards.
+    /// Applies the state that `change` returns, if any, under the lock. Then notifies the listener.
     fn transition(
         &self,
         now: Instant,
@@ -343,7 +350,7 @@ impl Breaker {
             if after.state() == State::Closed {
                 self.window.clear();
             }
-            // An exchange and not a store: it takes its place in one order with the exchanges of permits.
+            // A swap instead of a store, so that it is totally ordered with the updates of permits.
             self.word.swap(after.0, Ordering::AcqRel);
             round.transitions += 1;
             if before.state() != after.state() {
@@ -371,12 +378,12 @@ impl Breaker {
     #[inline]
     fn ms(&self, now: Instant) -> u64 {
         let epoch = *self.epoch.get_or_init(|| now);
-        // Not `as_millis`, which divides 128 bits: this is on the path of every rejected call.
+        // `as_millis` needs a 128-bit division, and this runs for every rejected call.
         let since_epoch = now.saturating_duration_since(epoch);
         since_epoch.as_secs() * 1000 + u64::from(since_epoch.subsec_millis())
     }
 
-    /// The first whole millisecond that lies `wait` after `now` or later: never early.
+    /// Returns `now + wait` in milliseconds since the epoch, rounded up so that it is never early.
     fn ms_after(&self, now: Instant, wait: Duration) -> u64 {
         let epoch = *self.epoch.get_or_init(|| now);
         let since_epoch = now.saturating_duration_since(epoch).saturating_add(wait);

@@ -21,21 +21,22 @@
 //!   `probe_timeout` a new round begins.
 //! - A retry around an open breaker ends at once, unless it is told to wait
 //!   ([`Rejected::wait_for_probe`]).
-//! - No call is let through by chance: half-open admits exactly `probes` calls in each round.
+//! - Admission is never random: the half-open state admits exactly `probes` calls in each round.
 //!
-//! **Cost.** Closed: two loads and one atomic addition, no lock, no allocation, and the clock is
-//! read only if the time window or the slow-call ratio needs it. Rejecting: one load and the clock.
-//! The time window counts calls in stripes, so that threads do not share a cache line; the count
-//! window has one cursor, because "the last 100 calls" has one order.
+//! **Cost.** A call through a closed breaker costs two loads and one atomic addition, without a
+//! lock or an allocation. The clock is read only for a time window or a slow-call ratio. A
+//! rejection costs one load and a clock read. The time window counts calls in stripes, so that
+//! threads do not share a cache line. The count window has a single cursor, because "the last 100
+//! calls" needs a total order.
 //!
-//! **Defaults.** The last 100 calls, at least 20 of them; 50 % failed; slow calls off; open for 5
-//! s, doubling up to 60 s; 5 probes with a timeout of 30 s.
+//! **Defaults.** The breaker opens if 50% of the last 100 calls failed, with a minimum of 20 calls,
+//! and ignores slow calls. It stays open for 5 s, doubling up to 60 s, and then admits 5 probes
+//! with a timeout of 30 s.
 //!
-//! **When not to use it.** With a single call a minute: the window is always stale. For errors that
-//! are the caller's own fault: classify them as success ([`Breaker::call_with`]). In front of many
-//! independent backends behind one name: one breaker for each, or the healthy ones are cut off with
-//! the failing one. All callers that opened together probe together: the breaker itself has no
-//! jitter.
+//! **When not to use it.** At one call per minute, the window is always stale. Errors that are the
+//! caller's fault should be classified as successes with [`Breaker::call_with`]. Independent
+//! backends behind one name need a breaker each, or the healthy ones are cut off with the failing
+//! one. The breaker has no jitter, so callers that opened together also probe together.
 //!
 //! ```
 //! use std::time::Instant;

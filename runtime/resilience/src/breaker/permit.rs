@@ -1,4 +1,4 @@
-//! Leave to make one call, and the duty to say how it ended.
+//! The permit for one call, through which its outcome is reported.
 
 use std::time::Instant;
 
@@ -16,18 +16,18 @@ pub struct Permit<'a> {
     pub(super) breaker: &'a Breaker,
     pub(super) generation: u16,
     pub(super) role: Role,
-    /// `None` if slow calls are not judged.
+    /// The start of the call, or `None` if slow calls are ignored.
     pub(super) started: Option<Instant>,
 }
 
-/// What the outcome is for.
+/// How the outcome of a call is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// One of the calls of a closed breaker.
+    /// It is counted in the window of a closed breaker.
     Counted,
-    /// One of the few of a half-open breaker.
+    /// It is counted as a probe of a half-open breaker.
     Probe,
-    /// Nothing: the breaker is forced closed, or the outcome has been given.
+    /// It is ignored, because the breaker is forced closed or the outcome was already reported.
     Uncounted,
 }
 
@@ -38,7 +38,7 @@ impl Permit<'_> {
         self.finish(false, || now);
     }
 
-    /// The call failed.
+    /// Records that the call failed.
     pub fn failure(self, now: Instant) {
         self.finish(true, || now);
     }

@@ -1,4 +1,4 @@
-//! Guards a future with a breaker, by tokio's clock.
+//! The async driver, which guards a future with a breaker and uses tokio's clock.
 
 use std::error::Error;
 use std::fmt;
@@ -10,8 +10,8 @@ use super::{Breaker, Rejected};
 impl Breaker {
     /// Makes the call if the breaker admits it; an error counts as a failure.
     ///
-    /// Cancel safety: dropping this future drops the call, which then counts as not made. A call under a time-out of its own belongs
-    /// *inside*, so that running out of time counts as a failure.
+    /// Cancel safety: dropping this future drops the call, which is then not counted. Put a timeout
+    /// *inside* `call`, so that it counts as a failure.
     pub async fn call<T, E>(
         &self,
         call: impl Future<Output = Result<T, E>>,
@@ -19,8 +19,8 @@ impl Breaker {
         self.call_with(Result::is_err, call).await
     }
 
-    /// As [`call`](Breaker::call); `is_failure` returns whether the dependency caused the error. A
-    /// bad request, for instance, is not its failure.
+    /// Like [`call`](Breaker::call), but `is_failure` decides whether the outcome is a failure of
+    /// the dependency. A bad request, for example, is not.
     pub async fn call_with<T, E>(
         &self,
         is_failure: impl FnOnce(&Result<T, E>) -> bool,

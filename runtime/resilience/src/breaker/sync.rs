@@ -1,7 +1,8 @@
-//! Atomics and locks of the breaker: those of `std`, or those of the model checker `loom`.
+//! The breaker's atomics and locks, from `std` or from the model checker `loom`.
 //!
-//! What two threads share in the word, the round and the count window goes through here, so that `--cfg treewarden_loom` swaps all of
-//! it at once. (The name is our own because tokio reacts to a plain `cfg(loom)`.) The time window stays with `std`.
+//! The word, the round and the count window use these types, so `--cfg treewarden_loom` replaces
+//! all of them at once. The flag has a custom name because tokio reacts to `cfg(loom)`. The time
+//! window always uses `std`.
 
 #[cfg(treewarden_loom)]
 pub(super) use loom::sync::{Mutex, MutexGuard, atomic};

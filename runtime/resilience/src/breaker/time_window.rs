@@ -1,7 +1,8 @@
-//! The calls of the last so many milliseconds, in ten buckets.
+//! A lock-free sliding time window of calls, in ten buckets.
 //!
-//! Each counter carries the number of the bucket that it counts for, so that it is begun anew by whoever comes first, without a
-//! lock. Calls are counted in stripes, one for a few threads each; bad outcomes are rarer and have one counter.
+//! Each counter is tagged with its bucket number, so the first thread in a new bucket can reset it
+//! without a lock. Calls are counted in stripes, each shared by a few threads. Bad outcomes are
+//! rarer, and are not striped.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -21,7 +22,7 @@ pub(super) struct TimeWindow {
 }
 
 impl TimeWindow {
-    /// `length_ms` must be at least 10, one for each bucket; the builder's bound is above.
+    /// `length_ms` must be at least 10, which is 1 ms per bucket. The builder's minimum is higher.
     pub(super) fn new(length_ms: u64) -> Self {
         Self {
             bucket_ms: (length_ms / BUCKETS as u64).max(1),
@@ -35,7 +36,7 @@ impl TimeWindow {
     pub(super) fn record(&self, outcome: Outcome, now_ms: u64) {
         let bucket = now_ms / self.bucket_ms;
         let index = (bucket % BUCKETS as u64) as usize;
-        // Calls first: see the rule of `window`.
+        // Count the call first. See the ordering rule in the `window` module.
         self.calls[stripe()][index].add(bucket as u32, Ordering::Relaxed);
         if outcome.slow {
             self.slow[index].add(bucket as u32, Ordering::SeqCst);
@@ -75,7 +76,8 @@ impl Counter {
     fn add(&self, bucket: u32, ordering: Ordering) {
         let word = self.0.load(Ordering::Relaxed);
         if (word >> 32) as u32 == bucket {
-            // If the bucket is reused right now, this counts for its successor: one call of each such thread, at most.
+            // If the counter is reset concurrently, this call counts for the newer bucket. That
+            // affects at most one call per thread.
             self.0.fetch_add(1, ordering);
         } else {
             self.begin_or_add(bucket, word, ordering);
@@ -88,7 +90,7 @@ impl Counter {
             let behind = ((word >> 32) as u32).wrapping_sub(bucket);
             let next = match behind {
                 0 => word + 1,
-                // The counter serves a later bucket already: this caller was held up for a whole window.
+                // The counter already has a later bucket, so this call is a whole window late.
                 1..=0xFFFF => return,
                 _ => (u64::from(bucket) << 32) | 1,
             };
@@ -114,7 +116,7 @@ impl Counter {
     }
 }
 
-/// The stripe of this thread. Threads are numbered as they come; the numbers mean nothing else.
+/// Returns this thread's stripe. Stripes are assigned round-robin on first use.
 #[inline]
 fn stripe() -> usize {
     static THREADS: AtomicUsize = AtomicUsize::new(0);

@@ -1,4 +1,4 @@
-//! What a breaker can be, and why it changes.
+//! The states of a breaker, and its transitions with their causes.
 
 use std::fmt;
 use std::time::Instant;
@@ -8,7 +8,8 @@ use std::time::Instant;
 pub enum State {
     /// Calls pass and are counted.
     Closed,
-    /// Calls are rejected. When the wait is over the next call makes it half-open; until then it stays open, however long.
+    /// Calls are rejected. The breaker stays open until the first call after its wait, which makes
+    /// it half-open.
     Open,
     /// A few probes are admitted, and their outcomes decide the next state.
     HalfOpen,
@@ -38,7 +39,7 @@ pub enum Cause {
     Failures,
     /// Too large a share of the calls was slow.
     SlowCalls,
-    /// The wait was over, and a call came.
+    /// A call arrived after the wait had elapsed.
     WaitOver,
     /// All probes completed, and few enough of them were bad.
     ProbesPassed,
@@ -46,16 +47,16 @@ pub enum Cause {
     ProbesFailed,
     /// The probes timed out, and another round starts.
     ProbesLost,
-    /// An operator asked for it.
+    /// An operator forced or released the breaker.
     Operator,
 }
 
-/// A change of state, as told to the listener.
+/// A state change, as passed to the listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Transition {
-    /// Counted from 1 for each breaker. Listeners are called without a lock, so that two threads
-    /// may report 7 before 6.
+    /// The sequence number, starting at 1 for each breaker. Listeners are called without a lock, so
+    /// two threads may report 7 before 6.
     pub number: u64,
     /// The state before.
     pub from: State,
@@ -63,6 +64,6 @@ pub struct Transition {
     pub to: State,
     /// The reason.
     pub cause: Cause,
-    /// When.
+    /// The time of the change.
     pub at: Instant,
 }

@@ -1,21 +1,24 @@
-//! What a closed breaker remembers of its calls.
+//! The sliding window in which a closed breaker counts calls.
 //!
-//! The rule that makes counting without a lock safe: of several threads that count bad outcomes at once, at least one sees
-//! all of them. So a call is counted before its badness, badness is counted with sequentially consistent operations, and
-//! it is read before the calls. Counting while the window is cleared may leave one outcome of each such thread behind.
+//! Lock-free counting relies on one ordering rule: if several threads count bad outcomes
+//! concurrently, at least one of them sees all of these outcomes. A call is therefore counted
+//! before its failed and slow flags. The flags are counted with sequentially consistent operations,
+//! and are read before the number of calls.
+//!
+//! A thread that counts while the window is being cleared may leave one outcome behind.
 
 use super::count_window::CountWindow;
 use super::time_window::TimeWindow;
 
-/// Calls in the window.
+/// The numbers of calls in the window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Counts {
-    /// All of them.
+    /// The number of all calls.
     pub calls: u64,
-    /// Those that failed.
+    /// The number of failed calls.
     pub failed: u64,
-    /// Those that took too long, failed or not.
+    /// The number of slow calls, whether or not they failed.
     pub slow: u64,
 }
 
@@ -32,7 +35,7 @@ impl Outcome {
     }
 }
 
-/// The last so many calls, or the calls of the last so many seconds.
+/// A count-based or a time-based window.
 #[derive(Debug)]
 #[expect(
     clippy::large_enum_variant,

@@ -1,8 +1,10 @@
 //! The state of a breaker in one atomic word, so that a call is admitted or rejected by one load.
 //!
-//! From the top: state 3 bits, generation 13, permits 10, time 38. The generation changes with every change of state, so
-//! that a late outcome is known as late (after exactly 8192 changes it would be taken for a current one). The time is in
-//! milliseconds since the breaker's first instant, and stops after 8.7 years: then a breaker that opens is probed at once.
+//! From the most significant bit, the fields are the state (3 bits), the generation (13), the
+//! permits (10) and the time (38). Every state change increments the generation, which identifies
+//! late outcomes. An outcome that is late by exactly 8192 changes would be mistaken for a current
+//! one. The time is in milliseconds since the breaker's epoch, and saturates after 8.7 years. After
+//! that, a breaker that opens is probed immediately.
 
 use super::State;
 
@@ -26,7 +28,8 @@ impl Word {
     /// Closed, in generation 0.
     pub(super) const CLOSED: Word = Word(0);
 
-    /// The next generation, in another state. `permits` and `time_ms` must fit; the builder's bounds and `saturating_ms` see to it.
+    /// Returns the next generation with the given state. `permits` and `time_ms` saturate at the
+    /// size of their fields.
     pub(super) fn next(self, state: State, permits: u32, time_ms: u64) -> Word {
         let state = match state {
             State::Closed => 0,
@@ -62,22 +65,23 @@ impl Word {
         ((self.0 >> GENERATION_SHIFT) & GENERATION_MASK) as u16
     }
 
-    /// Half-open: probes that may still begin.
+    /// Returns the number of probes that a half-open breaker can still admit.
     pub(super) fn permits(self) -> u32 {
         ((self.0 >> PERMIT_SHIFT) as u32) & PERMITS_MAX
     }
 
-    /// Open: until when. Half-open: when the round is abandoned.
+    /// Returns the end of the wait if the breaker is open, or the probe deadline if it is
+    /// half-open.
     pub(super) fn time_ms(self) -> u64 {
         self.0 & TIME_MS_MAX
     }
 
-    /// With one permit less; there must be one.
+    /// Removes one permit. The word must have at least one.
     pub(super) fn take_permit(self) -> Word {
         Word(self.0 - (1 << PERMIT_SHIFT))
     }
 
-    /// With one permit more, taken before in the same generation.
+    /// Adds back a permit that was taken in the same generation.
     pub(super) fn return_permit(self) -> Word {
         Word(self.0 + (1 << PERMIT_SHIFT))
     }
@@ -89,7 +93,7 @@ mod tests {
     use crate::testing::for_seeds;
 
     #[test]
-    fn what_is_packed_comes_out_again_and_too_large_a_time_stays_in_its_bits() {
+    fn fields_round_trip_and_time_saturates() {
         let states = [
             State::Closed,
             State::Open,

@@ -1,4 +1,4 @@
-//! How much may be retried.
+//! The configuration of a retry budget.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ pub struct BudgetConfig {
 }
 
 impl Default for BudgetConfig {
-    /// 20 % of the requests of the last 10 s, and one a second besides.
+    /// Allows retries for 20% of the requests of the last 10 s, plus one retry per second.
     fn default() -> Self {
         Self {
             ratio: 0.2,
@@ -25,21 +25,22 @@ impl Default for BudgetConfig {
 }
 
 impl BudgetConfig {
-    /// Retries for each request: 0 to 10.
+    /// Sets the number of retries that each request earns, from 0 to 10.
     #[must_use]
     pub fn ratio(mut self, ratio: f64) -> Self {
         self.ratio = ratio;
         self
     }
 
-    /// Retries for each second of the window that need no requests: 0 to a million. They may be spent in one burst.
+    /// Sets the retries per second that are allowed without any requests, from 0 to a million. The
+    /// reserve of a whole window may be spent in one burst.
     #[must_use]
     pub fn reserve_per_second(mut self, reserve_per_second: f64) -> Self {
         self.reserve_per_second = reserve_per_second;
         self
     }
 
-    /// How long requests and retries are remembered: 100 ms to an hour.
+    /// Sets how long requests and retries are counted, from 100 ms to an hour.
     #[must_use]
     pub fn window(mut self, window: Duration) -> Self {
         self.window = window;

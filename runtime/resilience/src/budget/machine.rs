@@ -1,4 +1,4 @@
-//! Earning and spending.
+//! The accounting of a retry budget: requests deposit tokens, and retries withdraw them.
 
 use std::fmt;
 use std::sync::Mutex;
@@ -15,8 +15,8 @@ const RETRIES: usize = 1;
 
 /// A budget of retries, shared by reference. Built by [`BudgetConfig::build`].
 ///
-/// Within any window, granted retries never exceed the reserve plus the ratio of the requests counted in it. Takes a short lock
-/// for each call.
+/// Within any window, granted retries never exceed the reserve plus the ratio of the requests
+/// counted in it. Takes a short lock for each call.
 #[derive(Debug)]
 pub struct Budget {
     config: BudgetConfig,
@@ -33,12 +33,12 @@ impl Budget {
         }
     }
 
-    /// Counts one request: a first attempt, once for each, at the outermost layer only.
+    /// Counts one request. Call this once per first attempt, and only at the outermost layer.
     pub fn deposit(&self, now: Instant) {
         self.window.locked().add(REQUESTS, 1, now);
     }
 
-    /// Asks for one retry. If it is not made after all, [give it back](Budget::give_back).
+    /// Withdraws one retry. If the retry is not made, [give it back](Budget::give_back).
     ///
     /// After a refusal the budget is unchanged: stop retrying, and return the error of the last
     /// attempt.
@@ -58,20 +58,21 @@ impl Budget {
         self.window.locked().take_back(RETRIES, withdrawn);
     }
 
-    /// The retries that would be granted at `now`, rounded down.
+    /// Returns the number of retries that would be granted at `now`, rounded down.
     pub fn available(&self, now: Instant) -> u64 {
         self.allowance(self.window.locked().sums(now)) as u64
     }
 
-    /// Retries that were refused so far.
+    /// Returns the total number of refused retries.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
 
-    /// Earned and not spent; may be negative when requests were forgotten sooner than the retries that they paid for.
+    /// Returns the unspent retries. The result is negative if requests expired before the retries
+    /// that they paid for.
     fn allowance(&self, [requests, retries]: [u64; 2]) -> f64 {
         let reserve = self.config.reserve_per_second * self.config.window.as_secs_f64();
-        // Ten deposits of a tenth must make one; in binary they miss it by a hair.
+        // Ten deposits of 0.1 must add up to 1 despite floating-point rounding.
         let hair = 1e-9;
         reserve + requests as f64 * self.config.ratio - retries as f64 + hair
     }

@@ -1,24 +1,25 @@
-//! A retry budget: a limit on retries as a share of first attempts, so that retries never become
-//! the load.
+//! A retry budget, which limits retries to a share of the first attempts so that they cannot
+//! overload a dependency.
 //!
-//! **Source.** Finagle's `RetryBudget` (tokens earned by requests, spent by retries, both forgotten after a while, and a small
-//! reserve for quiet times); Envoy's retry budget; "Addressing Cascading Failures" in the SRE book. The hazard is in Bronson
-//! et al., "Metastable Failures in Distributed Systems" (HotOS 2021).
+//! **Source.** Finagle's `RetryBudget` (tokens earned by requests, spent by retries, both forgotten
+//! after a while, and a small reserve for quiet times); Envoy's retry budget; "Addressing Cascading
+//! Failures" in the SRE book. The hazard is in Bronson et al., "Metastable Failures in Distributed
+//! Systems" (HotOS 2021).
 //!
-//! **Defaults.** Retries up to 20 % of the requests of the last 10 s, and one a second besides. (Finagle reserves ten a
-//! second, which in a small service is no limit at all.)
+//! **Defaults.** Retries are allowed for 20% of the requests of the last 10 s, plus one per second.
+//! Finagle reserves ten per second, which does not limit a small service at all.
 //!
 //! **Giving back.** A retry that was granted and is not made, because its caller was cancelled, is
 //! refunded ([`Budget::give_back`]); [`retry`](crate::retry) does this automatically.
 //!
-//! **Sharing.** One budget serves every caller below one point of a tree, behind an `Arc`. Where layers retry inside
-//! layers, share one budget and let only the outermost layer earn
+//! **Sharing.** One budget serves every caller below one point of a tree, behind an `Arc`. Where
+//! layers retry inside layers, share one budget and let only the outermost layer earn
 //! ([`RetryConfig::budget`](crate::retry::RetryConfig::budget)); inner layers only spend
-//! ([`RetryConfig::shared_budget`](crate::retry::RetryConfig::shared_budget)). Three layers of three attempts then cost 1.2 times the
-//! load under a total outage, and not 27 times.
+//! ([`RetryConfig::shared_budget`](crate::retry::RetryConfig::shared_budget)). Three layers of
+//! three attempts then cost 1.2 times the load under a total outage, and not 27 times.
 //!
-//! **When not to use it.** For work that must be done in the end, however late: keep that in a queue instead. With a handful
-//! of requests a minute the reserve alone decides.
+//! **When not to use it.** Work that must eventually be done, however late, belongs in a queue. At
+//! a few requests per minute, only the reserve matters.
 //!
 //! ```
 //! use std::time::Instant;

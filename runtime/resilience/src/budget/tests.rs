@@ -64,7 +64,7 @@ fn under_a_total_outage_the_load_grows_by_the_ratio_and_no_more() {
             // Every attempt fails, and its caller would try three times.
             retries += granted(&budget, 2, now);
         }
-        // A retry may have been paid for by requests that its window has forgotten since.
+        // Allow 5% slack, because the requests that paid for a retry may have left the window.
         assert!(
             retries as f64 <= requests as f64 * 0.2 * 1.05,
             "{retries} of {requests}"
@@ -96,7 +96,7 @@ fn threads_that_share_a_budget_never_overdraw_it() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = BudgetConfig::default();
     let bad = [
         ("ratio", good.ratio(-0.1)),

@@ -1,4 +1,4 @@
-//! The future of a permit. It needs no runtime.
+//! The future that waits for a permit. It needs no runtime.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -42,7 +42,7 @@ impl Future for Acquire {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
-        // Cloned before the lock: a waker's code is not ours.
+        // Clone the waker before locking, because a waker runs foreign code.
         let waker = context.waker().clone();
         let bulkhead = this.bulkhead.clone();
         let mut pool = bulkhead.pool();
@@ -80,7 +80,7 @@ impl Drop for Acquire {
         self.bulkhead.change(|pool| {
             waiter = pool.waiters.remove(&ticket);
             if !pool.queue.leave(ticket) {
-                // Granted, and never fetched: the next may have it.
+                // The permit was granted but never collected, so pass it on.
                 pool.queue.give_back(self.weight);
             }
         });

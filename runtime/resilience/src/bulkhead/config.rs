@@ -1,4 +1,4 @@
-//! How large the pool and its queue are.
+//! The configuration of a bulkhead: its permits, weight limit and queue length.
 
 use super::Bulkhead;
 use crate::bounds::{Bounds, ConfigError};
@@ -29,7 +29,7 @@ impl BulkheadConfig {
         }
     }
 
-    /// The permits' weights together never exceed this (at least 1), in bytes for example.
+    /// Sets the maximum total weight of all permits, for example in bytes. It must be at least 1.
     #[must_use]
     pub fn weight_max(mut self, weight_max: u64) -> Self {
         self.weight_max = Some(weight_max);

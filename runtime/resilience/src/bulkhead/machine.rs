@@ -1,52 +1,53 @@
-//! Who gets in, and who is next. No waker, no lock.
+//! The sans-I/O admission queue of a bulkhead. It has no wakers and no lock.
 //!
-//! Call [`WaitQueue::enter`], [`WaitQueue::leave`] or [`WaitQueue::give_back`]; after each of the last two, [`WaitQueue::poll_granted`] until it returns
-//! `None`, and tell each.
+//! The operations are [`WaitQueue::enter`], [`WaitQueue::leave`] and [`WaitQueue::give_back`].
+//! After either of the last two, call [`WaitQueue::poll_granted`] until it returns `None`, and wake
+//! each granted caller.
 
 use std::collections::VecDeque;
 use std::fmt;
 
 use super::BulkheadConfig;
 
-/// Names a place in the queue.
+/// Identifies a caller in the queue.
 pub(super) type Ticket = u64;
 
-/// Permits, weight, and those who wait for them.
+/// The permits, the weight, and the callers that wait for them.
 #[derive(Debug)]
 pub(super) struct WaitQueue {
     permits: u32,
-    /// More than there are permits, for a time, after there have been more.
+    /// Can temporarily exceed `permits` after that number was lowered.
     in_flight: u32,
-    /// `u64::MAX` permits every weight, if weight is not counted.
+    /// `u64::MAX` if weight is not counted.
     weight_left: u64,
     weight_max: Option<u64>,
     waiting_max: u32,
-    /// In the order in which they came.
+    /// The waiting callers and their weights, in arrival order.
     waiting: VecDeque<(Ticket, u64)>,
     next_ticket: Ticket,
     refused: u64,
     gave_up: u64,
 }
 
-/// Who is where, for those who look from outside.
+/// A snapshot of the bulkhead for monitoring.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Occupancy {
     pub(crate) permits: u32,
     pub(crate) in_flight: u32,
     pub(crate) waiting: u32,
     pub(crate) weight_left: Option<u64>,
-    /// Not let in, and not in the queue either; so far.
+    /// The total number of rejected calls.
     pub(crate) refused: u64,
-    /// Left before they used a permit; so far.
+    /// The total number of callers that left before they used a permit.
     pub(crate) gave_up: u64,
 }
 
-/// What became of somebody who came.
+/// The result of a call that was not rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Entry {
-    /// In, at once.
+    /// The call was admitted immediately.
     Granted,
-    /// In queue.
+    /// The call was queued.
     Waiting(Ticket),
 }
 
@@ -56,10 +57,10 @@ pub(super) enum Entry {
 pub enum Full {
     /// No permit is free and the queue is full. Shed the call, or retry later.
     NoRoom {
-        /// Callers in the queue before this one.
+        /// The number of callers in the queue.
         waiting: u32,
     },
-    /// The weight is above that of the whole pool: it would wait for ever. Split the call.
+    /// The weight exceeds that of the whole pool, so the call can never be admitted. Split it.
     TooHeavy {
         /// The requested weight.
         weight: u64,
@@ -118,7 +119,7 @@ impl WaitQueue {
         }
     }
 
-    /// From now on. Those who are in stay.
+    /// Changes the number of permits. Calls in flight are not affected.
     pub(super) fn set_permits(&mut self, permits: u32) {
         self.permits = permits;
     }
@@ -136,14 +137,14 @@ impl WaitQueue {
         self.waiting.len() as u32
     }
 
-    /// Somebody comes. `may_wait` is false for those who would rather not wait.
+    /// Admits, queues or rejects a call. If `may_wait` is false, the call is never queued.
     pub(super) fn enter(&mut self, weight: u64, may_wait: bool) -> Result<Entry, Full> {
         let weight = self.counted(weight);
         if let Some(weight_max) = self.weight_max.filter(|weight_max| weight > *weight_max) {
             self.refused += 1;
             return Err(Full::TooHeavy { weight, weight_max });
         }
-        // Who comes later waits behind those in the queue, even if there is room for something so light.
+        // A new call never overtakes the queue, even if its weight would fit.
         if self.waiting.is_empty() && self.has_room(weight) {
             self.take(weight);
             return Ok(Entry::Granted);
@@ -159,23 +160,23 @@ impl WaitQueue {
         Ok(Entry::Waiting(ticket))
     }
 
-    /// Somebody leaves the queue. False if the ticket is not in it, because it was granted.
+    /// Removes a caller from the queue. Returns `false` if its ticket was already granted.
     pub(super) fn leave(&mut self, ticket: Ticket) -> bool {
         self.gave_up += 1;
-        // Tickets only rise along the queue.
+        // The queue is sorted by ticket.
         let position = self
             .waiting
             .binary_search_by_key(&ticket, |(ticket, _)| *ticket);
         position.is_ok_and(|position| self.waiting.remove(position).is_some())
     }
 
-    /// A permit of this weight comes back.
+    /// Releases a permit of this weight.
     pub(super) fn give_back(&mut self, weight: u64) {
         self.in_flight -= 1;
         self.weight_left += self.counted(weight);
     }
 
-    /// The next in the queue for whom there is room now. Nothing is granted while the first one has none.
+    /// Grants a permit to the first caller in the queue if it fits, and returns its ticket.
     pub(super) fn poll_granted(&mut self) -> Option<Ticket> {
         let &(ticket, weight) = self.waiting.front()?;
         if !self.has_room(weight) {

@@ -14,10 +14,10 @@
 //!
 //! **Defaults.** None for the permits. There is no queue, and weight is not counted.
 //!
-//! **When not to use it.** When the right number is not known: see [`limiter`](crate::limiter).
-//! Around an actor: its mailbox is bounded already, and one actor handles one message at a time. A
-//! bulkhead that is larger than what it protects protects nothing. It cannot be closed: callers in
-//! the queue wait for their turn or their own time-out.
+//! **When not to use it.** If the right number of permits is unknown, use a
+//! [`limiter`](crate::limiter). An actor needs no bulkhead, because its mailbox is bounded and it
+//! handles one message at a time. A bulkhead that is larger than the capacity behind it has no
+//! effect. A bulkhead cannot be closed: queued callers wait for their turn or their own timeout.
 //!
 //! ```
 //! use treewarden_resilience::bulkhead::BulkheadConfig;

@@ -1,7 +1,8 @@
-//! The queue behind a lock, and the wakers of those who wait.
+//! The shared bulkhead: the queue behind a lock, and the wakers of waiting callers.
 //!
-//! Rules: wakers are called after the lock is released. A ticket is in exactly one of three places: in the queue, granted and not yet
-//! fetched by its future, or gone. Whoever drops a future returns the ticket from wherever it is.
+//! Wakers are called after the lock is released. A ticket is always in exactly one state: queued,
+//! granted but not yet collected by its future, or gone. Dropping the future releases the ticket in
+//! either of the first two states.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -24,7 +25,7 @@ pub struct Bulkhead(Arc<Mutex<Pool>>);
 #[derive(Debug)]
 pub(super) struct Pool {
     pub(super) queue: WaitQueue,
-    /// Of those in the queue that have been polled, and of those granted that have not been polled since.
+    /// The state of each ticket that is queued, or granted but not yet collected.
     pub(super) waiters: HashMap<Ticket, Waiter>,
 }
 
@@ -72,13 +73,13 @@ impl Bulkhead {
         self.0.locked().queue.permits_left()
     }
 
-    /// Weight that is free; `None` if weight is not counted.
+    /// Returns the free weight, or `None` if weight is not counted.
     #[must_use]
     pub fn weight_left(&self) -> Option<u64> {
         self.0.locked().queue.weight_left()
     }
 
-    /// Callers in the queue.
+    /// Returns the number of callers in the queue.
     #[must_use]
     pub fn waiting(&self) -> u32 {
         self.0.locked().queue.waiting()
@@ -100,8 +101,8 @@ impl Bulkhead {
         Ok(self.permit(weight))
     }
 
-    /// Waits in the queue for its turn. Takes its place in the queue when it is first polled, and
-    /// fails then if it cannot.
+    /// Waits for a permit. The future joins the queue when it is first polled, and fails at that
+    /// point if the call is rejected.
     ///
     /// Cancel safety: dropping the future leaves the queue; a permit that was granted in the
     /// meantime goes to the next caller.
@@ -120,14 +121,14 @@ impl Bulkhead {
         }
     }
 
-    /// Changes the queue, grants what can be granted after that, and wakes.
+    /// Applies `change`, grants the permits that have become available, and wakes their callers.
     pub(super) fn change(&self, change: impl FnOnce(&mut Pool)) {
         let mut woken = Vec::new();
         {
             let mut pool = self.pool();
             change(&mut pool);
             while let Some(ticket) = pool.queue.poll_granted() {
-                // A place in the queue is taken in a poll, and so has a waker.
+                // A caller joins the queue during a poll, so it always has a waker.
                 if let Some(Waiter::Queued(waker)) = pool.waiters.insert(ticket, Waiter::Granted) {
                     woken.push(waker);
                 }

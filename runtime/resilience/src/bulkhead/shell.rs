@@ -1,4 +1,4 @@
-//! Waits for a bounded time, by tokio's clock.
+//! Acquires a permit with a timeout, using tokio's clock.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use tokio::time::timeout;
 use super::{Bulkhead, Full, Permit};
 
 impl Bulkhead {
-    /// As [`acquire`](Bulkhead::acquire), and leaves the queue after `wait_max`.
+    /// Like [`acquire`](Bulkhead::acquire), but leaves the queue and fails after `wait_max`.
     pub async fn acquire_within(&self, weight: u64, wait_max: Duration) -> Result<Permit, Full> {
         match timeout(wait_max, self.acquire(weight)).await {
             Ok(outcome) => outcome,

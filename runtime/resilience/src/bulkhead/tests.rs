@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use super::*;
 use crate::testing::{Xorshift, for_seeds, ms};
 
-/// Three at once, ten bytes, four in the queue.
+/// A pool with three permits, a total weight of ten, and a queue of four.
 fn pool() -> Bulkhead {
     BulkheadConfig::new(3)
         .weight_max(10)
@@ -31,7 +31,7 @@ fn poll(acquire: &mut Acquire, alarm: &Arc<Alarm>) -> Poll<Result<Permit, Full>>
     Pin::new(acquire).poll(&mut Context::from_waker(&waker))
 }
 
-/// A caller in the queue.
+/// Queues a caller by polling it once.
 fn in_line(pool: &Bulkhead, weight: u64) -> (Acquire, Arc<Alarm>) {
     let (mut acquire, alarm) = (pool.acquire(weight), Arc::default());
     assert!(poll(&mut acquire, &alarm).is_pending());
@@ -48,7 +48,7 @@ fn check_got_in((mut acquire, alarm): (Acquire, Arc<Alarm>)) -> Permit {
 }
 
 #[test]
-fn permits_and_weight_both_bound_what_is_let_in_and_come_back_on_drop() {
+fn permits_and_weight_limit_admission_and_return_on_drop() {
     let pool = pool();
     let refused = |weight| pool.try_acquire(weight).map(drop).unwrap_err();
     let heavy = pool.try_acquire(8).unwrap();
@@ -68,7 +68,7 @@ fn permits_and_weight_both_bound_what_is_let_in_and_come_back_on_drop() {
 }
 
 #[test]
-fn more_permits_let_in_who_waits_and_fewer_put_nobody_out() {
+fn set_permits_admits_waiters_and_keeps_calls_in_flight() {
     let pool = pool();
     let mut inside: Vec<_> = (0..3).map(|_| pool.try_acquire(1).unwrap()).collect();
     let waiting = in_line(&pool, 1);
@@ -94,7 +94,7 @@ fn a_pool_that_does_not_count_weight_ignores_it() {
 }
 
 #[test]
-fn nobody_overtakes_not_even_somebody_light() {
+fn light_request_does_not_overtake_a_heavy_one() {
     let pool = pool();
     let nine = pool.try_acquire(9).unwrap();
     let (heavy, light) = (in_line(&pool, 5), in_line(&pool, 1));
@@ -110,7 +110,7 @@ fn nobody_overtakes_not_even_somebody_light() {
 }
 
 #[test]
-fn the_line_is_bounded() {
+fn queue_is_bounded() {
     let pool = pool();
     let all = pool.try_acquire(10).unwrap();
     let queue: Vec<_> = (0..4).map(|_| in_line(&pool, 1)).collect();
@@ -123,7 +123,7 @@ fn the_line_is_bounded() {
 }
 
 #[test]
-fn who_leaves_the_line_leaves_no_hole() {
+fn cancelled_waiter_is_removed_from_queue() {
     let pool = pool();
     let nine = pool.try_acquire(9).unwrap();
     let (heavy, light) = (in_line(&pool, 5), in_line(&pool, 1));
@@ -134,7 +134,7 @@ fn who_leaves_the_line_leaves_no_hole() {
 }
 
 #[test]
-fn what_was_granted_to_a_dropped_future_goes_to_the_next() {
+fn permit_of_a_dropped_future_goes_to_the_next_waiter() {
     let pool = pool();
     let all = pool.try_acquire(10).unwrap();
     let (first, second) = (in_line(&pool, 10), in_line(&pool, 10));
@@ -146,7 +146,7 @@ fn what_was_granted_to_a_dropped_future_goes_to_the_next() {
 }
 
 #[test]
-fn a_future_that_is_never_polled_takes_no_place() {
+fn unpolled_future_does_not_join_the_queue() {
     let pool = pool();
     drop(pool.acquire(5));
     assert_eq!((pool.permits_left(), pool.waiting()), (3, 0));
@@ -164,9 +164,9 @@ fn the_waker_of_the_last_poll_is_woken() {
     drop(check_got_in((acquire, new)));
 }
 
-/// Against a plain list: who is in, who waits, in which order they get in.
+/// Compares admissions, waiters and their order with a plain list.
 #[test]
-fn random_callers_get_in_in_the_order_in_which_they_came() {
+fn random_callers_are_admitted_in_fifo_order() {
     for_seeds(400, |random| {
         let (permits, weight_max) = (1 + random.below(4), 1 + random.below(12));
         let waiting_max = random.below(6);
@@ -237,7 +237,7 @@ fn random_callers_get_in_in_the_order_in_which_they_came() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn tasks_on_all_threads_never_exceed_the_pool_and_none_is_forgotten() {
+async fn concurrent_tasks_all_finish_within_the_weight_limit() {
     let pool = BulkheadConfig::new(3)
         .weight_max(10)
         .waiting_max(1000)
@@ -281,7 +281,7 @@ async fn tasks_on_all_threads_never_exceed_the_pool_and_none_is_forgotten() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_leaves_the_line_when_its_time_is_over() {
+async fn acquire_within_leaves_the_queue_on_timeout() {
     let pool = pool();
     let all = pool.try_acquire(10).unwrap();
     let begun = tokio::time::Instant::now();
@@ -297,7 +297,7 @@ async fn the_shell_leaves_the_line_when_its_time_is_over() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = BulkheadConfig::new(1);
     let bad = [
         ("permits", BulkheadConfig::new(0)),

@@ -1,4 +1,4 @@
-//! The levels, and what is switched off at each.
+//! The configuration of degradation levels and features.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use crate::bounds::{Bounds, ConfigError};
 /// Builds a [`Degradation`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct DegradationConfig {
-    /// Of level 1, 2, ...
+    /// The thresholds of levels 1, 2 and so on.
     pub(super) levels: Vec<Level>,
     pub(super) hold_up: Duration,
     pub(super) hold_down: Duration,
     pub(super) features: Vec<(&'static str, Importance)>,
 }
 
-/// The pressures between which a level lasts.
+/// The pressures at which a level is entered and left.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Level {
     pub(super) enter: f64,
@@ -23,14 +23,15 @@ pub(super) struct Level {
 }
 
 impl Default for DegradationConfig {
-    /// Level 1 from 0.8 to below 0.6, level 2 from 0.95 to below 0.8; up after 1 s, down after 10 s; no features.
+    /// Enters level 1 at a pressure of 0.8 and leaves it below 0.6. Enters level 2 at 0.95 and
+    /// leaves it below 0.8. The hold times are 1 s up and 10 s down, and there are no features.
     fn default() -> Self {
         Self::new().level(0.8, 0.6).level(0.95, 0.8)
     }
 }
 
 impl DegradationConfig {
-    /// No levels and no features; up after 1 s, down after 10 s.
+    /// Creates a configuration without levels or features, with hold times of 1 s up and 10 s down.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -41,22 +42,25 @@ impl DegradationConfig {
         }
     }
 
-    /// Another level above the last: entered at the pressure `enter` (above 0, up to 1000, above that of the level below), left below
-    /// `leave` (0 to `enter`, not below that of the level below). At most 16.
+    /// Adds a level above the previous ones. There can be at most 16.
+    ///
+    /// The level is entered at the pressure `enter`, which must be above 0, above the previous
+    /// level's `enter`, and at most 1000. It is left below `leave`, which must be from 0 to
+    /// `enter`, and at least the previous level's `leave`.
     #[must_use]
     pub fn level(mut self, enter: f64, leave: f64) -> Self {
         self.levels.push(Level { enter, leave });
         self
     }
 
-    /// How long pressure must be high before a level is entered: up to an hour.
+    /// Sets how long pressure must be high before a level is entered, up to an hour.
     #[must_use]
     pub fn hold_up(mut self, hold_up: Duration) -> Self {
         self.hold_up = hold_up;
         self
     }
 
-    /// How long pressure must be low before a level is left: up to an hour.
+    /// Sets how long pressure must be low before a level is left, up to an hour.
     #[must_use]
     pub fn hold_down(mut self, hold_down: Duration) -> Self {
         self.hold_down = hold_down;

@@ -1,4 +1,4 @@
-//! A feature: whether it is on, and who says so.
+//! A feature that the degradation level or an operator can switch off.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -12,7 +12,7 @@ pub enum Importance {
     Core,
     /// Off at this level and above.
     NonCore {
-        /// Counted from 1.
+        /// The level, starting at 1.
         off_at: u8,
     },
 }
@@ -29,7 +29,7 @@ pub enum Switch {
     Off,
 }
 
-/// One feature. Cheap to clone; asking costs two loads.
+/// A handle to one feature. It is cheap to clone, and a check costs two loads.
 #[derive(Clone, Debug)]
 pub struct Feature {
     pub(super) degradation: Degradation,
@@ -60,14 +60,14 @@ impl Feature {
         state.switch.store(value, Ordering::Relaxed);
     }
 
-    /// Its name.
+    /// Returns the name of the feature.
     #[must_use]
     pub fn name(&self) -> &'static str {
         self.degradation.features()[self.index].name
     }
 }
 
-/// What is kept of each feature.
+/// The stored state of a feature.
 #[derive(Debug)]
 pub(super) struct FeatureState {
     pub(super) name: &'static str,

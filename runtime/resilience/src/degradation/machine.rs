@@ -1,4 +1,4 @@
-//! The level, and how pressure moves it.
+//! The state machine that derives the degradation level from observed pressure.
 
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
@@ -10,8 +10,8 @@ use super::feature::FeatureState;
 use super::{DegradationConfig, Feature, UnknownFeature};
 use crate::status::{Describe, Watch, Watched};
 
-/// The level of degradation, and the features that depend on it. Cheap to clone; clones share it. Built by
-/// [`DegradationConfig::build`].
+/// The level of degradation, and the features that depend on it. Cheap to clone; clones share it.
+/// Built by [`DegradationConfig::build`].
 #[derive(Clone, Debug)]
 pub struct Degradation(Arc<Shared>);
 
@@ -26,9 +26,9 @@ struct Shared {
 
 #[derive(Debug)]
 struct Observed {
-    /// For level 1, 2, ...: since when pressure has been high enough for it.
+    /// For each level from 1 up, the time since which pressure has been at or above its `enter`.
     high_since: Vec<Option<Instant>>,
-    /// Since when pressure has been low enough to leave the present level.
+    /// The time since which pressure has been low enough to leave the current level.
     low_since: Option<Instant>,
     fixed: bool,
 }
@@ -62,13 +62,13 @@ impl Degradation {
         }))
     }
 
-    /// The level at present; 0 is everything on.
+    /// Returns the current level. Level 0 disables no features.
     #[must_use]
     pub fn level(&self) -> u8 {
         self.0.level.load(Ordering::Relaxed)
     }
 
-    /// A feature by its name. Look it up once and keep it.
+    /// Returns the feature with this name. Look it up once and keep the handle.
     pub fn feature(&self, name: &str) -> Result<Feature, UnknownFeature> {
         let index = self
             .0
@@ -87,7 +87,7 @@ impl Degradation {
     /// Records the pressure at `now`, and returns the resulting change of level, if any. NaN is
     /// ignored.
     ///
-    /// Observe at least a few times in each hold: what happens between two observations is not seen.
+    /// Call this several times per hold time, because changes between two observations are missed.
     pub fn observe(&self, pressure: f64, now: Instant) -> Option<LevelChange> {
         if pressure.is_nan() {
             return None;
@@ -131,7 +131,8 @@ impl Degradation {
         Some(self.change(from, below))
     }
 
-    /// Fixes the level, whatever the pressure, until [`release`](Degradation::release). A level above the highest is the highest.
+    /// Pins the level regardless of pressure until [`release`](Degradation::release). `level` is
+    /// clamped to the highest level.
     pub fn fix(&self, level: u8) -> Option<LevelChange> {
         let mut observed = self.0.observed.locked();
         observed.fixed = true;

@@ -1,21 +1,27 @@
 //! Graceful degradation, which disables optional features level by level as pressure rises, and
 //! enables them again after it falls.
 //!
-//! **Source.** Klein et al., "Brownout: Building More Robust Cloud Applications" (ICSE 2014); graceful degradation in the SRE book
-//! ("Addressing Cascading Failures").
+//! **Source.** Klein et al., "Brownout: Building More Robust Cloud Applications" (ICSE 2014);
+//! graceful degradation in the SRE book ("Addressing Cascading Failures").
 //!
 //! **Rules.**
-//! - Pressure is one number that you observe: 1 is the service's full capacity. Utilisation, queue
-//!   depth over capacity, or calls in flight over the [`limiter`](crate::limiter)'s limit will do.
-//! - A level is entered when pressure has been at `enter` or above for `hold_up`, and left when it has been below `leave` for
-//!   `hold_down`. Between the two nothing changes: switching things off lowers the pressure, and must not switch them on again.
-//! - Up by as many levels as needed at once; down one at a time, each after its own wait.
-//! - A core feature is never switched off by pressure. An operator can switch anything, and fix the level.
+//! - Pressure is a number that you report, where 1 is the service's full capacity. It can be
+//!   utilization, queue depth divided by capacity, or calls in flight divided by the
+//!   [`limiter`](crate::limiter)'s limit.
+//! - A level is entered when pressure has been at `enter` or above for `hold_up`, and left when it
+//!   has been below `leave` for `hold_down`. Between the two thresholds, the level stays. This
+//!   hysteresis is needed because disabling features lowers the pressure.
+//! - The level can rise by several steps at once. It falls one step at a time, each after its own
+//!   hold time.
+//! - A core feature is never switched off by pressure. An operator can switch anything, and fix the
+//!   level.
 //! - Without observations the level stays.
 //!
-//! **Defaults.** Level 1 from 0.8 to below 0.6, level 2 from 0.95 to below 0.8; up after 1 s, down after 10 s.
+//! **Defaults.** Level 1 is entered at 0.8 and left below 0.6. Level 2 is entered at 0.95 and left
+//! below 0.8. The hold times are 1 s up and 10 s down.
 //!
-//! **When not to use it.** When all features are core: shed requests instead. When a feature costs more to switch than to run.
+//! **When not to use it.** If all features are core, shed requests instead. Do not use it for a
+//! feature that costs more to switch than to run.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

@@ -10,7 +10,7 @@ fn config() -> DegradationConfig {
         .feature("second", Importance::NonCore { off_at: 2 })
 }
 
-/// Pressures at seconds, and the level after each.
+/// Runs a script of (second, pressure, expected level) steps.
 #[track_caller]
 fn check(script: &[(u64, f64, u8)]) {
     let (degradation, epoch) = (config().build().unwrap(), Instant::now());
@@ -34,7 +34,7 @@ fn a_level_is_entered_after_the_hold_and_not_by_a_spike() {
 }
 
 #[test]
-fn it_goes_up_by_as_many_levels_as_needed_at_once() {
+fn level_can_rise_by_several_steps_at_once() {
     check(&[(0, 2.0, 0), (1, 2.0, 2)]);
     check(&[(0, 0.9, 0), (1, 2.0, 1), (2, 2.0, 2)]);
 }
@@ -51,7 +51,7 @@ fn between_leave_and_enter_nothing_changes() {
 }
 
 #[test]
-fn it_goes_down_one_level_at_a_time_each_after_its_own_hold() {
+fn level_falls_one_step_per_hold_time() {
     check(&[
         (0, 2.0, 0),
         (1, 2.0, 2),
@@ -74,7 +74,7 @@ fn it_goes_down_one_level_at_a_time_each_after_its_own_hold() {
 }
 
 #[test]
-fn not_a_number_is_no_observation() {
+fn nan_pressure_is_ignored() {
     check(&[
         (0, 0.9, 0),
         (1, f64::NAN, 0),
@@ -84,7 +84,7 @@ fn not_a_number_is_no_observation() {
 }
 
 #[test]
-fn features_go_off_by_their_level_and_core_ones_never() {
+fn level_disables_only_non_core_features() {
     let degradation = config().build().unwrap();
     let on = || ["core", "first", "second"].map(|name| degradation.feature(name).unwrap().is_on());
     assert_eq!(on(), [true, true, true]);
@@ -113,9 +113,9 @@ fn an_operator_can_switch_any_feature_and_fix_the_level() {
     assert!(unknown.to_string().contains("\"frist\""));
 }
 
-/// A load that features add to: without hysteresis it would flap at every observation.
+/// The features add to the load, so without hysteresis the level would flap.
 #[test]
-fn a_load_that_falls_when_features_are_off_does_not_make_it_flap() {
+fn hysteresis_prevents_flapping() {
     let (degradation, mut now) = (config().build().unwrap(), Instant::now());
     let mut changes = 0;
     for _ in 0..36_000 {
@@ -152,7 +152,7 @@ fn it_never_changes_more_often_than_the_holds_allow() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let new = DegradationConfig::new;
     let many = (1..=17).fold(new(), |config, level| config.level(f64::from(level), 0.0));
     let bad = [

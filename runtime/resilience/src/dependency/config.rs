@@ -1,4 +1,4 @@
-//! What is around the calls of a dependency.
+//! The configuration of a dependency's timeout, breaker and retries.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,8 @@ pub struct DependencyConfig {
 }
 
 impl DependencyConfig {
-    /// Each call may take this long, from 1 ms to an hour: several times what it usually takes.
+    /// Creates a configuration with a timeout for each attempt, from 1 ms to an hour. Choose
+    /// several times the usual latency.
     #[must_use]
     pub fn new(answer_time_max: Duration) -> Self {
         Self {

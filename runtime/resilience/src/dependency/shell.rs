@@ -1,4 +1,4 @@
-//! Makes the calls. All decisions are those of the retry and of the breaker.
+//! The async driver that makes the calls. The retry policy and the breaker make all decisions.
 
 use std::error::Error;
 use std::fmt;
@@ -26,11 +26,12 @@ pub struct Dependency {
 pub struct NoAnswer<E> {
     /// Whether the request may have taken effect. If false, it certainly had no effect.
     pub maybe_handled: bool,
-    /// Its last error. `None`: it was too slow, or was not called, because the breaker is open.
+    /// The error of the last attempt, or `None` if that attempt timed out or the breaker rejected
+    /// it.
     pub error: Option<E>,
 }
 
-/// What became of one attempt.
+/// The failure of one attempt.
 enum Fault<E> {
     Late,
     Said(E, Class),
@@ -63,13 +64,14 @@ impl Dependency {
     where
         F: Future<Output = Result<T, E>>,
     {
-        // Of any attempt: the last one may have been refused, and the one before it not.
+        // This covers all attempts, because an earlier one may have been handled even if the last
+        // one was rejected.
         let maybe_handled = AtomicBool::new(false);
         let (classify, maybe_handled) = (&classify, &maybe_handled);
         let attempt = |_| {
             let call = call();
             let answer = async move {
-                // It stays so if this attempt is dropped.
+                // The flag stays set if this attempt is dropped.
                 let before = maybe_handled.swap(true, Ordering::Relaxed);
                 let fault = match timeout(self.answer_time_max, call).await {
                     Ok(Ok(answer)) => return Ok(answer),

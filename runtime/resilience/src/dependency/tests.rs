@@ -16,7 +16,8 @@ fn bank() -> Dependency {
         .unwrap()
 }
 
-/// Fails with these, one after the other, and works then. Says how often it was called, too.
+/// Calls a dependency that returns `failures` in order and then succeeds. Also returns the number
+/// of calls.
 async fn ask(
     bank: &Dependency,
     idempotency: Idempotency,
@@ -42,7 +43,7 @@ fn no_answer<E>(maybe_handled: bool, error: Option<E>) -> Result<(), NoAnswer<E>
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_what_may_be_repeated_is_and_the_caller_learns_whether_it_may_have_been_handled() {
+async fn retries_only_safe_failures_and_reports_maybe_handled() {
     use Class::{MaybeHandled, NotHandled, Permanent};
     let no = Idempotency::No;
     let natural = Idempotency::Natural;
@@ -74,7 +75,7 @@ async fn only_what_may_be_repeated_is_and_the_caller_learns_whether_it_may_have_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dependency_that_hangs_is_not_called_any_more_and_nobody_waits() {
+async fn hanging_dependency_opens_the_breaker_and_fails_fast() {
     let bank = bank();
     let classify = |class: &Class| *class;
     for _ in 0..4 {
@@ -93,7 +94,7 @@ async fn a_dependency_that_hangs_is_not_called_any_more_and_nobody_waits() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_the_fault_of_callers_is_not_held_against_the_dependency() {
+async fn permanent_errors_do_not_open_the_breaker() {
     let bank = bank();
     for _ in 0..100 {
         ask(&bank, Idempotency::No, &[Class::Permanent])

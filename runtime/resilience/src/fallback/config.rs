@@ -1,4 +1,4 @@
-//! How old an answer may be.
+//! The configuration of the cache for the last good response.
 
 use std::time::Duration;
 

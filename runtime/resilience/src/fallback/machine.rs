@@ -1,4 +1,4 @@
-//! The last good answer, and what an answer says of itself.
+//! The cache of the last good response, and a value type that records its source.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -30,7 +30,7 @@ pub enum Source {
 }
 
 impl<T> Answer<T> {
-    /// True unless the value is from the primary, now.
+    /// Returns `true` unless the value is a fresh one from the primary.
     #[must_use]
     pub fn is_degraded(&self) -> bool {
         self.source != Source::Primary
@@ -53,7 +53,7 @@ impl<T: Clone> LastGood<T> {
         }
     }
 
-    /// Remembers an answer that was good at `now`. One that is older than what is remembered is ignored.
+    /// Stores a response that was good at `now`, unless the cached one is newer.
     pub fn store(&self, value: T, now: Instant) {
         let value = Arc::new(value);
         let unused = {
@@ -63,13 +63,13 @@ impl<T: Clone> LastGood<T> {
                 _ => answer.replace((value, now)),
             }
         };
-        // A value's drop is not ours, and so happens without the lock.
+        // The value's `Drop` is user code, so it runs without the lock.
         drop(unused);
     }
 
-    /// The last good answer, unless there is none or it is too old at `now`.
+    /// Returns the cached response, unless there is none or it is too old at `now`.
     pub fn get(&self, now: Instant) -> Option<Answer<T>> {
-        // Cloned in two steps, because the value's own clone is not ours either.
+        // Clone only the `Arc` under the lock, because the value's `Clone` is user code.
         let (value, at) = self.answer.locked().clone()?;
         let age = now.saturating_duration_since(at);
         (age <= self.age_max).then(|| Answer {

@@ -9,13 +9,13 @@
 //! - An [`Answer`] carries its [`Source`], so that a caller cannot mistake a stale price for a
 //!   current one.
 //! - The caller chooses which errors allow a fallback: a wrong password has no fallback.
-//! - A fallback that fails gives the error of the primary, which is the one to be repaired.
+//! - If the fallback also fails, the caller gets the primary's error, which is the one to fix.
 //!
 //! **Defaults.** None. You choose the maximum age of a response.
 //!
-//! **When not to use it.** When the fallback shares what broke the primary. When it costs more than
-//! the primary: it will be called for all requests at once. When it is never exercised: a path that
-//! runs once a year does not work. For writes.
+//! **When not to use it.** Do not use a fallback for writes, or one that shares the primary's cause
+//! of failure. A fallback that costs more than the primary is dangerous, because all requests
+//! switch to it at once. A fallback that is rarely exercised is unlikely to work when it is needed.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

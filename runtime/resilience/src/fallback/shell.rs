@@ -1,11 +1,11 @@
-//! Asks the primary, and then the fallback.
+//! Async helpers that call the primary and then a fallback.
 
 use super::{Answer, Source};
 
-/// The answer of `primary`; or, if it fails with an error that `may_cover` allows, that of `fallback`; or else the error of
-/// `primary`.
+/// Returns the response of `primary`. If that fails with an error that `may_cover` accepts, returns
+/// the response of `fallback`. In all other cases, returns the error of `primary`.
 ///
-/// Cancel safety: that of the two futures. Needs no runtime.
+/// Cancel safety: the same as that of the two futures. This function needs no runtime.
 pub async fn or_else<T, E, E2, F>(
     primary: impl Future<Output = Result<T, E>>,
     may_cover: impl FnOnce(&E) -> bool,
@@ -35,10 +35,11 @@ where
 
 #[cfg(feature = "tokio")]
 impl<T: Clone> super::LastGood<T> {
-    /// The answer of `primary`, which is remembered; or, if it fails with an error that `may_cover` allows, the last good one; or else
-    /// the error. By tokio's clock.
+    /// Returns and caches the response of `primary`. If that fails with an error that `may_cover`
+    /// accepts, returns the cached response if it is recent enough by tokio's clock. Otherwise
+    /// returns the error.
     ///
-    /// Cancel safety: that of `primary`; nothing is remembered then.
+    /// Cancel safety: the same as that of `primary`. A cancelled call caches nothing.
     pub async fn or_last_good<E>(
         &self,
         may_cover: impl FnOnce(&E) -> bool,

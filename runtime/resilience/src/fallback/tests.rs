@@ -4,7 +4,7 @@ use super::*;
 use crate::testing::{ms, secs};
 
 #[test]
-fn the_last_good_answer_is_given_with_its_age_until_it_is_too_old() {
+fn cached_response_reports_its_age_until_it_expires() {
     let last = LastGoodConfig::new(secs(10)).build().unwrap();
     let now = Instant::now();
     assert_eq!(last.get(now), None);
@@ -23,7 +23,7 @@ fn the_last_good_answer_is_given_with_its_age_until_it_is_too_old() {
     assert_eq!(last.get(now + secs(21)), stale("second", secs(1)));
 }
 
-/// The primary's and the fallback's outcome, whether the error may be covered up, and what comes out.
+/// Checks `or_else` for the given outcomes of the primary and the fallback.
 #[track_caller]
 fn check(
     primary: Result<u32, &'static str>,
@@ -46,7 +46,7 @@ fn check(
 }
 
 #[test]
-fn the_fallback_answers_only_for_errors_that_may_be_covered_up_and_says_so() {
+fn fallback_is_used_only_for_coverable_errors() {
     check(Ok(1), true, Ok(2), Ok((1, Source::Primary)));
     check(Err("down"), true, Ok(2), Ok((2, Source::Fallback)));
     check(Err("wrong password"), false, Ok(2), Err("wrong password"));
@@ -54,7 +54,7 @@ fn the_fallback_answers_only_for_errors_that_may_be_covered_up_and_says_so() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_remembers_what_was_good_and_gives_it_when_the_primary_is_down() {
+async fn or_last_good_serves_the_cache_when_the_primary_fails() {
     let last = LastGoodConfig::new(secs(10)).build().unwrap();
     let ask = async |outcome: Result<u32, &'static str>| {
         last.or_last_good(|error| *error == "down", async { outcome })
@@ -75,7 +75,7 @@ async fn the_shell_remembers_what_was_good_and_gives_it_when_the_primary_is_down
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     for age_max in [ms(0), secs(30 * 24 * 3600 + 1)] {
         let error = LastGoodConfig::new(age_max).build::<()>().unwrap_err();
         assert_eq!((error.policy, error.field), ("fallback", "age_max"));

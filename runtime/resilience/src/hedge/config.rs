@@ -1,4 +1,4 @@
-//! When to ask again, and at whose expense.
+//! The configuration of hedging: attempts, delay and budget.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,13 +10,13 @@ use crate::budget::Budget;
 /// How long an attempt may take before another is begun.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum HedgeDelay {
-    /// Always this long: 1 ms to an hour.
+    /// A fixed delay, from 1 ms to an hour.
     Fixed(Duration),
     /// This quantile of the latencies of recent attempts.
     Percentile {
-        /// 0.5 to 0.999.
+        /// The quantile, from 0.5 to 0.999.
         share: f64,
-        /// While fewer than 32 latencies are known: 1 ms to an hour.
+        /// The delay while fewer than 32 latencies are known, from 1 ms to an hour.
         at_first: Duration,
     },
 }
@@ -30,7 +30,8 @@ pub struct HedgeConfig {
 }
 
 impl Default for HedgeConfig {
-    /// Two attempts; the 95th percentile, and 100 ms at first; no budget.
+    /// Allows two attempts, without a budget. The delay is the 95th percentile, and initially 100
+    /// ms.
     fn default() -> Self {
         Self {
             attempts_max: 2,
@@ -58,7 +59,8 @@ impl HedgeConfig {
         self
     }
 
-    /// Each operation earns for this budget, and each hedge spends from it. Share it with the retries of the same destination.
+    /// Sets a budget, into which each operation deposits and from which each hedge withdraws. Share
+    /// it with the retries to the same destination.
     #[must_use]
     pub fn budget(mut self, budget: Arc<Budget>) -> Self {
         self.budget = Some(budget);

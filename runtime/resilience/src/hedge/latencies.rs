@@ -5,18 +5,18 @@ use std::time::Duration;
 const REMEMBERED: usize = 128;
 const KNOWN_MIN: usize = 32;
 
-/// The last 128 latencies, and their percentile as of the last time it was worked out.
+/// The last 128 latencies, and their most recently computed percentile.
 #[derive(Debug, Default)]
 pub(super) struct Latencies {
     recent: Vec<Duration>,
-    /// Where the next one goes once all places are taken.
+    /// The index to overwrite next, once the buffer is full.
     next: usize,
     since_sorted: usize,
     percentile: Option<Duration>,
 }
 
 impl Latencies {
-    /// Remembers one latency. Every eighth sorts 128 values.
+    /// Records a latency. Every eighth call sorts up to 128 values.
     pub(super) fn record(&mut self, latency: Duration, share: f64) {
         if self.recent.len() < REMEMBERED {
             self.recent.push(latency);

@@ -1,7 +1,8 @@
-//! When another attempt begins, and when the race is over.
+//! The sans-I/O state machine that decides when to start another attempt.
 //!
-//! [`Hedge::begin`] starts the first attempt. At [`Race::hedge_at`] call [`Race::hedge`], and begin another attempt if it says so.
-//! When an attempt ends, call [`Race::succeeded`] or [`Race::failed`].
+//! [`Hedge::begin`] starts the first attempt. At [`Race::hedge_at`], call [`Race::hedge`], and
+//! start another attempt if it returns a number. When an attempt ends, call [`Race::succeeded`] or
+//! [`Race::failed`].
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -12,7 +13,7 @@ use super::latencies::Latencies;
 use super::{HedgeConfig, HedgeDelay};
 use crate::retry::Idempotency;
 
-/// A hedging policy, with its memory of latencies. Cheap to clone; clones share the memory. Built by [`HedgeConfig::build`].
+/// A hedging policy and its recent latencies, which clones share. Built by [`HedgeConfig::build`].
 #[derive(Clone, Debug)]
 pub struct Hedge(Arc<Shared>);
 
@@ -30,7 +31,7 @@ impl Hedge {
         }))
     }
 
-    /// How long an attempt may take at present before another is begun.
+    /// Returns the current delay after which another attempt starts.
     #[must_use]
     pub fn delay(&self) -> Duration {
         match self.0.config.delay {
@@ -41,7 +42,7 @@ impl Hedge {
         }
     }
 
-    /// One operation, whose first attempt begins at `now`.
+    /// Starts an operation, whose first attempt begins at `now`.
     #[must_use]
     pub fn begin(&self, idempotency: Idempotency, now: Instant) -> Race {
         let config = &self.0.config;
@@ -64,20 +65,20 @@ impl Hedge {
     }
 }
 
-/// One operation: the attempts under way.
+/// The attempts in flight for one operation.
 #[derive(Debug)]
 pub struct Race {
     hedge: Hedge,
     attempts_max: u32,
     delay: Duration,
-    /// Number, counted from 1, and beginning of each.
+    /// The number of each attempt, starting at 1, and its start time.
     under_way: Vec<(u32, Instant)>,
     begun: u32,
     hedge_at: Option<Instant>,
 }
 
 impl Race {
-    /// When to call [`hedge`](Race::hedge); `None` if no other attempt will be begun.
+    /// Returns when to call [`hedge`](Race::hedge), or `None` if no further attempt will start.
     #[must_use]
     pub fn hedge_at(&self) -> Option<Instant> {
         self.hedge_at
@@ -110,7 +111,8 @@ impl Race {
         self.under_way.is_empty()
     }
 
-    /// An attempt succeeded, and the race is over: cancel the others. All latencies are remembered.
+    /// Ends the race after a success, and records the latencies of all attempts in flight. The
+    /// caller should cancel the other attempts.
     pub fn succeeded(self, now: Instant) {
         if let HedgeDelay::Percentile { share, .. } = self.hedge.0.config.delay {
             let mut latencies = self.hedge.0.latencies.locked();

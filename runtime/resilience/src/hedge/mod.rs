@@ -1,25 +1,28 @@
 //! Hedged requests, which reduce tail latency by starting a second attempt while the first is in
 //! flight.
 //!
-//! **Source.** Dean and Barroso, "The Tail at Scale" (CACM 2013), hedged requests: ask again when the first has taken longer than most
-//! requests do, take the answer that comes first, cancel the other.
+//! **Source.** Dean and Barroso, "The Tail at Scale" (CACM 2013): send a second request when the
+//! first has taken longer than most requests do, use the first response, and cancel the other
+//! request.
 //!
 //! **Rules.**
 //! - Only idempotent operations are hedged ([`Idempotency`](crate::retry::Idempotency)); anything
 //!   else is attempted once.
 //! - A hedge is not a retry: a failed attempt does not start another one. The operation fails when
 //!   all attempts under way have failed.
-//! - Hedges are paid from a [`budget`](crate::budget), if there is one: in an overload every request is slow, and hedging all of them would
-//!   double the load just then.
+//! - Hedges are paid from a [`budget`](crate::budget), if there is one: in an overload every
+//!   request is slow, and hedging all of them would double the load just then.
 //!
-//! **Delay.** Fixed, or the 95th percentile (configurable) of the last 128 latencies. An attempt
-//! that lost is counted with the time that it had taken by then, which is less than it would have
-//! taken: so the percentile is, if anything, too low, and the budget matters.
+//! **Delay.** The delay is fixed, or a percentile of the last 128 latencies (the 95th by default).
+//! A losing attempt is recorded with its elapsed time, which is less than its real latency. The
+//! percentile therefore tends to be too low, which makes the budget important.
 //!
-//! **Defaults.** Two attempts; the 95th percentile, and 100 ms until 32 latencies are known; no budget.
+//! **Defaults.** There are two attempts and no budget. The delay is the 95th percentile, and 100 ms
+//! until 32 latencies are known.
 //!
-//! **When not to use it.** When all replicas are slow for the same reason. When an attempt costs much even if it is cancelled. When the
-//! destination is one machine: then it queues behind itself.
+//! **When not to use it.** Hedging does not help if all replicas are slow for the same reason, or
+//! if an attempt is expensive even when it is cancelled. With a single machine as the destination,
+//! the hedge only queues behind the first attempt.
 //!
 //! ```
 //! # #[cfg(feature = "tokio")] {

@@ -1,4 +1,4 @@
-//! Polls the attempts side by side, in the caller's task.
+//! The async driver, which polls the attempts concurrently in the caller's task.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -16,9 +16,11 @@ enum Event<R> {
 }
 
 impl Hedge {
-    /// Begins `attempt`s, numbered from 1, and returns the first success, or the last error when all have failed.
+    /// Starts attempts, numbered from 1, and returns the first success, or the last error when all
+    /// have failed.
     ///
-    /// Cancel safety: dropping this future drops all attempts; so does the first success to the others.
+    /// Cancel safety: dropping this future drops all attempts. The first success drops the other
+    /// attempts.
     pub async fn run<T, E, F>(
         &self,
         idempotency: Idempotency,
@@ -37,7 +39,7 @@ impl Hedge {
                     None => std::future::pending().await,
                 }
             });
-            // Attempts first: an answer that is there needs no hedge.
+            // Poll the attempts first, because a ready response needs no hedge.
             let event = poll_fn(|context| {
                 for (index, (_, future)) in running.iter_mut().enumerate() {
                     if let Poll::Ready(outcome) = future.as_mut().poll(context) {

@@ -14,7 +14,7 @@ fn fixed(attempts_max: u32) -> HedgeConfig {
         .delay(delay)
 }
 
-/// When attempts begin, in milliseconds, if none ever ends.
+/// Returns the start times of the attempts in milliseconds, if none of them ever ends.
 fn begin_ms(config: HedgeConfig, idempotency: Idempotency) -> Vec<u64> {
     let now = Instant::now();
     let mut race = config.build().unwrap().begin(idempotency, now);
@@ -29,14 +29,14 @@ fn begin_ms(config: HedgeConfig, idempotency: Idempotency) -> Vec<u64> {
 }
 
 #[test]
-fn an_attempt_begins_each_time_the_youngest_takes_too_long() {
+fn attempts_start_one_delay_apart() {
     assert_eq!(begin_ms(fixed(1), Idempotency::Natural), [0]);
     assert_eq!(begin_ms(fixed(2), Idempotency::Natural), [0, 10]);
     assert_eq!(begin_ms(fixed(4), Idempotency::Natural), [0, 10, 20, 30]);
 }
 
 #[test]
-fn what_is_not_idempotent_is_attempted_once() {
+fn non_idempotent_operation_is_not_hedged() {
     assert_eq!(begin_ms(fixed(4), Idempotency::No), [0]);
 }
 
@@ -68,13 +68,13 @@ fn the_operation_fails_only_when_all_attempts_have_failed() {
 }
 
 #[test]
-fn the_delay_is_a_percentile_of_the_recent_latencies_once_enough_are_known() {
+fn delay_follows_the_percentile_of_recent_latencies() {
     for_seeds(50, |random| {
         let hedge = HedgeConfig::default().build().unwrap();
         let now = Instant::now();
         for known in 0..1000 {
             let race = hedge.begin(Idempotency::Natural, now);
-            // 1 to 100 ms; after 500 operations ten times slower.
+            // Latencies are 1 to 100 ms, and ten times as long after 500 operations.
             let slower = if known < 500 { 1 } else { 10 };
             race.succeeded(now + ms(1 + random.below(100)) * slower);
             match known {
@@ -92,7 +92,7 @@ fn the_delay_is_a_percentile_of_the_recent_latencies_once_enough_are_known() {
 }
 
 #[test]
-fn an_attempt_that_lost_counts_with_the_time_it_had_taken() {
+fn losing_attempt_is_recorded_with_its_elapsed_time() {
     let first = HedgeDelay::Percentile {
         share: 0.999,
         at_first: ms(10),
@@ -107,7 +107,8 @@ fn an_attempt_that_lost_counts_with_the_time_it_had_taken() {
     assert_eq!(hedge.delay(), ms(12));
 }
 
-/// Runs attempts of these latencies in milliseconds, each with its outcome; what came out and when, and which began.
+/// Runs attempts with the given latencies in milliseconds and outcomes. Returns the result, the
+/// elapsed time, and the numbers of the attempts that started.
 async fn run(
     config: HedgeConfig,
     idempotency: Idempotency,
@@ -127,7 +128,7 @@ async fn run(
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_takes_the_first_success_and_ignores_failures_before_it() {
+async fn run_returns_the_first_success_despite_earlier_failures() {
     let natural = Idempotency::Natural;
     let quick = run(fixed(2), natural, &[(9, Ok("first"))]).await;
     assert_eq!(quick, (Ok("first"), ms(9), vec![1]));
@@ -140,7 +141,7 @@ async fn the_shell_takes_the_first_success_and_ignores_failures_before_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_returns_the_last_error_and_does_not_retry() {
+async fn run_returns_the_last_error_without_retrying() {
     let natural = Idempotency::Natural;
     let alone = run(fixed(2), natural, &[(5, Err("first"))]).await;
     assert_eq!(alone, (Err("first"), ms(5), vec![1]));
@@ -151,7 +152,7 @@ async fn the_shell_returns_the_last_error_and_does_not_retry() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_drops_the_losers_and_runs_in_a_spawned_task() {
+async fn run_drops_losing_attempts_and_can_be_spawned() {
     let alive = Arc::new(());
     let held = alive.clone();
     let task = tokio::spawn(async move {
@@ -174,7 +175,7 @@ async fn the_shell_drops_the_losers_and_runs_in_a_spawned_task() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let percentile =
         |share, at_first| HedgeConfig::default().delay(HedgeDelay::Percentile { share, at_first });
     let bad = [

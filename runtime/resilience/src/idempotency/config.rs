@@ -1,4 +1,4 @@
-//! How many keys, and for how long.
+//! The configuration of an idempotency store: its capacity and retention time.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ pub struct IdempotencyConfig {
 }
 
 impl Default for IdempotencyConfig {
-    /// 10 000 keys, 24 hours.
+    /// Stores up to 10,000 keys for 24 hours.
     fn default() -> Self {
         Self {
             keys_max: 10_000,
@@ -30,7 +30,8 @@ impl IdempotencyConfig {
         self
     }
 
-    /// How long an answer (or an interruption) is remembered: 1 ms to 30 days. Longer than any caller goes on retrying.
+    /// Sets how long a result or an interruption is kept, from 1 ms to 30 days. It should be longer
+    /// than any caller keeps retrying.
     #[must_use]
     pub fn keep(mut self, keep: Duration) -> Self {
         self.keep = keep;

@@ -1,22 +1,23 @@
-//! The name of one operation, however often it is attempted.
+//! [`IdempotencyKey`], which identifies an operation across its attempts.
 
 use std::fmt;
 
-/// Names one operation across all of its attempts, so that the receiver can tell a repetition from a new request.
+/// Names one operation across all of its attempts, so that the receiver can tell a repetition from
+/// a new request.
 ///
-/// 128 bits that the caller draws once for each operation, from a source that does not repeat (a UUID, for instance), never once for
-/// each attempt.
+/// The caller generates the 128 bits once per operation, and not per attempt. They must be unique,
+/// as those of a UUID are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct IdempotencyKey(u128);
 
 impl IdempotencyKey {
-    /// A key with exactly these bits.
+    /// Creates a key from its bits.
     #[must_use]
     pub const fn new(bits: u128) -> Self {
         Self(bits)
     }
 
-    /// The bits, to send them.
+    /// Returns the bits, for example to send them with a request.
     #[must_use]
     pub const fn bits(self) -> u128 {
         self.0
@@ -24,7 +25,7 @@ impl IdempotencyKey {
 }
 
 impl fmt::Display for IdempotencyKey {
-    /// 32 hexadecimal digits.
+    /// Formats the key as 32 hexadecimal digits.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0)
     }

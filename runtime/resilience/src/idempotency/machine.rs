@@ -1,7 +1,8 @@
-//! The keys and their answers.
+//! The store of idempotency keys and their results.
 //!
-//! Answers expire in the order in which operations ended, because all are kept for the same time; so each call forgets what has
-//! expired from the front of one queue, and no task sweeps.
+//! All results are kept for the same time, so they expire in the order in which their operations
+//! ended. Each `begin` removes expired entries from the front of one queue, and no background task
+//! is needed.
 
 use std::collections::{HashMap, VecDeque};
 use std::fmt;
@@ -13,9 +14,10 @@ use treewarden_base::sync::MutexExt;
 use super::{IdempotencyConfig, IdempotencyKey};
 use crate::status::{Describe, Watch, Watched};
 
-/// A bounded memory of operations and their answers. Cheap to clone; clones share it. Built by [`IdempotencyConfig::build`].
+/// A bounded store of operations and their results. Clones are cheap and share the store. Built by
+/// [`IdempotencyConfig::build`].
 ///
-/// An answer is cloned for each repetition, without a lock.
+/// The result is cloned for each retry, outside the lock.
 pub struct IdempotencyStore<A>(Arc<Shared<A>>);
 
 struct Shared<A> {
@@ -25,9 +27,10 @@ struct Shared<A> {
 
 struct Memory<A> {
     entries: HashMap<IdempotencyKey, Entry<A>>,
-    /// Ended operations, oldest first, by key and run. An entry that was forgotten and begun again has another run.
+    /// Ended operations by key and run, oldest first. A key that was removed and started again has
+    /// a new run number.
     ended: VecDeque<(Instant, IdempotencyKey, u64)>,
-    /// Interrupted since the last call that knew the time; they begin to age with the next.
+    /// Interrupted operations without a timestamp. Their retention starts at the next `begin`.
     interrupted: Vec<(IdempotencyKey, u64)>,
     runs: u64,
 }
@@ -131,13 +134,13 @@ impl<A: Clone> IdempotencyStore<A> {
         entry.is_some()
     }
 
-    /// Keys remembered, those expired since the last call included.
+    /// Returns the number of stored keys, including expired ones that have not been removed yet.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.memory.locked().entries.len()
     }
 
-    /// Keys that have not expired at `now`, and how many there can be.
+    /// Returns the number of unexpired keys at `now`, and the capacity.
     pub(crate) fn occupancy(&self, now: Instant) -> (usize, usize) {
         let config = &self.0.config;
         let memory = self.0.memory.locked();
@@ -150,7 +153,7 @@ impl<A: Clone> IdempotencyStore<A> {
         )
     }
 
-    /// True if no key is remembered.
+    /// Returns `true` if no key is stored.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
@@ -158,7 +161,7 @@ impl<A: Clone> IdempotencyStore<A> {
 }
 
 impl<A> IdempotencyStore<A> {
-    /// Ends a run: with an answer at some time, or by an interruption, which knows no time.
+    /// Ends a run with a result and its time, or as interrupted if `answer` is `None`.
     fn end(&self, key: IdempotencyKey, run: u64, answer: Option<(Arc<A>, Instant)>) {
         let mut memory = self.0.memory.locked();
         let Some(entry) = memory
@@ -166,7 +169,8 @@ impl<A> IdempotencyStore<A> {
             .get_mut(&key)
             .filter(|entry| entry.run == run)
         else {
-            // Forgotten meanwhile. An answer is dropped after the lock, being an argument.
+            // The key was removed in the meantime. `answer` is an argument, so it is dropped after
+            // the lock guard.
             return;
         };
         match answer {
@@ -183,14 +187,14 @@ impl<A> IdempotencyStore<A> {
 }
 
 impl<A> Memory<A> {
-    /// From now on the entry ages.
+    /// Starts the retention time of an entry.
     fn ends(&mut self, key: IdempotencyKey, run: u64, now: Instant) {
-        // Two threads may end out of order by a hair; expiry relies on sorted order.
+        // Threads may report slightly out of order, but expiry needs a sorted queue.
         let at = self.ended.back().map_or(now, |(last, ..)| now.max(*last));
         self.ended.push_back((at, key, run));
     }
 
-    /// Takes out what has expired, to be dropped without the lock.
+    /// Removes the expired entries, and returns them so that they are dropped without the lock.
     fn expire(&mut self, config: &IdempotencyConfig, now: Instant) -> Vec<Entry<A>> {
         for (key, run) in std::mem::take(&mut self.interrupted) {
             self.ends(key, run, now);
@@ -234,7 +238,8 @@ impl<A> fmt::Debug for IdempotencyStore<A> {
     }
 }
 
-/// An operation under way. End it with [`finish`](Operation::finish) or [`not_done`](Operation::not_done).
+/// An operation under way. End it with [`finish`](Operation::finish) or
+/// [`not_done`](Operation::not_done).
 ///
 /// Dropped without either, as by a panic, it counts as interrupted.
 #[must_use = "an operation that is dropped counts as interrupted"]
@@ -263,7 +268,7 @@ impl<A> Operation<A> {
             .entries
             .get(&self.key)
             .is_some_and(|entry| entry.run == self.run);
-        // Under way, it holds no answer whose drop would matter here.
+        // An entry in progress has no result, so dropping it under the lock runs no user code.
         if ours {
             memory.entries.remove(&self.key);
         }

@@ -14,14 +14,14 @@
 //! - Nothing is forgotten early: a store that is full of answers that have not expired refuses new
 //!   operations.
 //!
-//! **Guarantee.** At most once for each key until `keep` after its answer; and only in this
-//! process's memory. An effect that must survive a crash exactly once needs the key in the same
-//! transaction as the effect.
+//! **Guarantee.** An operation runs at most once per key, until `keep` has passed since its result.
+//! The store is in the memory of one process. For an effect that must happen exactly once across a
+//! crash, store the key in the same transaction as the effect.
 //!
 //! **Defaults.** 10 000 keys; answers are kept for 24 hours.
 //!
-//! **When not to use it.** For operations that are idempotent by nature. With `keep` shorter than
-//! callers go on retrying.
+//! **When not to use it.** Inherently idempotent operations do not need it. It gives no protection
+//! if callers keep retrying for longer than `keep`.
 //!
 //! ```
 //! use std::time::Instant;

@@ -10,7 +10,7 @@ fn key(bits: u128) -> IdempotencyKey {
     IdempotencyKey::new(bits)
 }
 
-/// Two keys, answers for 10 s.
+/// A store for two keys, which keeps results for 10 s.
 fn store() -> IdempotencyStore<u32> {
     IdempotencyConfig::default()
         .keys_max(2)
@@ -19,7 +19,7 @@ fn store() -> IdempotencyStore<u32> {
         .unwrap()
 }
 
-/// What `begin` says, in short; a new operation is dropped, and so interrupted.
+/// Returns the result of `begin` as text. A new operation is dropped, which interrupts it.
 fn begin(store: &IdempotencyStore<u32>, bits: u128, now: Instant) -> String {
     match store.begin(key(bits), 7, now) {
         Begin::New(_) => "new".into(),
@@ -35,7 +35,7 @@ fn new(store: &IdempotencyStore<u32>, bits: u128, now: Instant) -> Operation<u32
 }
 
 #[test]
-fn a_repetition_gets_the_answer_until_it_expires() {
+fn retry_gets_the_stored_result_until_it_expires() {
     let (store, now) = (store(), Instant::now());
     new(&store, 1, now).finish(42, now + secs(1));
     assert_eq!(begin(&store, 1, now + ms(10_999)), "Done(42)");
@@ -43,7 +43,7 @@ fn a_repetition_gets_the_answer_until_it_expires() {
 }
 
 #[test]
-fn a_repetition_while_it_is_under_way_neither_waits_nor_runs() {
+fn retry_of_a_running_operation_neither_waits_nor_runs() {
     let (store, now) = (store(), Instant::now());
     let operation = new(&store, 1, now);
     assert_eq!(begin(&store, 1, now), "UnderWay");
@@ -57,7 +57,7 @@ fn a_repetition_while_it_is_under_way_neither_waits_nor_runs() {
 }
 
 #[test]
-fn what_was_certainly_not_done_may_run_again() {
+fn operation_marked_not_done_may_run_again() {
     let (store, now) = (store(), Instant::now());
     new(&store, 1, now).not_done();
     assert!(store.is_empty());
@@ -65,7 +65,7 @@ fn what_was_certainly_not_done_may_run_again() {
 }
 
 #[test]
-fn what_was_interrupted_does_not_run_again_until_somebody_who_knows_says_so() {
+fn interrupted_operation_is_blocked_until_forgotten() {
     let (store, now) = (store(), Instant::now());
     let panicked = thread::scope(|scope| {
         let crash = || {
@@ -81,7 +81,7 @@ fn what_was_interrupted_does_not_run_again_until_somebody_who_knows_says_so() {
 }
 
 #[test]
-fn an_interruption_is_remembered_for_as_long_as_an_answer_however_long_the_operation_took() {
+fn retention_of_an_interruption_starts_after_it_happens() {
     let (store, now) = (store(), Instant::now());
     let operation = new(&store, 1, now);
     let interrupted = now + secs(1000);
@@ -115,7 +115,7 @@ fn a_full_store_refuses_rather_than_forgets_early() {
 }
 
 #[test]
-fn an_operation_that_was_forgotten_leaves_its_successor_alone() {
+fn forgotten_operation_does_not_affect_its_successor() {
     let (store, now) = (store(), Instant::now());
     let (first, second) = (new(&store, 1, now), new(&store, 2, now));
     store.forget(key(1));
@@ -132,7 +132,7 @@ fn an_operation_that_was_forgotten_leaves_its_successor_alone() {
 }
 
 #[test]
-fn random_operations_are_done_at_most_once_within_the_time_and_the_store_stays_bounded() {
+fn random_operations_run_at_most_once_in_a_bounded_store() {
     for_seeds(200, |random| {
         let keys_max = 1 + random.below(8) as usize;
         let config = IdempotencyConfig::default()
@@ -175,7 +175,7 @@ fn random_operations_are_done_at_most_once_within_the_time_and_the_store_stays_b
 }
 
 #[test]
-fn of_threads_that_begin_the_same_key_exactly_one_runs_it() {
+fn exactly_one_racing_thread_runs_each_key() {
     let store = IdempotencyConfig::default().build::<u32>().unwrap();
     let (now, ran) = (Instant::now(), AtomicUsize::new(0));
     thread::scope(|scope| {
@@ -200,7 +200,7 @@ fn keys_are_shown_as_32_hexadecimal_digits() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = IdempotencyConfig::default();
     let bad = [
         ("keys_max", good.keys_max(0)),

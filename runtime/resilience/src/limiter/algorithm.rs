@@ -1,22 +1,23 @@
-//! How the limit follows from a window of calls. Pure arithmetic.
+//! The algorithms that compute the next limit from a window of calls. They do no I/O.
 
 use std::time::{Duration, Instant};
 
 /// How the limit is adapted.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Algorithm {
-    /// Up by a constant while calls use at least half of the limit and none is overloaded; down by a factor otherwise.
+    /// Additive increase, multiplicative decrease. The limit falls after a window with an
+    /// overloaded call. Otherwise it rises if calls used at least half of it.
     Aimd {
-        /// Added after a good window: above 0, up to 100.
+        /// The amount added after a good window, above 0 and up to 100.
         increase: f64,
-        /// Multiplied after a window with an overloaded call: 0.1 to 0.99.
+        /// The factor applied after a window with an overloaded call, from 0.1 to 0.99.
         decrease: f64,
         /// A success that took longer than this counts as overloaded.
         overloaded_after: Option<Duration>,
     },
-    /// By the ratio of the latency without queueing to the latency now.
+    /// Scales the limit by the ratio of the unloaded latency to the current latency.
     Gradient {
-        /// How many times the unqueued latency is still fine: 1 to 10.
+        /// The acceptable multiple of the unloaded latency, from 1 to 10.
         tolerance: f64,
         /// How often the unloaded latency is measured again, by admitting only the lowest limit for
         /// one window. It can be from 1 second to an hour.
@@ -25,7 +26,7 @@ pub enum Algorithm {
 }
 
 impl Algorithm {
-    /// AIMD: plus 1, times 0.9, latency does not matter.
+    /// Returns AIMD with an increase of 1 and a decrease of 0.9, which ignores latency.
     #[must_use]
     pub fn aimd() -> Self {
         Algorithm::Aimd {
@@ -35,7 +36,7 @@ impl Algorithm {
         }
     }
 
-    /// Gradient: tolerance 1.25, a new baseline every 30 s.
+    /// Returns the gradient algorithm with a tolerance of 1.25 and a new baseline every 30 s.
     #[must_use]
     pub fn gradient() -> Self {
         Algorithm::Gradient {
@@ -45,7 +46,7 @@ impl Algorithm {
     }
 }
 
-/// What a window of calls showed.
+/// The measurements of one window of calls.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
     pub(super) completed: u32,
@@ -63,13 +64,13 @@ impl Sample {
         self.overloaded * 2 > self.completed
     }
 
-    /// A limit that is not used says nothing about more.
+    /// A mostly unused limit is no evidence that a higher one would work.
     fn uses_half_of(self, limit: f64) -> bool {
         f64::from(self.in_flight_max) * 2.0 >= limit
     }
 }
 
-/// What the gradient remembers.
+/// The unloaded latency that the gradient algorithm compares with.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Baseline {
     /// `None` until the first measurement.
@@ -84,7 +85,8 @@ impl Baseline {
         self.limit_before.is_some()
     }
 
-    /// Ends a measurement that gets no answers. The limit to return to, if there was one.
+    /// Abandons a measurement that gets no responses. Returns the limit to restore, if a
+    /// measurement was running.
     pub(super) fn give_up(&mut self, now: Instant) -> Option<f64> {
         let before = self.limit_before.take()?;
         self.measured_at = Some(now);
@@ -93,7 +95,7 @@ impl Baseline {
 }
 
 impl Algorithm {
-    /// How long a measurement may go on without any answer.
+    /// Returns how long a measurement may continue without any response.
     pub(super) fn measuring_patience(self) -> Duration {
         match self {
             Algorithm::Aimd { .. } => Duration::MAX,
@@ -101,7 +103,7 @@ impl Algorithm {
         }
     }
 
-    /// The limit at the very start: a gradient begins by measuring.
+    /// Returns the initial limit and baseline. The gradient algorithm starts with a measurement.
     pub(super) fn first(self, begin: f64, lowest: f64) -> (f64, Baseline) {
         match self {
             Algorithm::Aimd { .. } => (begin, Baseline::default()),
@@ -127,7 +129,7 @@ impl Algorithm {
                 baseline_every,
             } => {
                 if baseline.limit_before.is_some() && sample.is_mostly_overloaded() {
-                    // How soon, or how late, calls are refused is no latency of the service: it goes on measuring.
+                    // The latency of rejections is not the service's latency, so keep measuring.
                     return limit;
                 }
                 if let Some(before) = baseline.limit_before.take() {
@@ -169,9 +171,10 @@ fn gradient(limit: f64, tolerance: f64, sample: Sample, unqueued_s: Option<f64>)
     } else {
         ratio
     };
-    // Never less than half at once, so that one odd window cannot close the service; the square root is room to grow.
+    // The ratio is at least 0.5, so one unusual window cannot collapse the limit. The square root
+    // is headroom for growth.
     let next = limit * ratio.clamp(0.5, 1.0) + limit.sqrt();
-    // A fifth of the way: windows are noisy.
+    // Move only a fifth of the way, because windows are noisy.
     let smoothed = limit * 0.8 + next * 0.2;
     if smoothed > limit && !sample.uses_half_of(limit) {
         limit

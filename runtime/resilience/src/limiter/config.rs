@@ -1,4 +1,4 @@
-//! Between which limits, and by which algorithm.
+//! The configuration of a limiter: its algorithm, bounds and window.
 
 use std::time::Duration;
 
@@ -24,7 +24,8 @@ pub struct LimiterConfig {
 }
 
 impl Default for LimiterConfig {
-    /// Gradient; begins at 20, between 4 and 1000; windows of at least 100 ms and 10 calls.
+    /// Uses the gradient algorithm, with a limit that starts at 20 and stays between 4 and 1000. A
+    /// window lasts at least 100 ms and 10 calls.
     fn default() -> Self {
         Self {
             algorithm: Algorithm::gradient(),
@@ -38,14 +39,15 @@ impl Default for LimiterConfig {
 }
 
 impl LimiterConfig {
-    /// How the limit is adapted.
+    /// Sets the algorithm that adapts the limit.
     #[must_use]
     pub fn algorithm(mut self, algorithm: Algorithm) -> Self {
         self.algorithm = algorithm;
         self
     }
 
-    /// The limit to begin with: between `lowest` and `highest`. A gradient measures its baseline first.
+    /// Sets the initial limit, between `lowest` and `highest`. The gradient algorithm measures its
+    /// baseline first.
     #[must_use]
     pub fn begin(mut self, begin: u32) -> Self {
         self.begin = begin;
@@ -59,14 +61,14 @@ impl LimiterConfig {
         self
     }
 
-    /// The least time between two changes of the limit: 1 ms to a minute.
+    /// Sets the minimum time between two changes of the limit, from 1 ms to a minute.
     #[must_use]
     pub fn window(mut self, window: Duration) -> Self {
         self.window = window;
         self
     }
 
-    /// The fewest calls between two changes: 1 to 10 000.
+    /// Sets the minimum number of calls between two changes of the limit, from 1 to 10,000.
     #[must_use]
     pub fn window_calls_min(mut self, window_calls_min: u32) -> Self {
         self.window_calls_min = window_calls_min;

@@ -1,7 +1,8 @@
-//! Letting in, and learning from what comes out.
+//! Admits calls, and adapts the limit from their outcomes.
 //!
-//! Rules of the shared state: `in_flight` is raised only by compare-and-swap below the limit, and lowered once for each that was
-//! raised. `limit` is written only under the lock of `learning`; a lower limit takes nothing back, it only lets nobody in.
+//! `in_flight` is incremented only by a compare-and-swap below the limit, and is decremented once
+//! per increment. `limit` is written only under the lock of `learning`. Lowering it does not affect
+//! calls in flight, and only blocks new ones.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -17,7 +18,8 @@ use crate::bounds::ConfigError;
 use crate::padded::Padded;
 use crate::status::{Describe, Watch, Watched};
 
-/// An adaptive limit on calls in flight. Cheap to clone; clones share the limit. Built by [`LimiterConfig::build`].
+/// An adaptive limit on calls in flight. Cheap to clone; clones share the limit. Built by
+/// [`LimiterConfig::build`].
 #[derive(Clone, Debug)]
 pub struct Limiter(Arc<Shared>);
 
@@ -26,9 +28,9 @@ struct Shared {
     config: LimiterConfig,
     limit: AtomicU32,
     in_flight: AtomicU32,
-    /// Whether the limit is low only because a baseline is being measured. Written as `limit` is.
+    /// Whether the limit is low only to measure a baseline. It is written together with `limit`.
     is_measuring: AtomicBool,
-    /// Apart from what is read to let a call in: in an overload, most are refused.
+    /// Kept off the cache line that admission reads, because most calls are refused in an overload.
     refused: Padded<AtomicU64>,
     learning: Mutex<Learning>,
 }
@@ -37,18 +39,19 @@ struct Shared {
 struct Learning {
     /// The limit never rises above it.
     highest: u32,
-    /// The limit with its fraction.
+    /// The limit, including its fractional part.
     limit: f64,
     baseline: Baseline,
     sample: Sample,
-    /// Calls that began earlier belong to another limit and are not learnt from. `None` until the first call.
+    /// Calls that started earlier ran under another limit and are ignored. `None` until the first
+    /// call.
     window_began: Option<Instant>,
-    /// The first call that was refused since one was answered, while measuring.
+    /// During a measurement, the time of the first refusal since the last response.
     unanswered_since: Option<Instant>,
 }
 
-/// As many calls are in flight as the limit allows this class. The call was not made; shed it, or answer that the service is
-/// overloaded.
+/// The error for a call whose class has reached its concurrency limit. The call was not made. Shed
+/// it, or report that the service is overloaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Saturated {
@@ -91,13 +94,13 @@ impl Limiter {
         }))
     }
 
-    /// The limit at present.
+    /// Returns the current limit.
     #[must_use]
     pub fn limit(&self) -> u32 {
         self.0.limit.load(Ordering::Relaxed)
     }
 
-    /// The limit never rises above this.
+    /// Returns the maximum of the limit.
     #[must_use]
     pub fn highest(&self) -> u32 {
         self.0.learning.locked().highest
@@ -118,13 +121,13 @@ impl Limiter {
         Ok(())
     }
 
-    /// A reference that does not keep it.
+    /// Returns a weak reference to the limiter.
     #[must_use]
     pub fn downgrade(&self) -> WeakLimiter {
         WeakLimiter(Arc::downgrade(&self.0))
     }
 
-    /// Calls in flight at present.
+    /// Returns the current number of calls in flight.
     #[must_use]
     pub fn in_flight(&self) -> u32 {
         self.0.in_flight.load(Ordering::Relaxed)
@@ -135,12 +138,13 @@ impl Limiter {
         self.try_acquire_within(1.0, now)
     }
 
-    /// As [`try_acquire`](Limiter::try_acquire), for a class of calls that is refused once `share`
-    /// of the limit (0 to 1) is in flight in all classes together. For example 0.6 for what can be
-    /// shed, 0.9 by default, 1 for what is critical. At least one call is let in when none is in
-    /// flight.
+    /// Like [`try_acquire`](Limiter::try_acquire), but rejects the call once the calls in flight of
+    /// all classes reach `share` (0 to 1) of the limit.
+    ///
+    /// For example, use 0.6 for sheddable calls, 0.9 for ordinary ones and 1 for critical ones. A
+    /// call is always admitted if none is in flight.
     pub fn try_acquire_within(&self, share: f64, now: Instant) -> Result<InFlight, Saturated> {
-        // Not-a-number becomes 0, and so 1 call.
+        // NaN is cast to 0, which gives a limit of one call.
         let limit = ((f64::from(self.limit()) * share.clamp(0.0, 1.0)) as u32).max(1);
         let one_more = |in_flight| (in_flight < limit).then_some(in_flight + 1);
         let in_flight = &self.0.in_flight;
@@ -159,12 +163,13 @@ impl Limiter {
         }
     }
 
-    /// Calls that were refused so far.
+    /// Returns the total number of refused calls.
     pub(crate) fn refused(&self) -> u64 {
         self.0.refused.load(Ordering::Relaxed)
     }
 
-    /// Calls that are all cancelled, or end without an outcome, measure nothing. They must not keep the limit low for ever.
+    /// Abandons a baseline measurement that gets no outcomes, for example because all calls are
+    /// cancelled. Otherwise the limit would stay low forever.
     #[cold]
     fn measure_no_longer_than_useful(&self, now: Instant) {
         let mut learning = self.0.learning.locked();
@@ -180,7 +185,7 @@ impl Limiter {
         }
     }
 
-    /// Lets calls see what was learnt.
+    /// Publishes the learned limit to the atomics that admission reads.
     fn publish(&self, learning: &Learning) {
         let is_measuring = learning.baseline.is_being_measured();
         self.0.limit.store(learning.limit as u32, Ordering::Relaxed);
@@ -189,7 +194,7 @@ impl Limiter {
 
     fn learn(&self, call: &InFlight, overloaded: bool, now: Instant) {
         let config = &self.0.config;
-        // This call included: it makes room only after it was learnt from.
+        // The count includes this call, which releases its slot afterwards.
         let in_flight = self.in_flight();
         let latency = now.saturating_duration_since(call.began);
         let too_slow = match config.algorithm {
@@ -244,7 +249,7 @@ impl Watch for Limiter {
 pub struct WeakLimiter(Weak<Shared>);
 
 impl WeakLimiter {
-    /// The limiter, if it is still there.
+    /// Returns the limiter if it still exists.
     #[must_use]
     pub fn upgrade(&self) -> Option<Limiter> {
         self.0.upgrade().map(Limiter)
@@ -254,8 +259,8 @@ impl WeakLimiter {
 /// A call in flight. Report its outcome with [`success`](InFlight::success) or
 /// [`overloaded`](InFlight::overloaded).
 ///
-/// Dropped without either, as by a cancelled future or after an error that says nothing about load,
-/// it only releases its slot.
+/// If it is dropped without an outcome, it only releases its slot. That suits a cancelled call, or
+/// an error that is unrelated to load.
 #[must_use = "dropping it releases the call's slot"]
 #[derive(Debug)]
 pub struct InFlight {
@@ -264,12 +269,12 @@ pub struct InFlight {
 }
 
 impl InFlight {
-    /// The call was answered: its latency counts.
+    /// Records a successful call and its latency.
     pub fn success(self, now: Instant) {
         self.limiter.learn(&self, false, now);
     }
 
-    /// The call was refused or timed out for overload.
+    /// Records that the call was rejected or timed out because of overload.
     pub fn overloaded(self, now: Instant) {
         self.limiter.learn(&self, true, now);
     }

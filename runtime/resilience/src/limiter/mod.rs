@@ -16,13 +16,14 @@
 //! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the
 //! limit, so that sheddable calls are rejected before critical ones.
 //!
-//! **Defaults.** Gradient, tolerance 1.25, a new baseline every 30 s; begins at 20, between 4 and 1000; windows of at least 100 ms and 10
+//! **Defaults.** The gradient algorithm has a tolerance of 1.25 and measures a new baseline every
+//! 30 s. The limit starts at 20 and stays between 4 and 1000. A window lasts at least 100 ms and 10
 //! calls.
 //!
-//! **When not to use it.** The gradient needs latencies that are comparable: calls of 1 ms and of
-//! 10 s behind one limiter make noise; give each kind its own. When only errors indicate overload,
-//! use AIMD. When the capacity is known and fixed, a [`bulkhead`](crate::bulkhead) is simpler, and
-//! it lets callers wait. Nothing waits here.
+//! **When not to use it.** The gradient algorithm needs comparable latencies, so give calls of 1 ms
+//! and calls of 10 s separate limiters. If only errors indicate overload, use AIMD. If the capacity
+//! is known and fixed, a [`bulkhead`](crate::bulkhead) is simpler. A bulkhead can also queue
+//! callers, which a limiter never does.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

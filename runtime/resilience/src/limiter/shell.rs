@@ -1,4 +1,4 @@
-//! Limits a future, by tokio's clock.
+//! The async driver, which runs a future under the limit and uses tokio's clock.
 
 use std::error::Error;
 use std::fmt;

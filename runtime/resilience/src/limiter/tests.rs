@@ -11,7 +11,8 @@ fn aimd() -> LimiterConfig {
     config.begin(10).window(ms(10)).window_calls_min(1)
 }
 
-/// Fills the limit, lets `letters` of it end (`.` success, `x` overloaded, `-` dropped), and tells the limit after the window.
+/// Fills the limit, ends the calls as `letters` specifies (`.` success, `x` overloaded, `-`
+/// dropped), and returns the resulting limit.
 fn window(limiter: &Limiter, letters: &str, now: &mut Instant) -> u32 {
     let full: Vec<_> = std::iter::from_fn(|| limiter.try_acquire(*now).ok()).collect();
     *now += ms(10);
@@ -29,7 +30,7 @@ fn window(limiter: &Limiter, letters: &str, now: &mut Instant) -> u32 {
 }
 
 #[test]
-fn no_more_calls_are_in_flight_than_the_limit_and_each_end_makes_room() {
+fn calls_are_limited_and_every_outcome_frees_a_slot() {
     let limiter = aimd().build().unwrap();
     let now = Instant::now();
     let mut calls: Vec<_> = std::iter::from_fn(|| limiter.try_acquire(now).ok()).collect();
@@ -54,7 +55,7 @@ fn aimd_adds_after_a_good_window_and_multiplies_after_an_overloaded_one() {
     let limits: Vec<_> = [".", ".", "x", ".", "x", "-"]
         .map(|letters| window(&limiter, letters, &mut now))
         .into();
-    // 11, 12, 10.8, 11.8, 10.62, and a dropped call teaches nothing.
+    // The exact limits are 11, 12, 10.8, 11.8 and 10.62. A dropped call changes nothing.
     assert_eq!(limits, [11, 12, 10, 11, 10, 10]);
 }
 
@@ -72,7 +73,7 @@ fn a_limit_that_is_not_used_does_not_grow() {
     }
 }
 
-/// One call, alone, of this latency in milliseconds; the limit after it.
+/// Makes a single call with this latency in milliseconds, and returns the resulting limit.
 fn one_call(limiter: &Limiter, latency_ms: u64, now: &mut Instant) -> u32 {
     let call = limiter.try_acquire(*now).unwrap();
     *now += ms(latency_ms);
@@ -81,7 +82,7 @@ fn one_call(limiter: &Limiter, latency_ms: u64, now: &mut Instant) -> u32 {
 }
 
 #[test]
-fn the_gradient_measures_a_new_baseline_now_and_then_and_forgets_the_old_one() {
+fn gradient_periodically_replaces_its_baseline() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
     let (limiter, mut now) = (config.build().unwrap(), Instant::now());
     assert_eq!(limiter.limit(), 1, "it begins by measuring");
@@ -94,15 +95,16 @@ fn the_gradient_measures_a_new_baseline_now_and_then_and_forgets_the_old_one() {
     now += secs(30);
     assert_eq!(one_call(&limiter, 10, &mut now), 1, "it measures again");
     assert_eq!(one_call(&limiter, 10, &mut now), 10);
-    // Five times the new baseline; not yet the old one. A fifth of the way to half, and the root of ten.
+    // 50 ms is five times the new baseline, but below the old one. The limit moves a fifth of the
+    // way toward 10 / 2 + sqrt(10).
     assert_eq!(one_call(&limiter, 50, &mut now), 9);
 }
 
 #[test]
-fn calls_that_are_refused_for_overload_are_no_baseline() {
+fn overload_rejections_do_not_set_the_baseline() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
     let (limiter, mut now) = (config.build().unwrap(), Instant::now());
-    // Refused within 10 ms each; when the service is back, a call takes 100.
+    // Rejections take 10 ms. After the service has recovered, a call takes 100 ms.
     for _ in 0..5 {
         assert_eq!(window(&limiter, "x", &mut now), 1, "it goes on measuring");
     }
@@ -111,7 +113,7 @@ fn calls_that_are_refused_for_overload_are_no_baseline() {
 }
 
 #[test]
-fn calls_that_are_all_cancelled_do_not_keep_a_measurement_going_for_ever() {
+fn measurement_is_abandoned_if_all_calls_are_cancelled() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
     let (limiter, mut now) = (config.build().unwrap(), Instant::now());
     let begun = now;
@@ -127,7 +129,7 @@ fn calls_that_are_all_cancelled_do_not_keep_a_measurement_going_for_ever() {
 }
 
 #[test]
-fn aimd_takes_a_slow_success_for_overload_if_told_so() {
+fn aimd_can_treat_a_slow_success_as_overload() {
     let slow = Algorithm::Aimd {
         increase: 1.0,
         decrease: 0.5,
@@ -160,7 +162,7 @@ fn the_limit_never_leaves_its_bounds() {
 }
 
 #[test]
-fn a_class_with_a_share_gives_way_before_the_others() {
+fn class_with_a_smaller_share_is_rejected_first() {
     let (limiter, now) = (aimd().build().unwrap(), Instant::now());
     let held: Vec<_> = (0..6)
         .map(|_| limiter.try_acquire_within(0.6, now).unwrap())
@@ -188,7 +190,7 @@ fn a_class_with_a_share_gives_way_before_the_others() {
 }
 
 #[test]
-fn a_call_from_before_the_window_is_not_learnt_from() {
+fn call_from_an_earlier_window_is_ignored() {
     let (limiter, mut now) = (aimd().build().unwrap(), Instant::now());
     let old = limiter.try_acquire(now).unwrap();
     window(&limiter, ".", &mut now);
@@ -226,7 +228,7 @@ fn threads_never_pass_the_limit_and_leave_nothing_in_flight() {
     assert_eq!(limiter.in_flight(), 0);
 }
 
-/// A service with so many workers, each call 10 ms on one of them, and a queue before them.
+/// A simulated service with a queue in front of its workers. Each call takes 10 ms.
 struct Service {
     workers: usize,
     busy_until: Vec<Instant>,
@@ -297,7 +299,7 @@ fn check_gradient(workers: usize, load: u64, random: &mut Xorshift) {
 
 /// Without a limit the latency at 10x would grow by 9 s for each 10 s.
 #[test]
-fn the_gradient_keeps_capacity_and_latency_at_ten_times_the_load_wherever_it_begins() {
+fn gradient_keeps_throughput_and_latency_at_10x_load() {
     for_seeds(2, |random| {
         check_gradient(10, 2, random);
         check_gradient(10, 10, random);
@@ -328,7 +330,7 @@ fn the_gradient_follows_a_service_that_loses_and_regains_workers() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = LimiterConfig::default();
     let gradient = |tolerance, baseline_every| {
         good.algorithm(Algorithm::Gradient {
@@ -362,7 +364,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_learns_from_successes_and_overload_and_from_nothing_else() {
+async fn call_adapts_the_limit_only_on_success_or_overload() {
     let limiter = aimd().limits(1, 100).begin(1).build().unwrap();
     let call = async |outcome: Result<(), &'static str>| {
         let limited = limiter.call(|error| *error == "busy", async {
@@ -394,7 +396,7 @@ async fn the_shell_learns_from_successes_and_overload_and_from_nothing_else() {
 }
 
 #[test]
-fn the_highest_limit_can_be_changed_and_calls_in_flight_go_on() {
+fn set_highest_caps_the_limit_and_keeps_calls_in_flight() {
     let limiter = aimd().limits(2, 100).build().unwrap();
     let now = Instant::now();
     let calls: Vec<_> = std::iter::from_fn(|| limiter.try_acquire(now).ok()).collect();

@@ -1,4 +1,4 @@
-//! How much, in what time, and how much at once.
+//! The configuration of a rate limit: permits, period and burst.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ pub struct RateConfig {
 }
 
 impl RateConfig {
-    /// `permits` (1 to a million) in each `period`, which must give each permit a microsecond to an hour.
+    /// Allows `permits` (1 to a million) in each `period`. The time per permit must be from a
+    /// microsecond to an hour.
     #[must_use]
     pub fn new(permits: u32, period: Duration) -> Self {
         Self {
@@ -27,7 +28,8 @@ impl RateConfig {
         }
     }
 
-    /// The weight that is admitted at once after a pause: 1 to a million. The permits of one period, if not given.
+    /// Sets the weight that can be admitted at once after a pause, from 1 to a million. The default
+    /// is the permits of one period.
     #[must_use]
     pub fn burst(mut self, burst: u32) -> Self {
         self.burst = Some(burst);

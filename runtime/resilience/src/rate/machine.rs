@@ -1,7 +1,8 @@
-//! The cell rate algorithm over one atomic word.
+//! The generic cell rate algorithm (GCRA) on one atomic word.
 //!
-//! Rules of the shared state: the word counts everybody's permits, also of those who still wait for them. Who is served at once only
-//! exchanges the word. Who waits enters it and the queue under the lock of the queue, and so does who leaves.
+//! The word accounts for the permits of all callers, including those that are still waiting. A
+//! caller that is admitted immediately only updates the word. A caller that starts or stops waiting
+//! updates both the word and the queue under the queue's lock.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -20,25 +21,26 @@ use crate::padded::Padded;
 /// A rate limit, shared by reference. Built by [`RateConfig::build`](super::RateConfig::build).
 #[derive(Debug)]
 pub struct Rate {
-    /// The time that one permit takes to come back.
+    /// The time in which one permit is replenished.
     permit_ns: u64,
     burst: u32,
-    /// When the burst is full again, in nanoseconds since the epoch ("theoretical arrival time"). Wraps after 584 years.
+    /// When the burst is full again, in nanoseconds since the epoch ("theoretical arrival time").
+    /// Wraps after 584 years.
     full_at_ns: AtomicU64,
     /// The first `now`.
     epoch: OnceLock<Instant>,
-    /// Whether somebody has changed the limit. Until then nobody looks at the pace.
+    /// Whether the rate was ever changed. Until then, `pace` is not read.
     is_changed: AtomicBool,
     pace: Mutex<Pace>,
     refused: Padded<AtomicU64>,
-    /// Only the shell lets anybody wait who may leave.
+    /// The waiting callers. Only the async driver adds callers that can be cancelled.
     queue: Mutex<WaitQueue>,
 }
 
 /// Permits that were taken from the word.
 struct Taken {
     weight_ns: u64,
-    /// When the burst is full again behind them.
+    /// The time at which the burst is full again after these permits.
     full_at_ns: u64,
     wait_ns: u64,
 }
@@ -62,7 +64,8 @@ impl Rate {
         self.reserve(weight, Duration::ZERO, now).map(drop)
     }
 
-    /// Takes permits of this weight that are there within `wait_max` of `now`, and tells how long to wait for them; or takes none.
+    /// Reserves permits of this weight if they are available within `wait_max` of `now`, and
+    /// returns how long to wait for them. Otherwise it takes none.
     ///
     /// Use it only if the call will certainly be made, because a reservation cannot be returned.
     #[cfg_attr(
@@ -105,7 +108,7 @@ impl Rate {
             *pace = pace.change(per_second / built, now_ns);
             self.is_changed.store(true, Ordering::Release);
         }
-        // They were told when to come by the clock of before.
+        // Their timers were computed at the previous rate.
         let waiting = self.queue.locked().wakers();
         waiting.into_iter().for_each(std::task::Waker::wake);
         Ok(())
@@ -118,7 +121,7 @@ impl Rate {
         }
     }
 
-    /// Takes permits, or a place in the queue for those that are there within `wait_max`.
+    /// Takes permits, or queues the caller if they become available within `wait_max`.
     #[cfg(feature = "tokio")]
     pub(super) fn enter(
         &self,
@@ -132,7 +135,8 @@ impl Rate {
         taken.map(|(_, ticket)| ticket)
     }
 
-    /// Takes permits that are there now; or else those that are there within `wait_max`, and calls `enter` under the lock of the queue.
+    /// Takes permits that are available now. Otherwise takes those that are available within
+    /// `wait_max`, and calls `enter` under the queue's lock.
     fn take_in_order<T>(
         &self,
         weight: u32,
@@ -157,7 +161,7 @@ impl Rate {
         taken
     }
 
-    /// Gives a place in the queue back, and moves up everybody behind it.
+    /// Removes a caller from the queue, and moves the later callers up.
     #[cfg(feature = "tokio")]
     pub(super) fn leave(&self, ticket: Ticket, now: Instant) {
         let now_ns = self.ns(now);
@@ -168,7 +172,7 @@ impl Rate {
         });
     }
 
-    /// Changes the queue, and wakes those who have to know.
+    /// Changes the queue, and wakes the callers whose turn has moved earlier.
     #[cfg(feature = "tokio")]
     pub(super) fn change<T>(&self, now_ns: u64, change: impl FnOnce(&mut WaitQueue) -> T) -> T {
         let (changed, early) = {
@@ -179,14 +183,14 @@ impl Rate {
         changed
     }
 
-    /// The time that lies so many nanoseconds after the epoch.
+    /// Converts nanoseconds on this rate's clock to a real instant.
     #[cfg(feature = "tokio")]
     pub(super) fn instant(&self, ns: u64) -> Instant {
         let epoch = *self.epoch.get_or_init(Instant::now);
         epoch + Duration::from_nanos(self.pace().time(ns))
     }
 
-    /// Permits that are there at `now`.
+    /// Returns the number of permits that are available at `now`.
     pub(crate) fn permits_left(&self, now: Instant) -> u32 {
         let now_ns = self.ns(now);
         let full_at_ns = self.full_at_ns.load(Ordering::Relaxed);
@@ -195,12 +199,12 @@ impl Rate {
             .saturating_sub(u32::try_from(missing).unwrap_or(u32::MAX))
     }
 
-    /// Callers in the queue.
+    /// Returns the number of callers in the queue.
     pub(crate) fn waiting(&self) -> usize {
         self.queue.locked().waiting()
     }
 
-    /// Requests that were refused so far.
+    /// Returns the total number of refused requests.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
@@ -222,7 +226,7 @@ impl Rate {
         }
         let now_ns = self.ns(now);
         let wait_max_ns = self.pace().own_length(saturating_ns(wait_max));
-        // By the builder's bounds at most a million times an hour, a fifth of what fits.
+        // The builder limits this to a million hours, which is a fifth of `u64::MAX` nanoseconds.
         let (burst_ns, weight_ns) = (
             self.permit_ns * u64::from(burst),
             self.permit_ns * u64::from(weight),
@@ -236,7 +240,7 @@ impl Rate {
                 let retry_after = Duration::from_nanos(retry_after);
                 return Err(Limited::NotYet { retry_after });
             }
-            // Relaxed: the word guards nothing but itself.
+            // Relaxed: the word protects no other data.
             match self.full_at_ns.compare_exchange_weak(
                 full_at_ns,
                 taken_ns,
@@ -260,7 +264,7 @@ fn saturating_ns(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// No permit was taken.
+/// The reason why a rate limit rejected a request. No permit was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Limited {
@@ -271,7 +275,7 @@ pub enum Limited {
     },
     /// The weight exceeds the burst. Split the request, or raise the burst.
     TooHeavy {
-        /// What was asked for.
+        /// The requested weight.
         weight: u32,
         /// The size of the burst.
         burst: u32,

@@ -1,7 +1,7 @@
 //! A rate limit with a number of permits per period, a burst size and weighted requests.
 //!
-//! **Source.** The generic cell rate algorithm (ITU-T I.371), a token bucket that remembers a single time: when the bucket will be full
-//! again. One atomic word; no timer fills anything.
+//! **Source.** The generic cell rate algorithm (GCRA, ITU-T I.371) is a token bucket that stores
+//! only the time at which it will be full again. It needs one atomic word and no refill timer.
 //!
 //! **Guarantee.** In any stretch of time `t` the weights admitted never exceed
 //! `burst + t * permits / period`. The time for one permit is rounded up to whole nanoseconds, so
@@ -13,8 +13,9 @@
 //!
 //! **Defaults.** None for the rate: you must know it. The burst is the permits of one period.
 //!
-//! **When not to use it.** To protect a service whose speed changes: a [`limiter`](crate::limiter) on calls in flight follows it, a rate
-//! does not. Across several processes each has its own rate.
+//! **When not to use it.** To protect a service whose speed varies, use a
+//! [`limiter`](crate::limiter), which adapts to it. A rate limit applies to one process, and is not
+//! shared between processes.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

@@ -1,31 +1,33 @@
-//! A limit that is changed while it is in use. Pure.
+//! A virtual clock that lets a rate limit be changed while it is in use.
 //!
-//! All that a rate knows is counted in time: what is taken, who waits, for how long. So not that is changed, but how fast the clock goes by which it
-//! is counted. Nobody loses a place, and nothing has to be worked out anew.
+//! All state of a rate limit is expressed in time: the permits taken, and the turns of waiting
+//! callers. A rate change therefore changes only the speed of this clock. Every caller keeps its
+//! position, and nothing has to be recomputed.
 
-/// How fast time passes for a rate, since when. All in nanoseconds since its epoch.
+/// The speed of a rate's virtual clock, and when it was set. Times are in nanoseconds since the
+/// rate's epoch.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Pace {
     since_ns: u64,
-    /// What its own clock said then.
+    /// The virtual time at `since_ns`.
     own_ns: u64,
     speed: f64,
 }
 
 impl Pace {
-    /// As everywhere.
+    /// The pace at which virtual time equals real time.
     pub(super) const USUAL: Pace = Pace {
         since_ns: 0,
         own_ns: 0,
         speed: 1.0,
     };
 
-    /// Times faster than usual.
+    /// Returns the speed relative to real time.
     pub(super) fn speed(&self) -> f64 {
         self.speed
     }
 
-    /// The same clock with another speed from now on.
+    /// Returns a clock that continues from `now_ns` at another speed.
     #[must_use]
     pub(super) fn change(&self, speed: f64, now_ns: u64) -> Self {
         let own_ns = self.own_time(now_ns);
@@ -36,7 +38,7 @@ impl Pace {
         }
     }
 
-    /// What its clock says. It never goes back.
+    /// Converts a real time to virtual time, which never goes back.
     pub(super) fn own_time(&self, now_ns: u64) -> u64 {
         let since_ns = now_ns.saturating_sub(self.since_ns);
         self.own_ns.saturating_add(self.own_length(since_ns))
@@ -49,7 +51,7 @@ impl Pace {
         self.since_ns.saturating_add(since_ns)
     }
 
-    /// How long its clock takes for this. Casts stop at their bounds.
+    /// Converts a real duration to a virtual one. The cast saturates.
     pub(super) fn own_length(&self, ns: u64) -> u64 {
         match self.speed == 1.0 {
             true => ns,
@@ -57,7 +59,7 @@ impl Pace {
         }
     }
 
-    /// How long that is, never too short.
+    /// Converts a virtual duration to a real one, rounding up.
     pub(super) fn length(&self, own_ns: u64) -> u64 {
         match self.speed == 1.0 {
             true => own_ns,
@@ -71,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_goes_on_from_where_it_was_and_tells_when_to_come() {
+    fn virtual_clock_is_continuous_across_speed_changes() {
         let fast = Pace::USUAL.change(4.0, 1000);
         assert_eq!(fast.own_time(1500), 3000);
         let slow = fast.change(0.5, 1500);

@@ -1,33 +1,35 @@
-//! Those who wait for permits, in the order in which they came. Pure: no clock, no lock.
+//! The sans-I/O FIFO queue of callers that wait for permits. It has no clock and no lock.
 //!
-//! All times are in nanoseconds since the rate's epoch. A turn is described by when the burst is *full* again behind it; it
-//! is *due* a burst earlier. Each turn follows from the one before it, so that who leaves moves up everybody behind.
+//! All times are in nanoseconds since the rate's epoch. A caller's *turn* has a *full time*, at
+//! which the burst is full again after its permits were taken. The turn is *due* one burst earlier.
+//! Each full time is computed from the previous one, so removing a turn moves all later turns up.
 //!
-//! Rules.
-//! - A turn that was served, or was reserved for a fixed time, keeps its time. It stays in the queue as long as somebody before it
-//!   can still leave.
-//! - Who is first knows when to come; the others may know a time that is too late. Whoever changes the queue tells those who
-//!   would come too late ([`WaitQueue::early`]).
-//! - Nobody comes later than was said when they entered.
-//! - No waker that may be the last of its task is dropped here: [`WaitQueue::poll`] and [`WaitQueue::leave`] hand the old one back.
+//! Invariants:
+//! - A turn that was served or reserved has a fixed time. It stays in the queue as long as an
+//!   earlier caller can still leave.
+//! - The first waiter's timer is exact, and the other timers may be too late. After each change,
+//!   the caller must wake the waiters that [`WaitQueue::early`] returns.
+//! - No turn is due later than it was when it entered the queue.
+//! - A waker that may be the last reference to its task is never dropped here. [`WaitQueue::poll`]
+//!   and [`WaitQueue::leave`] return the old waker.
 
 use std::collections::VecDeque;
 use std::task::Waker;
 
-/// Names a place in the queue.
+/// Identifies a turn in the queue.
 pub(super) type Ticket = u64;
 
 #[derive(Debug)]
 pub(super) struct WaitQueue {
     burst_ns: u64,
-    /// Full behind the last turn that nothing can change any more.
+    /// The full time of the last turn that can no longer change.
     settled_ns: u64,
-    /// Full behind everybody in the queue.
+    /// The full time of the last turn in the queue.
     end_ns: u64,
-    /// The first one waits.
+    /// The first turn is always a waiting one.
     turns: VecDeque<Turn>,
     next_ticket: Ticket,
-    /// The youngest turn that does not simply follow from the one before it.
+    /// The newest turn whose time does not simply follow from the previous turn.
     last_apart: Option<Ticket>,
 }
 
@@ -35,25 +37,26 @@ pub(super) struct WaitQueue {
 struct Turn {
     ticket: Ticket,
     weight_ns: u64,
-    /// It counts as taken no earlier than this: 0, unless something lies between it and the turn before.
+    /// The earliest time at which the permits count as taken. It is 0 unless there is a gap after
+    /// the previous turn.
     apart_ns: u64,
     /// `None` if its time is fixed.
     timer: Option<Timer>,
 }
 
-/// When the future of a turn comes back by itself, and how to call it earlier.
+/// The time at which a turn's future wakes on its own, and the waker to wake it earlier.
 #[derive(Debug)]
 struct Timer {
     at_ns: u64,
     waker: Option<Waker>,
 }
 
-/// What a future in the queue is told.
+/// The result of polling a turn.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Progress {
     /// The permits are taken.
     Served,
-    /// Come again then, or when woken.
+    /// Poll again at `until_ns`, or when woken.
     Waits { until_ns: u64 },
 }
 
@@ -75,13 +78,13 @@ impl WaitQueue {
         }
     }
 
-    /// How many wait.
+    /// Returns the number of waiting callers.
     pub(super) fn waiting(&self) -> usize {
         let waiting = self.turns.iter().filter(|turn| turn.timer.is_some());
         waiting.count()
     }
 
-    /// Somebody comes whose permits are there later, and behind whom the burst is full at `full_ns`.
+    /// Queues a caller whose permits are not available yet, and whose full time is `full_ns`.
     pub(super) fn enter(&mut self, weight_ns: u64, full_ns: u64) -> Ticket {
         let timer = Timer {
             at_ns: full_ns - self.burst_ns,
@@ -90,7 +93,8 @@ impl WaitQueue {
         self.push(weight_ns, full_ns, 0, Some(timer))
     }
 
-    /// As [`enter`](WaitQueue::enter), for somebody who comes at the time that was said, whatever happens before.
+    /// Like [`enter`](WaitQueue::enter), for a reservation. Its time stays fixed even if earlier
+    /// callers leave.
     pub(super) fn reserve(&mut self, weight_ns: u64, full_ns: u64) {
         if !self.turns.is_empty() {
             self.push(weight_ns, full_ns, full_ns - self.burst_ns, None);
@@ -108,7 +112,7 @@ impl WaitQueue {
         if self.turns.is_empty() {
             self.settled_ns = before_ns;
         } else if self.end_ns < before_ns {
-            // Somebody took permits without waiting, by a clock that is ahead of ours.
+            // Another caller took permits without waiting, with a `now` that was ahead of ours.
             apart_ns = before_ns;
         }
         let ticket = self.next_ticket;
@@ -126,7 +130,8 @@ impl WaitQueue {
         ticket
     }
 
-    /// The future with this ticket asks whether its turn has come. `waker`, that of the running task, is exchanged for the last one.
+    /// Checks whether the turn with this ticket is due. `waker` is the current task's waker, and is
+    /// swapped with the stored one.
     pub(super) fn poll(
         &mut self,
         ticket: Ticket,
@@ -144,7 +149,8 @@ impl WaitQueue {
                 continue;
             };
             if is_asked && is_due {
-                // It did not come sooner than it was told; but how late it looked moves nobody back.
+                // The permits count as taken no earlier than the caller's timer allowed. A late
+                // poll must not delay later turns.
                 let came_ns = timer.at_ns.min(now_ns).min(before_ns);
                 turn.apart_ns = turn.apart_ns.max(due_ns).max(came_ns);
                 std::mem::swap(&mut timer.waker, waker);
@@ -162,7 +168,7 @@ impl WaitQueue {
         }
         let position = self.position(ticket);
         let timer = position.and_then(|position| self.turns[position].timer.as_mut());
-        // Whoever asks is in the queue, and has not been served.
+        // A caller that polls is normally in the queue and not yet served.
         let Some(timer) = timer else {
             return Progress::Served;
         };
@@ -172,8 +178,8 @@ impl WaitQueue {
         }
     }
 
-    /// Somebody leaves the queue, and gets their waker back. By how much sooner the burst is full now: to be taken off the rate's own
-    /// time.
+    /// Removes a turn, and moves its waker into `waker`. Returns how much earlier the burst is now
+    /// full, which the caller must subtract from the rate's word.
     pub(super) fn leave(&mut self, ticket: Ticket, now_ns: u64, waker: &mut Option<Waker>) -> u64 {
         let Some(position) = self.position(ticket) else {
             return 0;
@@ -187,27 +193,28 @@ impl WaitQueue {
         if is_somebody_due || !is_plain {
             return self.leave_with_care(position, now_ns);
         }
-        // Each turn simply follows from the one before, so all behind move up by the whole weight.
+        // There are no gaps, so all later turns move up by the whole weight.
         let left = self.turns.remove(position);
         let weight_ns = left.map_or(0, |left| left.weight_ns);
         self.end_ns -= weight_ns;
         weight_ns
     }
 
-    /// As [`leave`](WaitQueue::leave), for a queue in which some turns keep their time, or could have been served by now.
+    /// The slow path of [`leave`](WaitQueue::leave), for a queue in which some turns have a fixed
+    /// time or are already due.
     fn leave_with_care(&mut self, position: usize, now_ns: u64) -> u64 {
         let end_ns = self.end_ns;
         let left_full_ns = self.full_behind(position + 1);
         let Some(left) = self.turns.remove(position) else {
             return 0;
         };
-        // What lay between it and the turn before it still does.
+        // A gap before the removed turn remains.
         let mut taken_ns = left.apart_ns;
         if let Some(next) = self.turns.get_mut(position) {
             next.apart_ns = next.apart_ns.max(std::mem::take(&mut taken_ns));
             self.last_apart = self.last_apart.max(Some(next.ticket));
         }
-        // What came back while the burst was full is gone, and moves nobody up.
+        // Permits that accrued while the burst was full are lost, and move no turn up.
         let mut behind = self.turns.range_mut(position..);
         if let Some(next) = behind.find(|turn| turn.timer.is_some()) {
             next.apart_ns = next.apart_ns.max(now_ns.min(left_full_ns));
@@ -215,17 +222,19 @@ impl WaitQueue {
         }
         self.end_ns = self.full_behind(self.turns.len());
         self.settle();
-        // Until now, others may have taken permits behind the queue. What they found there is not given back.
+        // Other callers may have taken permits after the queue's end, so do not refund time that
+        // has already passed.
         end_ns.saturating_sub(self.end_ns.max(taken_ns).max(now_ns))
     }
 
-    /// When the burst is full again behind the first `turns`.
+    /// Returns the full time after the first `turns` turns.
     fn full_behind(&self, turns: usize) -> u64 {
         let turns = self.turns.range(..turns);
         turns.fold(self.settled_ns, |full_ns, turn| turn.full_behind(full_ns))
     }
 
-    /// Those who would come later than they could: to be woken. Called after each change.
+    /// Returns the wakers of the callers whose timers are now too late. Call this after each
+    /// change.
     pub(super) fn early(&mut self, now_ns: u64) -> Vec<Waker> {
         let mut early = Vec::new();
         let mut full_ns = self.settled_ns;
@@ -238,7 +247,7 @@ impl WaitQueue {
             let soonest_ns = due_ns.max(now_ns);
             if soonest_ns < timer.at_ns {
                 timer.at_ns = soonest_ns;
-                // Without a waker it has not been polled yet, and will be.
+                // A caller without a waker is about to be polled anyway.
                 early.extend(timer.waker.take());
             }
             if due_ns > now_ns {
@@ -248,13 +257,13 @@ impl WaitQueue {
         early
     }
 
-    /// All who wait: to be woken, because the clock goes faster or slower now.
+    /// Takes the wakers of all waiting callers, to wake them after a rate change.
     pub(super) fn wakers(&mut self) -> Vec<Waker> {
         let timers = self.turns.iter_mut().filter_map(|turn| turn.timer.as_mut());
         timers.filter_map(|timer| timer.waker.take()).collect()
     }
 
-    /// Turns at the front whose time is fixed need no place.
+    /// Removes the turns with a fixed time from the front of the queue.
     fn settle(&mut self) {
         while let Some(first) = self.turns.front().filter(|turn| turn.timer.is_none()) {
             self.settled_ns = first.full_behind(self.settled_ns);
@@ -263,7 +272,7 @@ impl WaitQueue {
     }
 
     fn position(&self, ticket: Ticket) -> Option<usize> {
-        // Tickets only rise along the queue.
+        // The queue is sorted by ticket.
         let position = self.turns.binary_search_by_key(&ticket, |turn| turn.ticket);
         position.ok()
     }

@@ -1,4 +1,4 @@
-//! Waits for permits, by tokio's clock.
+//! The async driver, which waits for permits and uses tokio's clock.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -27,7 +27,7 @@ impl Rate {
         let mut timer = pin!(sleep_until(Instant::now()));
         poll_fn(|context| {
             loop {
-                // Cloned before the lock, and dropped after it: a waker's code is not ours.
+                // A waker runs foreign code, so clone and drop it outside the lock.
                 let Some(until) = caller.poll(&mut Some(context.waker().clone())) else {
                     return Poll::Ready(());
                 };
@@ -44,7 +44,7 @@ impl Rate {
     }
 }
 
-/// A place in the queue, which is given back when it is dropped.
+/// A caller's turn in the queue. Dropping it gives up the turn.
 struct QueuedCaller<'a> {
     rate: &'a Rate,
     /// `None` once served.
@@ -52,7 +52,7 @@ struct QueuedCaller<'a> {
 }
 
 impl QueuedCaller<'_> {
-    /// When to come again; `None` if the permits are taken.
+    /// Returns when to poll again, or `None` once the permits are taken.
     fn poll(&mut self, waker: &mut Option<std::task::Waker>) -> Option<Instant> {
         let ticket = self.ticket?;
         let now_ns = self.rate.ns(Instant::now().into_std());

@@ -7,12 +7,13 @@ use super::queue::Progress;
 use super::*;
 use crate::testing::{Xorshift, for_seeds, ms, secs};
 
-/// Ten a second, three at once.
+/// Ten permits per second, with a burst of three.
 fn rate() -> Rate {
     RateConfig::new(10, secs(1)).burst(3).build().unwrap()
 }
 
-/// Requests at milliseconds with weights, and for each how long to wait in milliseconds, 0 for admitted.
+/// Checks requests of the form (time, weight, expected wait), with times in milliseconds. A wait of
+/// 0 means admitted.
 #[track_caller]
 fn check(requests: &[(u64, u32, u64)]) {
     let (rate, epoch) = (rate(), Instant::now());
@@ -30,7 +31,7 @@ fn check(requests: &[(u64, u32, u64)]) {
 }
 
 #[test]
-fn a_burst_then_one_for_each_interval() {
+fn burst_is_followed_by_one_permit_per_interval() {
     check(&[
         (0, 1, 0),
         (0, 1, 0),
@@ -53,7 +54,7 @@ fn a_refused_request_takes_nothing() {
 }
 
 #[test]
-fn a_weight_of_nought_is_always_admitted_and_one_above_the_burst_never() {
+fn zero_weight_is_admitted_and_excess_weight_is_rejected() {
     check(&[(0, 3, 0), (0, 0, 0)]);
     let too_heavy = Limited::TooHeavy {
         weight: 4,
@@ -63,7 +64,7 @@ fn a_weight_of_nought_is_always_admitted_and_one_above_the_burst_never() {
 }
 
 #[test]
-fn a_reservation_waits_behind_those_before_it_and_is_refused_beyond_its_patience() {
+fn reservation_queues_in_order_up_to_wait_max() {
     let (rate, now) = (rate(), Instant::now());
     let reserve = |weight, wait_max_ms| rate.reserve(weight, ms(wait_max_ms), now);
     assert_eq!(reserve(3, 0), Ok(ms(0)));
@@ -73,7 +74,7 @@ fn a_reservation_waits_behind_those_before_it_and_is_refused_beyond_its_patience
 }
 
 #[test]
-fn it_admits_what_a_bucket_of_tokens_admits() {
+fn admissions_match_a_token_bucket() {
     for_seeds(500, |random| {
         let permits = 1 + random.below(1000) as u32;
         let period = Duration::from_nanos(u64::from(permits) * (1000 + random.below(50_000_000)));
@@ -135,7 +136,7 @@ fn threads_share_one_burst_exactly() {
 }
 
 #[test]
-fn the_fastest_rate_misses_by_a_thousandth_and_downwards() {
+fn rounding_lowers_the_fastest_rate_by_a_thousandth() {
     let rate = RateConfig::new(999_983, secs(1)).burst(1).build().unwrap();
     let (epoch, mut admitted) = (Instant::now(), 0);
     for tick in 0..1_000_000 {
@@ -157,7 +158,7 @@ fn the_fastest_rate_misses_by_a_thousandth_and_downwards() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let bad = [
         ("permits", RateConfig::new(0, secs(1))),
         ("permits", RateConfig::new(1_000_001, secs(1))),
@@ -172,7 +173,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_waits_its_turn_and_errs_at_once_when_that_is_too_late() {
+async fn acquire_waits_or_fails_immediately_beyond_wait_max() {
     let rate = rate();
     let begun = tokio::time::Instant::now();
     let mut admitted_ms = Vec::new();
@@ -186,7 +187,8 @@ async fn the_shell_waits_its_turn_and_errs_at_once_when_that_is_too_late() {
     assert_eq!(before, ms(300));
 }
 
-/// When callers that came together are let in, in milliseconds; `None` for those that gave up.
+/// Starts concurrent callers with these timeouts. Returns when each was admitted in milliseconds,
+/// or `None` if it timed out.
 async fn crowd(rate: &Arc<Rate>, patiences: &[u64]) -> Vec<Option<u64>> {
     let begun = tokio::time::Instant::now();
     let callers: Vec<_> = patiences
@@ -208,12 +210,12 @@ async fn crowd(rate: &Arc<Rate>, patiences: &[u64]) -> Vec<Option<u64>> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_gives_up_waiting_gives_the_turn_back() {
+async fn cancelled_waiter_returns_its_permits() {
     let rate = Arc::new(rate());
     for _ in 0..10 {
         let let_in = crowd(&rate, &[50; 500]).await;
         assert!(let_in.iter().flatten().count() <= 3);
-        // The next permit, and not the 500th.
+        // The cancelled turns were returned, so the next permit is available within 100 ms.
         assert_eq!(rate.acquire(1, ms(100)).await, Ok(()));
     }
     tokio::time::sleep(ms(300)).await;
@@ -225,7 +227,7 @@ async fn who_gives_up_waiting_gives_the_turn_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_moves_up_when_somebody_before_leaves() {
+async fn waiters_move_up_when_an_earlier_one_cancels() {
     let rate = Arc::new(rate());
     rate.try_acquire(3, tokio::time::Instant::now().into_std())
         .unwrap();
@@ -234,7 +236,7 @@ async fn who_waits_moves_up_when_somebody_before_leaves() {
     assert_eq!(let_in, expected);
 }
 
-/// A plain bucket, and those who wait for it in order.
+/// A plain token bucket, as the reference model.
 struct Bucket {
     full_at_ns: u64,
     full_ns: u64,
@@ -251,9 +253,9 @@ impl Bucket {
     }
 }
 
-/// Callers come, wait, give up and are served, all at once when their time has come.
+/// Callers arrive, wait and cancel at random. Each is polled exactly when its turn is due.
 #[test]
-fn whoever_leaves_the_others_get_what_a_bucket_of_tokens_gives_in_order() {
+fn waiters_match_a_token_bucket_despite_cancellations() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(6) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
@@ -286,7 +288,7 @@ fn whoever_leaves_the_others_get_what_a_bucket_of_tokens_gives_in_order() {
                     None => bucket.take(weight_ns, now_ns),
                 },
             }
-            // Until the next one comes, or something else happens.
+            // Serve the due callers until the next event.
             let until_ns = now_ns + random.below(3 * permit_ns);
             while let Some((first, weight_ns)) = queue.first_mut() {
                 match first.poll(&rate, now_ns) {
@@ -330,10 +332,10 @@ impl Caller {
     }
 }
 
-/// As above, but some callers are asleep when their turn comes, and leave later. Everything happens at full milliseconds, at which all
-/// others look.
+/// Some callers are not polled when their turn is due, and cancel later. All events happen on whole
+/// milliseconds, at which the other callers are polled.
 #[test]
-fn a_turn_that_is_given_back_too_late_is_not_given_twice() {
+fn late_cancellation_does_not_exceed_the_rate() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(3) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
@@ -371,9 +373,9 @@ fn a_turn_that_is_given_back_too_late_is_not_given_twice() {
     });
 }
 
-/// As above, with callers that reserve, that look late, or that leave when they could have been served.
+/// Includes callers that reserve, that poll late, or that cancel after their turn was due.
 #[test]
-fn nobody_is_served_later_than_was_said_or_above_the_rate_however_late_they_look() {
+fn late_polls_neither_postpone_turns_nor_exceed_the_rate() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(4) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
@@ -408,7 +410,7 @@ fn nobody_is_served_later_than_was_said_or_above_the_rate_however_late_they_look
                 _ => now_ns += random.below(2 * permit_ns),
             }
         }
-        // Who reserved may still be on the way.
+        // Reservations can be up to 20 ms in the future.
         let most = u64::from(burst) + now_ns / permit_ns + 20;
         assert!(served <= most, "{served} of {offered} in {now_ns} ns");
         queue.drain(..).for_each(|caller| {
@@ -419,9 +421,9 @@ fn nobody_is_served_later_than_was_said_or_above_the_rate_however_late_they_look
     });
 }
 
-/// In real time, because only then several threads wait; it takes some tens of milliseconds.
+/// Uses real time, because paused time needs a single thread. It takes tens of milliseconds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn callers_on_all_threads_are_served_or_leave_and_none_is_forgotten() {
+async fn concurrent_callers_are_all_served_or_removed() {
     let rate = RateConfig::new(20_000, secs(1)).burst(2).build().unwrap();
     let rate = Arc::new(rate);
     let callers: Vec<_> = (1..=20)
@@ -448,7 +450,7 @@ async fn callers_on_all_threads_are_served_or_leave_and_none_is_forgotten() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_comes_sooner_when_the_limit_is_raised_and_keeps_the_order() {
+async fn raising_the_rate_admits_waiters_sooner_and_in_order() {
     let rate = Arc::new(RateConfig::new(1, secs(1)).build().unwrap());
     let now = || tokio::time::Instant::now().into_std();
     let begun = now();
@@ -463,11 +465,11 @@ async fn who_waits_comes_sooner_when_the_limit_is_raised_and_keeps_the_order() {
         })
         .collect();
     tokio::time::sleep(ms(500)).await;
-    // Half a permit is there. The rest comes ten times as fast.
+    // Half a permit has accrued. The rest accrues ten times as fast.
     rate.set_per_second(10.0, now()).unwrap();
     for (number, caller) in (1..).zip(callers) {
         let (came, after) = caller.await.unwrap();
-        // Timers have milliseconds.
+        // Timers have a resolution of one millisecond.
         let expected = ms(450 + 100 * number);
         assert!(came == number && after >= expected && after <= expected + ms(2));
     }

@@ -1,4 +1,5 @@
-//! What a failure says about a repetition, and what the operation says.
+//! The two inputs that decide whether a retry is safe: the class of the failure, and the
+//! idempotency of the operation.
 
 use std::time::Duration;
 
@@ -7,11 +8,14 @@ use crate::IdempotencyKey;
 /// The classification of a failure, which decides whether it is retried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
-    /// It will fail again: bad input, no permission, no such thing.
+    /// A retry would fail again, as after invalid input, a missing permission or a missing
+    /// resource.
     Permanent,
-    /// The receiver has certainly not begun: refused, not connected, shed. Always safe to repeat.
+    /// The receiver has certainly not started the request, as when it was rejected or shed, or
+    /// there was no connection. A retry is always safe.
     NotHandled,
-    /// The receiver may have done it: no answer, connection lost, crash in the handler. Repeated only when idempotent.
+    /// The receiver may have handled the request, as after a timeout, a lost connection or a crash
+    /// in the handler. Only an idempotent operation is retried.
     MaybeHandled,
 }
 
@@ -30,7 +34,7 @@ impl Class {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Failed {
-    /// Whether it may be repeated.
+    /// The class of the failure.
     pub class: Class,
     /// The delay that the receiver requested, if any. It may exceed the backoff's cap, but not the
     /// deadline.
@@ -60,7 +64,7 @@ pub enum Idempotency {
 }
 
 impl Idempotency {
-    /// The key, to be sent with every attempt.
+    /// Returns the key, if any, which must be sent with every attempt.
     #[must_use]
     pub fn key(self) -> Option<IdempotencyKey> {
         match self {

@@ -1,4 +1,4 @@
-//! How often, how long, and at whose expense.
+//! The configuration of retries: attempts, timeouts, backoff and budget.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +32,8 @@ pub(super) enum Earns {
 }
 
 impl Default for RetryConfig {
-    /// 3 attempts within 30 s, no time-out for a single one, default backoff, no budget.
+    /// Allows 3 attempts within 30 s, with the default backoff, no timeout per attempt, and no
+    /// budget.
     fn default() -> Self {
         Self {
             attempts_max: 3,
@@ -47,59 +48,64 @@ impl Default for RetryConfig {
 }
 
 impl RetryConfig {
-    /// Attempts in all, the first included: 1 (never retry) to 1000.
+    /// Sets the maximum number of attempts including the first, from 1 (never retry) to 1000.
     #[must_use]
     pub fn attempts_max(mut self, attempts_max: u32) -> Self {
         self.attempts_max = attempts_max;
         self
     }
 
-    /// Time for all attempts and the waits between them: 1 ms to 24 hours.
+    /// Sets the total time for all attempts and the waits between them, from 1 ms to 24 hours.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline;
         self
     }
 
-    /// Time for each attempt: 1 ms to 24 hours. An attempt that takes longer is dropped, and counts as
-    /// [`Class::MaybeHandled`](super::Class::MaybeHandled). A breaker inside the attempt learns nothing from it: give the call a time-out of
-    /// its own there.
+    /// Sets the timeout of each attempt, from 1 ms to 24 hours.
+    ///
+    /// An attempt that takes longer is dropped, and counts as
+    /// [`Class::MaybeHandled`](super::Class::MaybeHandled). A breaker inside the attempt does not
+    /// count this as a failure, so put a separate timeout inside the breaker.
     #[must_use]
     pub fn attempt_timeout(mut self, attempt_timeout: Duration) -> Self {
         self.attempt_timeout = Some(attempt_timeout);
         self
     }
 
-    /// The longest wait between two attempts: 1 ms to 24 hours; by default only the deadline bounds it. If a receiver asks for more
-    /// (`retry_after`), the operation fails at once, and its caller is free to do something else.
+    /// Sets the longest wait between two attempts, from 1 ms to 24 hours. By default, only the
+    /// deadline limits it. If the wait would be longer, for example because of a receiver's
+    /// `retry_after`, the operation fails immediately.
     #[must_use]
     pub fn wait_max(mut self, wait_max: Duration) -> Self {
         self.wait_max = Some(wait_max);
         self
     }
 
-    /// The waits between attempts.
+    /// Sets the backoff between attempts.
     #[must_use]
     pub fn backoff(mut self, backoff: Backoff) -> Self {
         self.backoff = Some(backoff);
         self
     }
 
-    /// Each operation earns for the budget, and each retry spends from it: for the outermost layer that retries.
+    /// Sets a budget, into which each operation deposits and from which each retry withdraws. Use
+    /// this for the outermost layer that retries.
     #[must_use]
     pub fn budget(mut self, budget: Arc<Budget>) -> Self {
         self.budget = Some((budget, Earns::Yes));
         self
     }
 
-    /// Retries spend from the budget of an outer layer, which alone earns.
+    /// Sets the budget of an outer layer. Retries withdraw from it, but operations do not deposit.
     #[must_use]
     pub fn shared_budget(mut self, budget: Arc<Budget>) -> Self {
         self.budget = Some((budget, Earns::No));
         self
     }
 
-    /// Makes the jitter of [`Retry::run`](super::Retry) repeatable; otherwise it differs in every process.
+    /// Makes the jitter of [`Retry::run`](super::Retry) repeatable; otherwise it differs in every
+    /// process.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);

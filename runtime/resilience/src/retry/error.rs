@@ -1,4 +1,4 @@
-//! Why there is no further attempt.
+//! The errors of an operation that is not retried any more.
 
 use std::error::Error;
 use std::fmt;
@@ -9,7 +9,8 @@ use std::fmt;
 pub enum GiveUp {
     /// A retry would fail in the same way.
     Permanent,
-    /// It may have been handled, and is not idempotent: the caller must find out before it repeats anything.
+    /// The operation may have been handled and is not idempotent. The caller must determine its
+    /// outcome before repeating it.
     NotIdempotent,
     /// As many attempts were made as the policy allows.
     AttemptsExhausted,

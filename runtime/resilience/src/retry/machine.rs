@@ -1,7 +1,8 @@
-//! The decision after each failed attempt.
+//! The sans-I/O state machine that decides what follows a failed attempt.
 //!
-//! [`Retry::begin`], then [`Operation::next_attempt`]; after a failure [`Operation::fail`], and by its decision wait and
-//! begin the next attempt, or give up. After a success just drop the operation; so too when the caller leaves while it waits.
+//! Call [`Retry::begin`], and then [`Operation::next_attempt`]. After a failure, call
+//! [`Operation::fail`], which decides whether to wait and retry or to give up. After a success or a
+//! cancellation, drop the operation.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,7 +13,8 @@ use crate::backoff::{Backoff, Delays};
 use crate::budget::Budget;
 use crate::{Dice, IdempotencyKey};
 
-/// A retry policy. Cheap to clone; clones share the budget. Built by [`RetryConfig::build`](super::RetryConfig::build).
+/// A retry policy. Cheap to clone; clones share the budget. Built by
+/// [`RetryConfig::build`](super::RetryConfig::build).
 #[derive(Clone, Debug)]
 pub struct Retry {
     pub(super) attempts_max: u32,
@@ -21,31 +23,32 @@ pub struct Retry {
     pub(super) wait_max: Option<Duration>,
     pub(super) backoff: Backoff,
     pub(super) budget: Option<(Arc<Budget>, Earns)>,
-    /// For the shell alone.
+    /// Used only by the async driver.
     #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     pub(super) dice: Arc<Dice>,
 }
 
 impl Retry {
-    /// How many attempts it makes at most, the first included.
+    /// Returns the maximum number of attempts, including the first.
     #[must_use]
     pub fn attempts_max(&self) -> u32 {
         self.attempts_max
     }
 
-    /// How long all attempts together may take.
+    /// Returns the total time that all attempts may take.
     #[must_use]
     pub fn deadline(&self) -> Duration {
         self.deadline
     }
 
-    /// Whether a budget limits its retries.
+    /// Returns whether a budget limits the retries.
     #[must_use]
     pub fn has_budget(&self) -> bool {
         self.budget.is_some()
     }
 
-    /// One operation, begun at `now`. Its first attempt counts as a request in the budget, if this policy earns.
+    /// Starts an operation at `now`. Its first attempt is deposited into the budget, unless that is
+    /// the shared budget of an outer layer.
     #[must_use]
     pub fn begin(&self, idempotency: Idempotency, now: Instant) -> Operation {
         Operation {
@@ -65,14 +68,14 @@ pub struct Operation {
     retry: Retry,
     idempotency: Idempotency,
     deadline: Instant,
-    /// Begun so far.
+    /// The number of attempts started so far.
     attempts: u32,
     delays: Delays,
-    /// For the next attempt, until it begins.
+    /// The budget token for the next attempt, until that attempt starts.
     paid: Option<Paid>,
 }
 
-/// A retry that was taken from the budget and is not made yet. Dropped, it goes back.
+/// A retry that was withdrawn from the budget but not made yet. Dropping it refunds the token.
 #[derive(Debug)]
 struct Paid {
     budget: Option<Arc<Budget>>,
@@ -107,11 +110,12 @@ impl Drop for Paid {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Attempt {
-    /// Counted from 1.
+    /// The number of the attempt, starting at 1.
     pub number: u32,
     /// The idempotency key to send. It is the same for every attempt.
     pub key: Option<IdempotencyKey>,
-    /// The time this attempt has: up to its own time-out or the deadline, whichever is sooner. To be sent along as well.
+    /// The time until the attempt's timeout or the deadline, whichever is sooner. Send it with the
+    /// request.
     pub time_left: Duration,
 }
 
@@ -120,7 +124,7 @@ pub struct Attempt {
 pub enum Decision {
     /// Wait until `at`, and begin the next attempt.
     Retry {
-        /// Not before this; always before the deadline.
+        /// The earliest time of the next attempt. It is always before the deadline.
         at: Instant,
     },
     /// Do not try again.
@@ -135,13 +139,14 @@ impl Operation {
         self
     }
 
-    /// Attempts begun so far.
+    /// Returns the number of attempts started so far.
     #[must_use]
     pub fn attempts(&self) -> u32 {
         self.attempts
     }
 
-    /// The attempt to make at `now`; an error once the deadline has come, with nothing changed.
+    /// Starts the next attempt at `now`. After the deadline, it returns an error and changes
+    /// nothing.
     pub fn next_attempt(&mut self, now: Instant) -> Result<Attempt, GiveUp> {
         let until_deadline = self.deadline.saturating_duration_since(now);
         if until_deadline.is_zero() {
@@ -161,10 +166,11 @@ impl Operation {
         })
     }
 
-    /// Decides what follows a failed attempt. `random`, uniform over all of `u64`, is for the jitter.
+    /// Decides what follows a failed attempt. `random`, uniform over all of `u64`, is for the
+    /// jitter.
     ///
-    /// The checks that cost nothing come first, and a token is spent only on a retry that will be
-    /// made.
+    /// The budget is checked last, so a token is withdrawn only if all other checks allow the
+    /// retry.
     pub fn fail(&mut self, failed: impl Into<Failed>, now: Instant, random: u64) -> Decision {
         let Failed { class, retry_after } = failed.into();
         match class {
@@ -182,7 +188,7 @@ impl Operation {
         if self.retry.wait_max.is_some_and(|wait_max| wait > wait_max) {
             return Decision::GiveUp(GiveUp::WaitTooLong);
         }
-        // A time beyond what an instant holds is beyond the deadline.
+        // An instant that overflows is past the deadline.
         let Some(at) = now.checked_add(wait).filter(|at| *at < self.deadline) else {
             return Decision::GiveUp(GiveUp::Deadline);
         };

@@ -1,11 +1,11 @@
 //! Retries that are bounded by a number of attempts, a deadline and a budget, for operations that
 //! are safe to repeat.
 //!
-//! **Source.** The rules of the SRE book ("Handling Overload", "Addressing Cascading Failures") and of the Amazon Builders'
-//! Library ("Timeouts, retries, and backoff with jitter"), put in one order, which is
-//! [`Operation::fail`]:
+//! **Source.** The rules of the SRE book ("Handling Overload", "Addressing Cascading Failures") and
+//! of the Amazon Builders' Library ("Timeouts, retries, and backoff with jitter"), put in one
+//! order, which is [`Operation::fail`]:
 //!
-//! 1. A failure that will repeat itself is not retried.
+//! 1. A permanent failure is not retried.
 //! 2. An operation that may have been handled is retried only if its [`Idempotency`] allows it.
 //! 3. No more attempts than `attempts_max`, the first included.
 //! 4. No retry that would begin after the deadline: the caller gets the error immediately.
@@ -20,11 +20,12 @@
 //! The rejections of the other policies convert into [`Failed`]. An open breaker ends the operation
 //! at once, unless it is told to [wait](crate::breaker::Rejected::wait_for_probe).
 //!
-//! **Defaults.** 3 attempts, 30 s for all of them, no time-out for a single one, default backoff, no budget, not idempotent.
+//! **Defaults.** There are 3 attempts within 30 s, with the default backoff, no timeout per
+//! attempt, and no budget. Operations are not idempotent by default.
 //!
-//! **When not to use it.** Below a caller that retries itself (retry at one layer, or share a budget). Against a dependency
-//! that is down for longer than the deadline: use a breaker too. For work that must be done in the end:
-//! use a queue.
+//! **When not to use it.** If the caller also retries, retry at only one layer or share a budget.
+//! If a dependency can be down for longer than the deadline, add a breaker. Work that must
+//! eventually be done belongs in a queue.
 //!
 //! ```
 //! # #[cfg(feature = "tokio")] {

@@ -1,4 +1,5 @@
-//! What the refusals of the other policies mean for a repetition: they are made on this side, so that nothing was handled.
+//! Classifies the rejections of the other policies for retries. They happen locally, so the request
+//! was not handled.
 
 use super::{Class, Failed};
 use crate::breaker::Rejected;
@@ -9,9 +10,9 @@ use crate::throttle::Throttled;
 use crate::timeout::DeadlineOver;
 
 impl From<Rejected> for Failed {
-    /// Not repeated: the breaker would reject it again, and the caller should get the error
-    /// immediately. To wait instead, classify with [`Rejected::wait_for_probe`]. Where the next
-    /// attempt goes to another backend, with a breaker of its own, it is [`Class::NotHandled`].
+    /// Not retried, because the breaker would reject the call again and the caller should fail
+    /// fast. To wait instead, classify with [`Rejected::wait_for_probe`]. If the next attempt goes
+    /// to another backend with its own breaker, use [`Class::NotHandled`].
     fn from(_: Rejected) -> Self {
         Class::Permanent.into()
     }
@@ -30,7 +31,7 @@ impl Rejected {
 }
 
 impl From<Saturated> for Failed {
-    /// Safe to repeat.
+    /// Safe to retry.
     fn from(_: Saturated) -> Self {
         Class::NotHandled.into()
     }
@@ -64,7 +65,7 @@ impl From<Full> for Failed {
 }
 
 impl From<DeadlineOver> for Failed {
-    /// The deadline of a step: it may have been handled, if it had begun.
+    /// The step may have been handled if it had started.
     fn from(over: DeadlineOver) -> Self {
         match over.begun {
             true => Class::MaybeHandled.into(),
@@ -81,7 +82,7 @@ mod tests {
     use crate::breaker::BreakerConfig;
 
     #[test]
-    fn a_refusal_on_this_side_is_safe_to_repeat_unless_it_is_for_ever() {
+    fn local_rejections_convert_to_their_retry_class() {
         let wait = Duration::from_secs(5);
         let breaker = BreakerConfig::default()
             .min_calls(1)

@@ -1,7 +1,7 @@
 //! Runs the attempts, and sleeps between them.
 //!
-//! The attempts come from a plain closure that returns a future: an `AsyncFnMut` could lend to its futures, but the
-//! compiler could then not prove in a spawned task that they are `Send`.
+//! Attempts come from a plain closure that returns a future. An `AsyncFnMut` could lend its state
+//! to its futures, but the compiler could then not prove that they are `Send` in a spawned task.
 
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -11,10 +11,11 @@ impl Retry {
     /// Calls `attempt` until it succeeds or the policy gives up. `classify` decides whether an
     /// error can be retried.
     ///
-    /// An attempt that runs out of [`Attempt::time_left`] is dropped, and counts as [`Class::MaybeHandled`].
+    /// An attempt that runs out of [`Attempt::time_left`] is dropped, and counts as
+    /// [`Class::MaybeHandled`].
     ///
-    /// Cancel safety: dropping this future drops the attempt under way, and nothing is tried again. Dropped between two attempts,
-    /// it gives the retry that it was waiting for back to the budget.
+    /// Cancel safety: dropping this future drops the attempt under way, and nothing is tried again.
+    /// Dropped between two attempts, it gives the retry that it was waiting for back to the budget.
     pub async fn run<T, E, F>(
         &self,
         idempotency: Idempotency,
@@ -28,7 +29,8 @@ impl Retry {
         self.run_operation(operation, classify, attempt).await
     }
 
-    /// As [`run`](Retry::run), for an operation that the caller has begun, with a deadline of its own for instance.
+    /// Like [`run`](Retry::run), for an operation that the caller has started, for example with an
+    /// earlier deadline.
     pub async fn run_operation<T, E, F>(
         &self,
         mut operation: Operation,

@@ -23,7 +23,8 @@ fn config() -> RetryConfig {
     RetryConfig::default().backoff(plain_backoff())
 }
 
-/// Fails the first attempt with `failed` and says what follows, with the wait in milliseconds.
+/// Fails the first attempt with `failed`, and checks the wait in milliseconds or the reason for
+/// giving up.
 #[track_caller]
 fn check(
     config: RetryConfig,
@@ -42,7 +43,7 @@ fn check(
 }
 
 #[test]
-fn what_may_have_been_handled_is_retried_only_when_idempotent() {
+fn maybe_handled_failure_is_retried_only_if_idempotent() {
     use Class::*;
     use Idempotency::*;
     let table = [
@@ -62,7 +63,7 @@ fn what_may_have_been_handled_is_retried_only_when_idempotent() {
 }
 
 #[test]
-fn a_servers_wish_is_added_to_the_backoff_and_bound_by_the_deadline_alone() {
+fn retry_after_adds_to_the_backoff_up_to_the_deadline() {
     let refused = Class::NotHandled;
     check(config(), Idempotency::No, refused.after(secs(2)), Ok(2100));
     check(
@@ -82,7 +83,7 @@ fn a_servers_wish_is_added_to_the_backoff_and_bound_by_the_deadline_alone() {
 }
 
 #[test]
-fn a_retry_that_would_begin_at_or_after_the_deadline_is_given_up_at_once() {
+fn gives_up_if_the_retry_would_miss_the_deadline() {
     let refused = Class::NotHandled.into();
     check(
         config().deadline(ms(101)),
@@ -99,7 +100,7 @@ fn a_retry_that_would_begin_at_or_after_the_deadline_is_given_up_at_once() {
 }
 
 #[test]
-fn attempts_are_counted_with_the_first() {
+fn attempts_max_includes_the_first_attempt() {
     let refused = Class::NotHandled.into();
     check(config().attempts_max(2), Idempotency::No, refused, Ok(100));
     let exhausted = Err(GiveUp::AttemptsExhausted);
@@ -134,7 +135,7 @@ fn every_attempt_carries_the_same_key_its_number_and_the_time_left() {
 }
 
 #[test]
-fn a_callers_deadline_can_only_bring_the_own_one_forward() {
+fn not_after_can_only_shorten_the_deadline() {
     let now = Instant::now();
     let retry = config().deadline(secs(1)).build().unwrap();
     let time_left = |not_after| {
@@ -187,7 +188,7 @@ fn a_retry_that_is_not_made_gives_its_token_back() {
         let decision = operation.fail(Class::NotHandled, now, 0);
         assert!(matches!(decision, Decision::Retry { .. }), "{decision:?}");
         assert_eq!(budget.available(now), 0);
-        // The caller leaves while it waits.
+        // The caller is cancelled during the wait.
         drop(operation);
         assert_eq!(budget.available(now), 1);
     }
@@ -205,7 +206,7 @@ fn an_operation_without_an_attempt_earns_nothing() {
 }
 
 #[test]
-fn a_wait_that_is_longer_than_allowed_is_given_up_at_once() {
+fn gives_up_if_the_wait_exceeds_wait_max() {
     let refused = Class::NotHandled;
     let config = config().wait_max(secs(1));
     check(
@@ -305,7 +306,7 @@ fn no_operation_exceeds_its_attempts_or_begins_one_after_its_deadline() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let bad = [
         ("attempts_max", config().attempts_max(0)),
         ("attempts_max", config().attempts_max(1001)),
@@ -320,7 +321,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
 }
 
 #[test]
-fn the_error_tells_why_and_what_is_known_of_the_last_attempt() {
+fn error_message_has_the_reason_and_the_last_outcome() {
     let error = |attempts, last| RetryError {
         reason: GiveUp::Deadline,
         attempts,
@@ -339,7 +340,8 @@ fn the_error_tells_why_and_what_is_known_of_the_last_attempt() {
     assert!(error(0, None).to_string().ends_with("nothing was sent"));
 }
 
-/// The shell, over answers in order; returns what it gave and when each attempt began, in milliseconds.
+/// Runs `Retry::run` over scripted responses. Returns the result, and the start time of each
+/// attempt in milliseconds.
 async fn run(
     config: RetryConfig,
     answers: &[Result<&'static str, Class>],
@@ -370,7 +372,7 @@ async fn run(
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_waits_between_attempts_and_returns_the_first_success() {
+async fn run_backs_off_and_returns_the_first_success() {
     let answers = [Err(Class::NotHandled), Err(Class::MaybeHandled), Ok("done")];
     assert_eq!(
         run(config(), &answers).await,
@@ -404,12 +406,12 @@ async fn an_open_breaker_ends_a_retry_at_once_unless_it_is_told_to_wait() {
         CallError::Rejected(rejected) => rejected.wait_for_probe(),
         CallError::Failed(()) => Class::Permanent.into(),
     };
-    // 100 ms have passed, and the backoff adds as much again.
+    // 100 ms of the open time have passed, and the backoff adds another 100 ms.
     assert_eq!(run(waits).await, (2, secs(5)));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_caller_who_leaves_between_two_attempts_leaves_no_mark_in_the_budget() {
+async fn cancellation_between_attempts_refunds_the_budget() {
     let budget = BudgetConfig::default().ratio(0.0).reserve_per_second(0.1);
     let budget = Arc::new(budget.build().unwrap());
     let retry = config().budget(budget.clone()).build().unwrap();
@@ -426,7 +428,7 @@ async fn a_caller_who_leaves_between_two_attempts_leaves_no_mark_in_the_budget()
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_drops_an_attempt_that_hangs_and_tries_again() {
+async fn run_times_out_a_hanging_attempt_and_retries() {
     let hangs = config().attempt_timeout(ms(250)).attempts_max(2);
     let error = RetryError {
         reason: GiveUp::AttemptsExhausted,
@@ -437,7 +439,7 @@ async fn the_shell_drops_an_attempt_that_hangs_and_tries_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_ends_by_the_deadline_even_if_the_attempt_hangs() {
+async fn run_ends_at_the_deadline_if_an_attempt_hangs() {
     let begun = tokio::time::Instant::now();
     let (outcome, _) = run(config().deadline(ms(700)), &[Err(Class::NotHandled)]).await;
     let error = RetryError {
@@ -449,7 +451,7 @@ async fn the_shell_ends_by_the_deadline_even_if_the_attempt_hangs() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_sends_nothing_when_the_callers_deadline_has_passed() {
+async fn run_makes_no_attempt_after_the_callers_deadline() {
     let retry = config().build().unwrap();
     let now = tokio::time::Instant::now().into_std();
     let operation = retry.begin(Idempotency::No, now).not_after(now);
@@ -469,7 +471,7 @@ async fn the_shell_sends_nothing_when_the_callers_deadline_has_passed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_same_seed_waits_the_same_times() {
+async fn seed_determines_the_delays() {
     let began = async |seed| {
         let failures = [Err(Class::NotHandled); 5];
         let config = RetryConfig::default().attempts_max(5).seed(seed);
@@ -480,7 +482,7 @@ async fn the_same_seed_waits_the_same_times() {
 }
 
 #[tokio::test]
-async fn the_shell_runs_inside_a_spawned_task_and_may_borrow_its_state() {
+async fn run_can_be_spawned_and_can_borrow_state() {
     let retry = Arc::new(config().build().unwrap());
     let task = tokio::spawn(async move {
         let (mut seen, word) = (Vec::new(), String::from("borrowed"));

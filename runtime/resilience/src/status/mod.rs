@@ -4,11 +4,12 @@
 //! status can be read.
 //!
 //! **Rules.**
-//! - Nothing is written for this on the path of a call that is made; some policies count what they refuse.
-//! - A [`Watched`] does not keep its policy: once that is dropped, there is nothing more to see.
+//! - Monitoring adds no writes to the path of an admitted call. Some policies count rejections.
+//! - A [`Watched`] does not keep its policy alive. It has no status after the policy is dropped.
 //! - A status is a snapshot, whose metrics are read one after the other.
 //!
-//! In an application of actors, `treewarden::protection::register` adds a policy to the snapshot and the metrics of a system.
+//! In an application of actors, `treewarden::protection::register` adds a policy to the snapshot
+//! and the metrics of a system.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -65,13 +66,13 @@ pub use MetricValue as Figure;
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Status {
-    /// Which policy: the name of its module.
+    /// The type of the policy, as the name of its module.
     pub kind: &'static str,
     /// Its state in words.
     pub state: &'static str,
     /// Which calls it admits.
     pub passage: Passage,
-    /// How long it has been in this state, if it knows.
+    /// How long the policy has been in this state, if that is known.
     pub since: Option<Duration>,
     /// Its metrics, with names in `snake_case`.
     pub figures: Vec<(&'static str, MetricValue)>,
@@ -148,7 +149,7 @@ impl Watched {
         }
     }
 
-    /// The name that it was given.
+    /// Returns the name under which the policy is monitored.
     #[must_use]
     pub fn name(&self) -> &Arc<str> {
         &self.name

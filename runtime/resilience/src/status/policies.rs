@@ -1,4 +1,4 @@
-//! What each policy tells of itself.
+//! The `Describe` implementations of the policies.
 
 use std::time::Instant;
 
@@ -13,7 +13,8 @@ use crate::rate::Rate;
 use crate::throttle::Throttle;
 
 impl Describe for Breaker {
-    /// `open` while it rejects. Once its wait is over it is `open until the next call`, which is a probe.
+    /// `open` while it rejects. Once its wait is over it is `open until the next call`, which is a
+    /// probe.
     fn status(&self, now: Instant) -> Status {
         let history = self.history(now);
         let (state, passage) = match history.state {
@@ -30,7 +31,7 @@ impl Describe for Breaker {
             .gauge("failed", counts.failed as f64)
             .gauge("slow", counts.slow as f64)
             .count("opened", history.opened);
-        // It says itself until when, and is open for no reason but that nobody calls.
+        // After its wait, the breaker is open only for lack of calls, so report no duration.
         status.since = history.since.filter(|_| !history.probes_next);
         status
     }

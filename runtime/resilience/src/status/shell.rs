@@ -1,4 +1,4 @@
-//! Looks at a policy now, by tokio's clock.
+//! Reads the current status of a policy, using tokio's clock.
 
 use tokio::time::Instant;
 

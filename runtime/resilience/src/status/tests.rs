@@ -11,7 +11,7 @@ use crate::rate::RateConfig;
 use crate::testing::secs;
 use crate::throttle::ThrottleConfig;
 
-/// State, passage and numbers of a policy at `now`.
+/// Checks the state, passage and metrics of a policy at `now`.
 #[track_caller]
 fn check(watched: &Watched, now: Instant, state: &str, passage: Passage, figures: &str) {
     let status = watched.status(now).expect("it is still there");
@@ -27,7 +27,7 @@ fn check(watched: &Watched, now: Instant, state: &str, passage: Passage, figures
 }
 
 #[test]
-fn a_breaker_tells_its_state_since_when_and_whether_the_next_call_probes() {
+fn breaker_reports_its_state_duration_and_counts() {
     let breaker = BreakerConfig::default().min_calls(2).probes(1);
     let breaker = Arc::new(breaker.build().unwrap());
     let (watched, now) = (breaker.watch("payments"), Instant::now());
@@ -75,7 +75,7 @@ fn a_breaker_tells_its_state_since_when_and_whether_the_next_call_probes() {
 }
 
 #[test]
-fn a_limit_tells_when_it_is_reached_and_how_many_it_refused() {
+fn limiter_and_rate_report_saturation_and_rejections() {
     let now = Instant::now();
     let config = LimiterConfig::default().algorithm(Algorithm::aimd());
     let limiter = config.limits(1, 9).begin(1).build().unwrap();
@@ -120,7 +120,7 @@ fn a_limit_tells_when_it_is_reached_and_how_many_it_refused() {
 }
 
 #[test]
-fn a_bulkhead_tells_who_is_in_who_waits_and_who_left() {
+fn bulkhead_reports_occupancy_and_cancellations() {
     let pool = BulkheadConfig::new(1).waiting_max(1).weight_max(9);
     let pool = pool.build().unwrap();
     let (watched, now) = (pool.watch("database"), Instant::now());
@@ -137,7 +137,7 @@ fn a_bulkhead_tells_who_is_in_who_waits_and_who_left() {
 }
 
 #[test]
-fn budgets_and_stores_tell_when_they_are_used_up() {
+fn budget_and_idempotency_store_report_exhaustion() {
     let now = Instant::now();
     let budget = BudgetConfig::default().ratio(0.0).reserve_per_second(0.1);
     let budget = Arc::new(budget.build().unwrap());
@@ -178,7 +178,7 @@ fn budgets_and_stores_tell_when_they_are_used_up() {
 }
 
 #[test]
-fn what_holds_back_by_degrees_tells_how_much() {
+fn throttle_and_degradation_report_their_degree() {
     let now = Instant::now();
     let throttle = Arc::new(ThrottleConfig::default().build().unwrap());
     let watched = throttle.watch("search");
@@ -209,7 +209,7 @@ fn what_holds_back_by_degrees_tells_how_much() {
 }
 
 #[test]
-fn a_policy_that_is_dropped_is_no_longer_seen() {
+fn dropped_policy_has_no_status() {
     let (now, limiter) = (Instant::now(), LimiterConfig::default().build().unwrap());
     let watched = limiter.watch("entrance");
     let clone = limiter.clone();

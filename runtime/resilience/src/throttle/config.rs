@@ -1,4 +1,4 @@
-//! How eagerly a caller holds back, and how long it remembers.
+//! The configuration of client-side throttling.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub struct ThrottleConfig {
 }
 
 impl Default for ThrottleConfig {
-    /// `k` = 2 over 30 s, never holding back more than 90 %.
+    /// Uses `k` = 2 and a window of 30 s, and rejects at most 90% of the requests.
     fn default() -> Self {
         Self {
             k: 2.0,
@@ -31,28 +31,30 @@ impl Default for ThrottleConfig {
 }
 
 impl ThrottleConfig {
-    /// Requests sent for each one accepted before any is held back: 1 (eager) to 100 (hardly ever).
+    /// Sets how many requests may be sent per accepted one before throttling starts, from 1
+    /// (aggressive) to 100 (hardly ever).
     #[must_use]
     pub fn k(mut self, k: f64) -> Self {
         self.k = k;
         self
     }
 
-    /// How long requests are remembered: 1 s to an hour.
+    /// Sets how long requests are counted, from 1 s to an hour.
     #[must_use]
     pub fn window(mut self, window: Duration) -> Self {
         self.window = window;
         self
     }
 
-    /// The largest share of requests that is held back: 0 (none) to 1 (the formula alone).
+    /// Sets the largest share of requests that is rejected locally, from 0 (none) to 1 (no cap).
     #[must_use]
     pub fn probability_max(mut self, probability_max: f64) -> Self {
         self.probability_max = probability_max;
         self
     }
 
-    /// Makes the choices of [`Throttle::call`](super::Throttle) repeatable; otherwise they differ in every process.
+    /// Makes the choices of [`Throttle::call`](super::Throttle) repeatable; otherwise they differ
+    /// in every process.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);

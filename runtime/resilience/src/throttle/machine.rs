@@ -1,4 +1,4 @@
-//! The probability, and the count behind it.
+//! Counts requests, and computes the probability of rejecting one locally.
 
 use std::fmt;
 use std::sync::Mutex;
@@ -17,7 +17,8 @@ use crate::window::Window;
 const REQUESTS: usize = 0;
 const ACCEPTED: usize = 1;
 
-/// Client-side throttling of one destination, shared by reference. Built by [`ThrottleConfig::build`]. Takes a short lock for each call.
+/// Client-side throttling of one destination, shared by reference. Built by
+/// [`ThrottleConfig::build`]. Takes a short lock for each call.
 #[derive(Debug)]
 pub struct Throttle {
     config: ThrottleConfig,
@@ -25,7 +26,7 @@ pub struct Throttle {
     k: AtomicU64,
     window: Mutex<Window<2>>,
     refused: AtomicU64,
-    /// For the shell alone.
+    /// Used only by the async driver.
     #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
     pub(super) dice: Dice,
 }
@@ -41,7 +42,8 @@ impl Throttle {
         }
     }
 
-    /// Whether to send a request at `now`. It counts as a request either way. `random` is uniform over all of `u64`.
+    /// Decides whether to send a request at `now`, and counts the request in either case. `random`
+    /// must be uniform over all of `u64`.
     pub fn admit(&self, now: Instant, random: u64) -> Result<(), Throttled> {
         let mut window = self.window.locked();
         let probability = self.probability(window.sums(now));
@@ -59,23 +61,24 @@ impl Throttle {
         self.window.locked().take_back(REQUESTS, admitted);
     }
 
-    /// The destination accepted a request: it answered anything but "overloaded", an error of its own included.
+    /// Records that the destination accepted a request. Every response other than an overload
+    /// rejection counts, including other errors.
     pub fn accepted(&self, now: Instant) {
         self.window.locked().add(ACCEPTED, 1, now);
     }
 
-    /// The probability with which the next request at `now` would be held back.
+    /// Returns the probability that a request at `now` is rejected locally.
     pub fn rejection_probability(&self, now: Instant) -> f64 {
         self.probability(self.window.locked().sums(now))
     }
 
-    /// How many requests are sent for each one accepted before any is held back.
+    /// Returns how many requests may be sent per accepted one before throttling starts.
     #[must_use]
     pub fn k(&self) -> f64 {
         f64::from_bits(self.k.load(Ordering::Relaxed))
     }
 
-    /// Changes [`k`](Self::k), from the next request on: 1 (eager) to 100 (hardly ever).
+    /// Changes [`k`](Self::k) for future requests, from 1 (aggressive) to 100 (hardly ever).
     ///
     /// # Errors
     ///
@@ -86,7 +89,7 @@ impl Throttle {
         Ok(())
     }
 
-    /// Requests that were held back so far.
+    /// Returns the total number of locally rejected requests.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
@@ -98,11 +101,12 @@ impl Throttle {
     }
 }
 
-/// The request was not sent, because the destination refuses so many. Give up, or use a fallback; do not retry.
+/// The request was not sent, because the destination is rejecting too many requests. Give up or use
+/// a fallback, but do not retry.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Throttled {
-    /// The share of requests that is held back at present.
+    /// The share of requests that is currently rejected locally.
     pub probability: f64,
 }
 

@@ -1,21 +1,23 @@
 //! Adaptive client-side throttling, which sends fewer requests to a server that rejects most of
 //! them.
 //!
-//! **Source.** "Handling Overload" in the SRE book (client-side throttling): a request is refused
+//! **Source.** "Handling Overload" in the SRE book (client-side throttling): a request is rejected
 //! locally with probability `max(0, (requests - k * accepted) / (requests + 1))` over a window.
-//! Refusals cost the server something too; this keeps them at a constant share, whatever the load.
-//! The formula alone may take many windows to find out that a busy destination has recovered,
-//! because almost nothing is sent; so the probability has a maximum here, as in Envoy's admission
+//! Rejections also cost the server resources, and this keeps them at a constant share under any
+//! load. With the formula alone, almost nothing is sent to an overloaded destination, so detecting
+//! its recovery can take many windows. The probability is therefore capped, as in Envoy's admission
 //! control.
 //!
-//! A request that is cancelled before its answer counts as not made: most of a search box's requests are, and the server is fine. So give
-//! the request a time-out of its own, whose error counts as a refusal.
+//! A request that is cancelled before its response is not counted. For example, a search box
+//! cancels most of its requests although the server is healthy. Give each request its own timeout,
+//! and classify that error as overload.
 //!
-//! **Defaults.** `k` is 2: about one refused request reaches the server for each accepted one. The window is 30 s (the book has 2 minutes);
-//! at most 90 % are held back, so that everything is sent again about four windows after a recovery.
+//! **Defaults.** `k` is 2, so the server rejects about one request for each one that it accepts.
+//! The window is 30 s (the book uses 2 minutes). At most 90% of the requests are rejected locally,
+//! so all are sent again about four windows after a recovery.
 //!
-//! **When not to use it.** At a few requests a minute. Where a refused request is cheap for the
-//! server, a [`retry budget`](crate::budget) does as well. For a server that is down, use a
+//! **When not to use it.** It is ineffective at a few requests per minute. If rejections are cheap
+//! for the server, a [`retry budget`](crate::budget) is enough. For a server that is down, use a
 //! [`breaker`](crate::breaker), because a throttle never stops sending.
 //!
 //! ```

@@ -1,4 +1,4 @@
-//! Throttles a future, by tokio's clock.
+//! The async driver, which throttles a future and uses tokio's clock.
 
 use std::error::Error;
 use std::fmt;
@@ -8,10 +8,11 @@ use tokio::time::Instant;
 use super::{Throttle, Throttled};
 
 impl Throttle {
-    /// Sends the request unless it is held back. `is_overload` says whether an error is the destination's refusal for overload.
+    /// Sends the request unless it is throttled. `is_overload` returns whether an error is an
+    /// overload rejection by the destination.
     ///
-    /// Cancel safety: a request that is cancelled while under way counts as not made. A time-out belongs *inside*, with an error that
-    /// `is_overload` knows, so that running out of time counts as a refusal.
+    /// Cancel safety: a request that is cancelled in flight is not counted. Put a timeout *inside*
+    /// `request`, and let `is_overload` accept its error, so that it counts as a rejection.
     pub async fn call<T, E>(
         &self,
         is_overload: impl FnOnce(&E) -> bool,
@@ -33,7 +34,7 @@ impl Throttle {
     }
 }
 
-/// A request without an answer yet.
+/// A guard that removes a request from the count if it is cancelled.
 struct UnderWay<'a> {
     throttle: &'a Throttle,
     admitted: std::time::Instant,

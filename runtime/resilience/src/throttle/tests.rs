@@ -3,7 +3,7 @@ use std::time::Instant;
 use super::*;
 use crate::testing::{Xorshift, for_seeds, ms, secs};
 
-/// Always sent: the largest share is never below a probability.
+/// A random value for which a request is always sent.
 const SENT: u64 = u64::MAX;
 
 #[track_caller]
@@ -32,7 +32,7 @@ fn the_probability_is_that_of_the_sre_book() {
 }
 
 #[test]
-fn the_random_value_decides_by_its_share() {
+fn low_random_value_is_throttled_and_high_one_is_sent() {
     let throttle = ThrottleConfig::default().build().unwrap();
     let now = Instant::now();
     (0..99).for_each(|_| throttle.admit(now, SENT).unwrap());
@@ -41,7 +41,7 @@ fn the_random_value_decides_by_its_share() {
 }
 
 #[test]
-fn what_is_older_than_the_window_is_forgotten() {
+fn requests_expire_after_the_window() {
     let throttle = ThrottleConfig::default().window(secs(10)).build().unwrap();
     let now = Instant::now();
     (0..99).for_each(|_| throttle.admit(now, SENT).unwrap());
@@ -49,8 +49,8 @@ fn what_is_older_than_the_window_is_forgotten() {
     assert_eq!(throttle.rejection_probability(now + secs(10)), 0.0);
 }
 
-/// Offers 1000 requests a second for a minute to a destination that accepts `capacity` of them; what is sent and accepted in the
-/// last ten seconds.
+/// Offers 1000 requests per second for a minute to a destination that accepts `capacity` per
+/// second. Returns how many were sent and accepted in the last ten seconds.
 fn offer(
     throttle: &Throttle,
     now: &mut Instant,
@@ -79,7 +79,7 @@ fn offer(
 }
 
 #[test]
-fn an_overloaded_destination_gets_about_k_times_what_it_accepts_and_stays_full() {
+fn overloaded_destination_gets_k_times_its_capacity() {
     for_seeds(5, |random| {
         let throttle = ThrottleConfig::default().window(secs(10)).build().unwrap();
         let (sent, accepted) = offer(&throttle, &mut Instant::now(), 100, random);
@@ -89,7 +89,7 @@ fn an_overloaded_destination_gets_about_k_times_what_it_accepts_and_stays_full()
 }
 
 #[test]
-fn a_dead_destination_is_asked_by_a_tenth_and_gets_everything_again_within_five_windows() {
+fn dead_destination_gets_a_tenth_until_it_recovers() {
     for_seeds(5, |random| {
         let throttle = ThrottleConfig::default().window(secs(10)).build().unwrap();
         let mut now = Instant::now();
@@ -104,7 +104,7 @@ fn a_dead_destination_is_asked_by_a_tenth_and_gets_everything_again_within_five_
 }
 
 #[test]
-fn the_formula_alone_hardly_asks_the_dead() {
+fn uncapped_throttle_sends_almost_nothing_in_an_outage() {
     for_seeds(5, |random| {
         let config = ThrottleConfig::default()
             .window(secs(10))
@@ -115,7 +115,7 @@ fn the_formula_alone_hardly_asks_the_dead() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = ThrottleConfig::default();
     let bad = [
         ("k", good.k(0.9)),
@@ -130,7 +130,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_holds_back_only_for_refusals_by_overload() {
+async fn call_throttles_only_after_overload_errors() {
     let refusals = async |error: &'static str| {
         let throttle = ThrottleConfig::default().seed(7).build().unwrap();
         let mut held_back = 0;
@@ -148,7 +148,7 @@ async fn the_shell_holds_back_only_for_refusals_by_overload() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn callers_that_leave_hold_nothing_back_from_a_destination_that_works() {
+async fn cancelled_requests_do_not_cause_throttling() {
     let throttle = ThrottleConfig::default().seed(7).build().unwrap();
     let request = || {
         throttle.call(|_: &()| true, async {
@@ -157,7 +157,7 @@ async fn callers_that_leave_hold_nothing_back_from_a_destination_that_works() {
         })
     };
     for _ in 0..500 {
-        // Nine of ten leave before the answer.
+        // Nine of ten callers cancel before the response.
         for _ in 0..9 {
             assert!(tokio::time::timeout(ms(10), request()).await.is_err());
         }
@@ -166,7 +166,7 @@ async fn callers_that_leave_hold_nothing_back_from_a_destination_that_works() {
 }
 
 #[test]
-fn how_eagerly_it_holds_back_can_be_changed() {
+fn k_can_be_changed() {
     let throttle = ThrottleConfig::default().build().unwrap();
     let now = Instant::now();
     for _ in 0..100 {

@@ -1,4 +1,4 @@
-//! The deadline's arithmetic.
+//! Deadline arithmetic.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -8,20 +8,20 @@ use std::time::{Duration, Instant};
 pub struct Deadline(Instant);
 
 impl Deadline {
-    /// At this instant.
+    /// Creates a deadline at `instant`.
     #[must_use]
     pub fn at(instant: Instant) -> Self {
         Self(instant)
     }
 
-    /// This long after `now`; at most about a century after it.
+    /// Creates a deadline `duration` after `now`, capped at about a century.
     #[must_use]
     pub fn after(duration: Duration, now: Instant) -> Self {
         let century = Duration::from_secs(100 * 365 * 24 * 3600);
         Self(now + duration.min(century))
     }
 
-    /// The instant.
+    /// Returns the instant of the deadline.
     #[must_use]
     pub fn instant(self) -> Instant {
         self.0
@@ -40,16 +40,16 @@ impl Deadline {
         now >= self.0
     }
 
-    /// For a step that may take no longer than `duration`: this deadline, or an earlier one.
+    /// Returns the earlier of this deadline and `now + duration`, for a step with its own timeout.
     #[must_use]
     pub fn at_most(self, duration: Duration, now: Instant) -> Self {
         self.min(Self::after(duration, now))
     }
 
-    /// For a step that must leave this much time for what comes after it.
+    /// Moves the deadline earlier by `duration`, to reserve time for later steps.
     #[must_use]
     pub fn keep_back(self, duration: Duration) -> Self {
-        // Some clocks begin at boot and know no instant before it; then about as early as they can tell.
+        // Some clocks cannot represent instants before boot, so go back about as far as possible.
         let mut back = duration;
         loop {
             match self.0.checked_sub(back) {

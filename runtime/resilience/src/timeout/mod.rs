@@ -1,8 +1,8 @@
 //! One deadline for a whole request, handed down from step to step and from service to service.
 //!
-//! **Source.** Deadline propagation in the SRE book ("Addressing Cascading Failures") and in gRPC:
-//! a time-out for each step adds up to more than the caller waits; one deadline does not, and tells
-//! a later step not to start work whose caller has given up.
+//! **Source.** Deadline propagation in the SRE book ("Addressing Cascading Failures") and in gRPC.
+//! Separate timeouts for each step can add up to more than the caller waits. A single deadline
+//! cannot, and it keeps later steps from starting work whose caller has given up.
 //!
 //! **Rules.**
 //! - A deadline is an instant in a process and a remaining duration on the wire

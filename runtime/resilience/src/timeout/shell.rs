@@ -5,10 +5,10 @@ use tokio::time::{Instant, timeout_at};
 use super::{Deadline, DeadlineOver};
 
 impl Deadline {
-    /// The output of `work`, or an error once the deadline has passed. If it has already passed,
-    /// the future is never polled.
+    /// Returns the output of `work`, or an error once the deadline has passed. If it has already
+    /// passed, `work` is never polled.
     ///
-    /// Cancel safety: dropping this drops `work`, and so does the deadline.
+    /// Cancel safety: `work` is dropped when this future is dropped or the deadline passes.
     pub async fn run<T>(self, work: impl Future<Output = T>) -> Result<T, DeadlineOver> {
         if self.is_over(Instant::now().into_std()) {
             return Err(DeadlineOver { begun: false });

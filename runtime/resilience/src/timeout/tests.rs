@@ -4,7 +4,7 @@ use super::*;
 use crate::testing::{for_seeds, ms, secs};
 
 #[test]
-fn a_deadline_is_over_from_its_instant_on_and_what_is_left_is_never_negative() {
+fn deadline_expires_at_its_instant_and_remaining_saturates() {
     let now = Instant::now();
     let deadline = Deadline::after(ms(10), now);
     assert!(!deadline.is_over(now + ms(9)) && deadline.is_over(now + ms(10)));
@@ -14,7 +14,7 @@ fn a_deadline_is_over_from_its_instant_on_and_what_is_left_is_never_negative() {
 }
 
 #[test]
-fn steps_only_ever_bring_it_forward() {
+fn steps_can_only_shorten_the_deadline() {
     for_seeds(200, |random| {
         let mut now = Instant::now();
         let first = Deadline::after(ms(random.below(5000)), now);
@@ -31,7 +31,7 @@ fn steps_only_ever_bring_it_forward() {
 }
 
 #[test]
-fn absurd_durations_do_no_harm() {
+fn huge_durations_do_not_overflow() {
     let now = Instant::now();
     let far = Deadline::after(Duration::MAX, now);
     assert!(!far.is_over(now + secs(3600)));
@@ -40,7 +40,7 @@ fn absurd_durations_do_no_harm() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shell_gives_the_output_or_says_whether_the_work_had_begun() {
+async fn run_returns_the_output_or_whether_the_work_started() {
     let deadline = |duration| Deadline::after(duration, tokio::time::Instant::now().into_std());
     let work = async || {
         tokio::time::sleep(ms(20)).await;

@@ -9,7 +9,7 @@ use crate::breaker::State;
 use crate::testing::secs;
 
 #[test]
-fn of_two_callers_after_the_wait_exactly_one_gets_the_only_probe() {
+fn only_one_of_two_racing_callers_gets_the_probe() {
     let now = Instant::now();
     loom::model(move || {
         let breaker = config()
@@ -36,7 +36,7 @@ fn of_two_callers_after_the_wait_exactly_one_gets_the_only_probe() {
 }
 
 #[test]
-fn two_failures_at_once_are_seen_together_by_one_of_the_threads() {
+fn concurrent_failures_open_the_breaker() {
     let now = Instant::now();
     loom::model(move || {
         let breaker = config().last_calls(2).min_calls(2).failure_ratio(1.0);
@@ -53,7 +53,7 @@ fn two_failures_at_once_are_seen_together_by_one_of_the_threads() {
 }
 
 #[test]
-fn outcomes_that_share_a_slot_leave_sums_that_equal_the_slots() {
+fn racing_writes_to_one_slot_keep_the_sums_correct() {
     let now = Instant::now();
     loom::model(move || {
         // One slot, which both threads write.
@@ -72,7 +72,7 @@ fn outcomes_that_share_a_slot_leave_sums_that_equal_the_slots() {
 }
 
 #[test]
-fn a_returned_probe_and_a_failed_one_end_the_round_once() {
+fn racing_dropped_and_failed_probes_end_the_round_once() {
     let now = Instant::now();
     loom::model(move || {
         let breaker = config()
@@ -93,7 +93,7 @@ fn a_returned_probe_and_a_failed_one_end_the_round_once() {
         }
         returning.join().unwrap();
         assert_eq!(breaker.state(), State::Open);
-        // Whatever was returned late, the next round has both its probes and no more.
+        // Even after a late return of a permit, the next round has exactly two probes.
         calls(&breaker, "!", later + secs(1));
         calls(&breaker, "..", later + secs(2));
         assert_eq!(breaker.state(), State::Closed);

@@ -1,7 +1,8 @@
-//! What the breaker's tests share. `semantics` is the table; the others look at threads, windows, a model, and the shell.
+//! Shared helpers of the breaker's tests. `semantics` has the table-driven tests. The other modules
+//! cover threads, windows, a reference model, and the async driver.
 //!
-//! `RUSTFLAGS="--cfg treewarden_loom" cargo test -p treewarden-resilience --lib breaker::tests::loom` checks all interleavings of a few
-//! threads instead; the other tests are left out then.
+//! `RUSTFLAGS="--cfg treewarden_loom" cargo test -p treewarden-resilience --lib
+//! breaker::tests::loom` runs only the loom models, which check all interleavings of a few threads.
 
 #[cfg(treewarden_loom)]
 mod loom;
@@ -21,7 +22,7 @@ use std::time::Instant;
 use super::*;
 use crate::testing::secs;
 
-/// Four calls decide, half of them failed opens, open for 1 s to 4 s, three probes.
+/// Opens at 50% failures among at least four calls, for 1 s to 4 s, with three probes.
 fn config() -> BreakerConfig {
     BreakerConfig::default()
         .last_calls(10)
@@ -31,7 +32,8 @@ fn config() -> BreakerConfig {
         .probes(3)
 }
 
-/// Makes one call for each letter: `.` succeeds, `x` fails, `s` is slow, `#` is slow and fails, `-` is dropped, `!` must be rejected.
+/// Makes one call for each letter: `.` succeeds, `x` fails, `s` is slow, `#` is slow and fails, `-`
+/// is dropped, `!` must be rejected.
 #[track_caller]
 fn calls(breaker: &Breaker, script: &str, now: Instant) {
     for (index, letter) in script.char_indices() {
@@ -55,7 +57,7 @@ fn check(config: &BreakerConfig, script: &str, expected: State) {
     assert_eq!(breaker.state(), expected, "after {script} with {config:?}");
 }
 
-/// A breaker that has just opened, and when.
+/// Returns a breaker that has just opened, and the time at which it did.
 #[cfg_attr(treewarden_loom, allow(dead_code))]
 fn opened(config: BreakerConfig) -> (Breaker, Instant) {
     let (breaker, now) = (config.build().unwrap(), Instant::now());

@@ -1,4 +1,5 @@
-//! The whole breaker against a slow and obvious one, over random calls, waits and operators.
+//! Compares the breaker with a simple reference model, over random calls, waits and operator
+//! actions.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -8,7 +9,8 @@ use crate::testing::{Xorshift, for_seeds, ms};
 
 const PATIENCE_MS: u64 = 700;
 
-/// One thread, no packing, no generations that wrap, time in milliseconds.
+/// The reference model. It is single-threaded, has no bit packing or wrapping generations, and
+/// measures time in milliseconds.
 struct Model {
     state: State,
     period: u64,
@@ -45,7 +47,7 @@ impl Model {
         self.enter(State::Closed);
     }
 
-    /// The period of the permit, if there is one.
+    /// Returns the period of the permit, or `None` if the call is rejected.
     fn acquire(&mut self, now_ms: u64) -> Option<u64> {
         let round_over = now_ms >= self.until_ms
             && match self.state {
@@ -149,7 +151,7 @@ fn pair(random: &mut Xorshift) -> (Breaker, Model) {
 }
 
 #[test]
-fn it_does_what_a_slow_and_obvious_breaker_does() {
+fn breaker_matches_the_reference_model() {
     for_seeds(400, |random| {
         let (breaker, mut model) = pair(random);
         let mut held: Vec<(Permit<'_>, u64)> = Vec::new();
@@ -201,7 +203,7 @@ fn it_does_what_a_slow_and_obvious_breaker_does() {
 }
 
 #[test]
-fn it_never_admits_a_probe_early_however_the_instants_fall_within_milliseconds() {
+fn millisecond_rounding_never_admits_a_probe_early() {
     for_seeds(2000, |random| {
         let wait = ms(1 + random.below(50));
         let breaker = BreakerConfig::default()

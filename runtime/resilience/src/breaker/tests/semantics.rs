@@ -1,4 +1,4 @@
-//! What a breaker does, state by state.
+//! Tests of the breaker's behavior in each state.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -8,7 +8,7 @@ use crate::breaker::*;
 use crate::testing::{ms, secs};
 
 #[test]
-fn it_opens_when_the_share_of_failures_is_reached_and_not_before() {
+fn opens_exactly_when_the_failure_ratio_is_reached() {
     for (script, expected) in [
         ("xxx", State::Closed),
         ("xxxx!", State::Open),
@@ -34,7 +34,7 @@ fn it_opens_when_the_share_of_failures_is_reached_and_not_before() {
 }
 
 #[test]
-fn a_success_never_opens_it_even_if_it_brings_the_calls_to_the_minimum() {
+fn success_that_reaches_min_calls_does_not_open() {
     check(&config(), "xxx.", State::Closed);
     check(&config(), "xxx..x!", State::Open);
 }
@@ -56,7 +56,7 @@ fn slow_calls_open_it_whether_they_failed_or_not() {
 }
 
 #[test]
-fn open_rejects_for_the_whole_wait_and_says_how_much_is_left() {
+fn open_breaker_rejects_and_reports_the_remaining_wait() {
     let (breaker, now) = opened(config());
     let rejected = |at| breaker.try_acquire(at).map(drop).unwrap_err().retry_after;
     assert_eq!(rejected(now), Some(secs(1)));
@@ -93,7 +93,7 @@ fn half_open_admits_exactly_its_probes_and_closes_when_all_passed() {
 }
 
 #[test]
-fn half_open_opens_as_soon_as_the_other_probes_cannot_change_it() {
+fn half_open_reopens_as_soon_as_enough_probes_fail() {
     let (breaker, now) = opened(config());
     calls(&breaker, ".xx!", now + secs(1));
     assert_eq!(breaker.state(), State::Open);
@@ -105,21 +105,21 @@ fn half_open_opens_as_soon_as_the_other_probes_cannot_change_it() {
 }
 
 #[test]
-fn slow_probes_count_as_in_closed() {
+fn slow_probes_reopen_the_breaker() {
     let (breaker, now) = opened(config().slow_calls(secs(2), 0.5));
     calls(&breaker, "ss", now + secs(1));
     assert_eq!(breaker.state(), State::Open);
 }
 
 #[test]
-fn a_probe_that_is_dropped_gives_its_place_to_another_call() {
+fn dropped_probe_frees_its_permit() {
     let (breaker, now) = opened(config());
     calls(&breaker, "------.-.-.", now + secs(1));
     assert_eq!(breaker.state(), State::Closed);
 }
 
 #[test]
-fn probes_that_never_come_back_block_nothing_for_ever() {
+fn lost_probes_are_replaced_after_the_probe_timeout() {
     let (breaker, now) = opened(config().probe_timeout(secs(5)));
     let now = now + secs(1);
     let lost = [(); 3].map(|()| breaker.try_acquire(now).unwrap());
@@ -134,7 +134,7 @@ fn probes_that_never_come_back_block_nothing_for_ever() {
 }
 
 #[test]
-fn the_wait_doubles_with_each_failed_round_up_to_its_maximum_and_begins_anew_once_closed() {
+fn open_time_doubles_to_its_maximum_and_resets_on_close() {
     let (breaker, mut now) = opened(config());
     for wait in [1, 2, 4, 4, 4] {
         let rejected = breaker.try_acquire(now).map(drop).unwrap_err();
@@ -149,7 +149,7 @@ fn the_wait_doubles_with_each_failed_round_up_to_its_maximum_and_begins_anew_onc
 }
 
 #[test]
-fn an_outcome_counts_only_for_the_period_in_which_its_call_was_admitted() {
+fn outcome_from_an_earlier_generation_is_ignored() {
     let breaker = config().build().unwrap();
     let now = Instant::now();
     let mut late = [(); 8]
@@ -189,7 +189,7 @@ fn an_operator_can_force_it_open_or_closed_until_it_is_released() {
 }
 
 #[test]
-fn each_change_is_told_once_in_order_with_its_cause() {
+fn listener_gets_each_transition_once_with_its_cause() {
     let told = Arc::new(Mutex::new(Vec::new()));
     let telling = told.clone();
     let breaker = config()
@@ -242,7 +242,7 @@ fn a_closed_breaker_reads_no_clock_unless_slow_calls_or_the_window_need_it() {
 }
 
 #[test]
-fn a_clock_that_goes_back_is_read_as_no_time_having_passed() {
+fn backward_clock_counts_as_no_elapsed_time() {
     let (breaker, now) = opened(config().last_time(secs(10)));
     let before = now - secs(5);
     assert_eq!(
@@ -259,7 +259,7 @@ fn a_clock_that_goes_back_is_read_as_no_time_having_passed() {
 }
 
 #[test]
-fn each_bound_is_refused_by_the_name_of_its_field() {
+fn out_of_range_config_is_rejected_by_field_name() {
     let good = BreakerConfig::default;
     let bad = [
         ("last_calls", good().last_calls(0)),
@@ -291,7 +291,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
 }
 
 #[test]
-fn rejections_say_that_the_call_was_not_made_and_when_to_come_back() {
+fn rejection_message_includes_the_retry_delay() {
     let (breaker, now) = opened(config());
     let text = breaker.try_acquire(now).map(drop).unwrap_err().to_string();
     assert_eq!(
@@ -301,7 +301,7 @@ fn rejections_say_that_the_call_was_not_made_and_when_to_come_back() {
 }
 
 #[test]
-fn the_share_of_failures_that_opens_it_can_be_changed() {
+fn failure_ratio_can_be_changed() {
     let breaker = config().build().unwrap();
     let now = Instant::now();
     calls(&breaker, "....x", now);

@@ -1,4 +1,4 @@
-//! The shell, in paused time.
+//! Tests of the async driver, with paused time.
 
 use std::sync::Arc;
 

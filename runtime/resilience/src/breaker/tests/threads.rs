@@ -1,4 +1,4 @@
-//! What holds however threads interleave. (The window's sums, the permits of a round, the change of state.)
+//! Multi-threaded tests of the window's sums, the permits of a round, and state changes.
 
 use std::sync::Barrier;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -16,7 +16,7 @@ const THREADS: usize = 4;
 type Windowed = fn(BreakerConfig) -> BreakerConfig;
 
 #[test]
-fn threads_get_exactly_the_probes_of_a_round_between_them() {
+fn racing_threads_get_exactly_the_configured_probes() {
     for _ in 0..200 {
         let (breaker, now) = opened(config().probes(7));
         let (admitted, barrier) = (AtomicUsize::new(0), Barrier::new(THREADS));
@@ -37,9 +37,9 @@ fn threads_get_exactly_the_probes_of_a_round_between_them() {
     }
 }
 
-/// Only all failures together open the breaker: one thread must see them all.
+/// The breaker opens only on all failures together, so one thread must see them all.
 #[test]
-fn failures_counted_at_once_are_seen_together_by_one_of_the_threads() {
+fn concurrent_failures_open_the_breaker_with_either_window() {
     let windows: [Windowed; 2] = [
         |config| config.last_calls(64),
         |config| config.last_time(secs(10)),
@@ -94,7 +94,8 @@ fn the_sums_equal_the_calls_after_any_interleaving() {
         if expected_calls > 97 {
             assert_eq!(counts.failed, failed.load(Ordering::Relaxed));
         }
-        // A lap of successes leaves nothing else in a count window, if the sums have not drifted.
+        // If the sums have not drifted, a full lap of successes leaves no failures in a count
+        // window.
         for _ in 0..97 {
             breaker.try_acquire(now).unwrap().success(now);
         }
@@ -109,9 +110,10 @@ fn the_sums_equal_the_calls_after_any_interleaving() {
     }
 }
 
-/// Random outcomes, drops and waits on all threads, over a clock that all share; the probes under way are watched for each round.
+/// All threads produce random outcomes, drops and waits on a shared clock. The test counts the
+/// probes in flight for each round.
 #[test]
-fn no_round_ever_has_more_probes_under_way_than_it_may() {
+fn probes_in_flight_never_exceed_the_limit() {
     const PROBES: usize = 2;
     for seed in 1..=20 {
         let breaker = config()
@@ -153,7 +155,7 @@ fn no_round_ever_has_more_probes_under_way_than_it_may() {
                 });
             }
         });
-        // Whatever happened, it is not stuck: after the longest wait and a healthy round it is closed.
+        // The breaker is not stuck: it closes after the longest wait and a healthy round.
         let now = epoch + ms(clock_ms.into_inner()) + secs(100);
         while breaker.state() != State::Closed {
             breaker

@@ -1,4 +1,4 @@
-//! What the windows remember, against a plain list of calls.
+//! Compares the sliding windows with a plain list of calls.
 
 use std::collections::VecDeque;
 use std::time::Instant;
@@ -7,7 +7,7 @@ use super::config;
 use crate::breaker::Counts;
 use crate::testing::{for_seeds, ms, secs};
 
-/// A call of the list: when, failed, slow.
+/// A recorded call: its time, whether it failed, and whether it was slow.
 type Call = (u64, bool, bool);
 
 fn count<'a>(calls: impl Iterator<Item = &'a Call> + Clone) -> Counts {
@@ -50,7 +50,7 @@ fn the_count_window_holds_exactly_the_last_calls() {
 }
 
 #[test]
-fn the_time_window_forgets_between_nine_tenths_and_the_whole_of_its_length() {
+fn time_window_expires_calls_in_its_last_tenth() {
     for_seeds(200, |random| {
         let never = config().last_time(ms(1000)).min_calls(u32::MAX);
         let breaker = never.slow_calls(ms(1), 1.0).build().unwrap();
@@ -83,7 +83,7 @@ fn the_time_window_forgets_between_nine_tenths_and_the_whole_of_its_length() {
 }
 
 #[test]
-fn a_call_held_up_for_a_whole_window_does_not_wipe_the_newer_calls() {
+fn call_delayed_by_a_whole_window_keeps_newer_counts() {
     let breaker = config().last_time(ms(1000)).build().unwrap();
     let epoch = Instant::now();
     breaker.try_acquire(epoch).unwrap().success(epoch);
