@@ -117,8 +117,7 @@ async fn stop_is_observed_by_select_and_by_polling() {
 }
 
 #[tokio::test]
-async fn hung_function_is_abandoned_and_late_one_counts_as_killed()
- {
+async fn hung_function_is_abandoned_and_late_one_counts_as_killed() {
     let released = Arc::new(AtomicBool::new(false));
     let its_released = released.clone();
     let deaf = Child::blocking("deaf", move |cx| {

@@ -1,4 +1,4 @@
-//! How an ask ends.
+//! The outcomes of an ask.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,7 +10,7 @@ use treewarden_runtime::{AskError, DeadLetterReason, Mailbox, Overflow, Reply, S
 const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test(start_paused = true)]
-async fn an_answer_comes_after_everything_the_asker_sent_before() {
+async fn ask_is_handled_after_the_callers_earlier_messages() {
     let actor = system().spawn(Puppet::default());
     actor.tell(Msg::Add(2)).await.unwrap();
     actor.tell(Msg::Add(3)).await.unwrap();
@@ -19,7 +19,7 @@ async fn an_answer_comes_after_everything_the_asker_sent_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_the_handler_does_decides_how_an_ask_ends() {
+async fn handler_outcome_determines_the_ask_error() {
     type Question = fn(Reply<u64>) -> Msg;
     let cases: [(&str, Question, AskError); 4] = [
         ("drops the reply", Msg::Ignore, AskError::NoReply),
@@ -49,7 +49,7 @@ async fn what_the_handler_does_decides_how_an_ask_ends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_queued_when_the_address_ends_was_not_handled() {
+async fn queued_ask_fails_as_dead_when_the_actor_is_killed() {
     let actor = system().spawn(Puppet::default());
     actor
         .tell(Msg::Wait(Arc::new(Notify::new())))
@@ -65,7 +65,7 @@ async fn an_ask_that_is_queued_when_the_address_ends_was_not_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_times_out_at_its_deadline_and_its_request_expires_in_the_queue() {
+async fn ask_times_out_and_its_request_expires_in_the_queue() {
     let system = system();
     let actor = system.spawn(Puppet::default());
     let release = Arc::new(Notify::new());
@@ -82,7 +82,7 @@ async fn an_ask_times_out_at_its_deadline_and_its_request_expires_in_the_queue()
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_not_queued_by_its_deadline_takes_its_request_back() {
+async fn ask_not_queued_by_its_deadline_is_withdrawn() {
     let system = system();
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
     let actor = system.spawn_with(options, Puppet::default()).unwrap();
@@ -100,7 +100,7 @@ async fn an_ask_that_is_not_queued_by_its_deadline_takes_its_request_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_mailbox_that_refuses_or_drops_refuses_an_ask() {
+async fn full_refusing_or_dropping_mailbox_refuses_an_ask() {
     for overflow in [Overflow::Refuse, Overflow::DropNewest] {
         let options = SpawnOptions::new().mailbox(Mailbox::bounded(1).overflow(overflow));
         let actor = system().spawn_with(options, Puppet::default()).unwrap();
@@ -116,7 +116,7 @@ async fn a_full_mailbox_that_refuses_or_drops_refuses_an_ask() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_dropped_leaves_its_request_to_be_handled_and_counts_the_reply() {
+async fn dropped_ask_is_handled_and_its_reply_is_a_dead_letter() {
     let system = system();
     let actor = system.spawn(Puppet::default());
     {
@@ -134,7 +134,7 @@ async fn an_ask_that_is_dropped_leaves_its_request_to_be_handled_and_counts_the_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_that_expires_behind_its_asker_is_one_dead_letter_and_not_two() {
+async fn timed_out_request_counts_as_one_dead_letter() {
     let system = system();
     let actor = system.spawn(Puppet::default());
     let release = Arc::new(Notify::new());
@@ -153,7 +153,7 @@ async fn an_ask_to_oneself_is_refused_at_once() {
     let actor = system().spawn(Puppet::default());
     let answer = soon(actor.ask(Msg::SelfAsk)).await.unwrap();
     assert_eq!(answer, "Err(SelfAsk)");
-    // From another task that the handler spawned, or from another actor, it is no ask to oneself.
+    // An ask from outside the actor's handler is not a self-ask.
     assert_eq!(soon(actor.ask(Msg::Total)).await, Ok(0));
 }
 
@@ -167,8 +167,8 @@ async fn a_reply_can_be_answered_later_from_anywhere() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_was_passed_on_ends_with_the_one_that_it_depends_on() {
-    // As an actor does that has its answer from another one only.
+async fn forwarded_ask_fails_when_the_last_handler_crashes() {
+    // Forwards a reply, as an actor does that relays another actor's answer.
     fn passed_on(asked: Reply<u64>) -> Reply<u64> {
         Reply::from_fn(move |answer| {
             if let Ok(answer) = answer {

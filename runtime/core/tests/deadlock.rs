@@ -1,4 +1,4 @@
-//! Actors that wait for room in each other's mailboxes.
+//! Deadlocks between actors that wait for capacity in each other's mailboxes.
 
 use std::{
     collections::VecDeque,
@@ -14,7 +14,7 @@ use treewarden_runtime::{
 use treewarden_testkit::{LogCapture, Logged};
 
 enum Msg {
-    /// Sends so many messages on.
+    /// Sends this many messages to the given actor.
     Flood(ActorRef<Msg>, usize),
     Ask(ActorRef<Msg>),
     Count(Reply<()>),
@@ -22,7 +22,7 @@ enum Msg {
     Note,
 }
 
-/// What became of messages that were not queued.
+/// A log of the tells and asks that were rejected.
 #[derive(Clone, Default)]
 struct Returned(Arc<Mutex<VecDeque<String>>>);
 
@@ -93,7 +93,7 @@ async fn all_go_on(talkers: &[ActorRef<Msg>]) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn actors_that_wait_for_room_in_a_circle_go_on_and_one_has_its_message_back() {
+async fn cycle_of_waiting_tells_is_broken_by_rejecting_one() {
     let log = LogCapture::start(Level::WARN);
     for count in [2, 3, 50] {
         let scene = Scene::new();
@@ -119,11 +119,12 @@ async fn actors_that_wait_for_room_in_a_circle_go_on_and_one_has_its_message_bac
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_closes_a_circle_is_refused() {
+async fn ask_that_completes_a_wait_cycle_is_refused() {
     let scene = Scene::new();
     let (a, b) = (scene.talker("a"), scene.talker("b"));
     b.tell(Msg::Flood(a.clone(), 4)).await.unwrap();
-    // It has room for neither when `b` waits for it, and asks `b`, which has none either.
+    // These two fill the mailbox of `a`, so `b` waits for it. `a` then asks `b`, whose mailbox is
+    // full too.
     a.tell(Msg::Sleep(Duration::from_millis(10))).await.unwrap();
     a.tell(Msg::Ask(b.clone())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(5)).await;
@@ -135,7 +136,7 @@ async fn an_ask_that_closes_a_circle_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn senders_that_wait_for_long_without_a_circle_are_told_to_the_log_and_wait_on() {
+async fn long_wait_without_a_cycle_is_logged_and_continues() {
     let log = LogCapture::start(Level::WARN);
     let scene = Scene::new();
     let (slow, fast) = (scene.talker("slow"), scene.talker("fast"));

@@ -1,4 +1,4 @@
-//! How an incarnation ends, and who hears of it.
+//! The exit reasons of an incarnation, and how monitors observe them.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use treewarden_runtime::{
 type Act = fn(&ActorRef<Msg>);
 
 #[tokio::test(start_paused = true)]
-async fn each_way_to_end_has_its_reason_and_its_clean_up() {
+async fn each_kind_of_exit_has_its_reason_and_cleanup() {
     let cases: [(&str, Act, &str, &[&str]); 7] = [
         (
             "stop from outside",
@@ -82,7 +82,7 @@ async fn each_way_to_end_has_its_reason_and_its_clean_up() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stop_overtakes_what_is_queued_and_a_drain_refuses_what_comes_after_it() {
+async fn stop_overtakes_the_queue_and_drain_rejects_new_messages() {
     let log = Log::default();
     let actor = system().spawn(Puppet::logging(&log));
     for n in 0..10 {
@@ -109,7 +109,7 @@ async fn a_stop_overtakes_what_is_queued_and_a_drain_refuses_what_comes_after_it
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_panic_in_the_clean_up_or_in_the_destructor_is_the_reason_of_an_orderly_exit() {
+async fn panic_in_cleanup_replaces_only_an_orderly_exit_reason() {
     let cases: [(Puppet, Act, &str); 3] = [
         (
             Puppet::that(|p| p.panic_in_stopped = true),
@@ -144,7 +144,7 @@ async fn a_failed_start_ends_the_address_with_its_reason() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_monitor_hears_of_the_end_once_also_when_it_comes_late() {
+async fn early_and_late_monitors_get_the_exit_once() {
     let actor = system().spawn(Puppet::default());
     let mut early = actor.monitor();
     actor.kill();
@@ -157,7 +157,7 @@ async fn a_monitor_hears_of_the_end_once_also_when_it_comes_late() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_monitoring_actor_hears_of_the_end_after_what_the_subject_had_sent() {
+async fn monitor_event_arrives_after_the_subjects_messages() {
     /// Sends three notes to its listener and fails.
     struct Subject(ActorRef<Msg>);
     impl Actor for Subject {
@@ -194,7 +194,8 @@ async fn a_monitoring_actor_hears_of_the_end_after_what_the_subject_had_sent() {
         }
     }
     let log = Log::default();
-    // One slot: the last notes and the monitor's message could not all be queued without the reserved one.
+    // With a capacity of 1, the last notes and the monitor's message fit only because the monitor
+    // has a reserved slot.
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
     let listener = system()
         .spawn_with(options, Listener(Puppet::logging(&log)))
@@ -213,7 +214,7 @@ async fn a_monitoring_actor_hears_of_the_end_after_what_the_subject_had_sent() {
 }
 
 #[test]
-fn dropping_the_runtime_ends_what_it_ran_and_says_so() {
+fn dropping_the_runtime_kills_actors_and_notifies_monitors() {
     let system = system();
     let log = Log::default();
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -263,8 +264,8 @@ fn an_actor_whose_task_was_never_polled_ends_with_its_runtime() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_no_longer_monitors_is_forgotten_while_the_subject_lives() {
-    /// Monitors another one as long as it lives, which is not long.
+async fn ended_monitors_are_released_while_the_subject_runs() {
+    /// A short-lived actor that monitors another actor.
     struct Session(ActorRef<Msg>, Arc<()>);
 
     impl Actor for Session {
@@ -301,7 +302,7 @@ async fn who_no_longer_monitors_is_forgotten_while_the_subject_lives() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_drain_that_comes_before_the_first_turn_of_an_actor_refuses_what_comes_after_it() {
+async fn drain_before_the_first_poll_rejects_later_messages() {
     let log = Log::default();
     let actor = system().spawn(Puppet::logging(&log));
     let release = Arc::new(Notify::new());

@@ -10,7 +10,7 @@ use treewarden_runtime::{
 
 type Log = Arc<Mutex<Vec<String>>>;
 
-/// Notes what it is told, and waits in the handler if that is `wait`.
+/// Logs each message. For the message `wait`, it first waits in the handler for the gate.
 struct Listener {
     name: &'static str,
     log: Log,
@@ -81,7 +81,7 @@ impl Scene {
 }
 
 #[tokio::test(start_paused = true)]
-async fn members_join_and_leave_and_whoever_listens_hears_of_it() {
+async fn joins_and_leaves_are_reported_to_subscribers() {
     let scene = Scene::new();
     let groups = scene.system.groups();
     let mut events = groups.subscribe("all");
@@ -109,13 +109,13 @@ async fn members_join_and_leave_and_whoever_listens_hears_of_it() {
         (b.id(), GroupChange::Left),
     ];
     assert_eq!(heard, expected);
-    // Who is gone cannot join any more.
+    // An actor that has exited does not become a member.
     assert_eq!(groups.join("all", &b), Ok(true));
     assert!(groups.members::<String>("all").unwrap().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_and_a_topic_have_one_type_of_messages_and_say_so() {
+async fn groups_and_topics_reject_another_message_type() {
     let scene = Scene::new();
     let groups = scene.system.groups();
     groups.join("all", &scene.listener("a")).unwrap();
@@ -153,7 +153,7 @@ async fn an_actor_outside_any_tree_is_found_by_its_path() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_subscriber_of_a_topic_is_told_until_it_is_unsubscribed_or_gone() {
+async fn topic_delivers_until_a_subscriber_unsubscribes_or_exits() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();
     let (a, b) = (scene.listener("a"), scene.listener("b"));
@@ -243,7 +243,7 @@ async fn slow_subscribers_are_waited_for_at_the_same_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn subscribers_that_are_gone_do_not_pile_up_while_nothing_is_published() {
+async fn exited_subscribers_are_pruned_without_a_publish() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();
     for _ in 0..1000 {

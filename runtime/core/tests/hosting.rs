@@ -1,4 +1,5 @@
-//! Addresses whose incarnations are started by order: what a restart keeps, and what the orders do.
+//! Hosted addresses, whose incarnations start on command: the effect of each command, and the state
+//! that survives a restart.
 
 use std::{
     panic::Location,
@@ -70,7 +71,7 @@ impl Hosted {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_restart_keeps_the_address_and_the_queue_but_not_the_message_that_crashed() {
+async fn restart_keeps_address_and_queue_but_not_the_crashed_message() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;
     let mut monitor = hosted.actor.monitor();
@@ -87,7 +88,7 @@ async fn a_restart_keeps_the_address_and_the_queue_but_not_the_message_that_cras
         describe(&soon(monitor.next()).await.unwrap()),
         "down 1 panicked restart:true missed:0"
     );
-    // Between two incarnations messages wait.
+    // Messages are queued between two incarnations.
     hosted.actor.tell(Msg::Note(3)).await.unwrap();
     hosted.start().await;
     assert_eq!(soon(hosted.actor.ask(Msg::Incarnation)).await, Ok(2));
@@ -107,7 +108,7 @@ async fn a_restart_keeps_the_address_and_the_queue_but_not_the_message_that_cras
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_queued_during_a_crash_is_answered_by_the_next_incarnation() {
+async fn ask_queued_during_a_crash_reaches_the_next_incarnation() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;
     let actor = hosted.actor.clone();
@@ -122,7 +123,7 @@ async fn an_ask_that_is_queued_during_a_crash_is_answered_by_the_next_incarnatio
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_queue_of_a_group_restart_is_discarded_and_its_askers_may_retry() {
+async fn group_restart_discards_the_queue_and_asks_may_retry() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;
     hosted.actor.tell(Msg::PanicWith("ouch")).await.unwrap();
@@ -243,7 +244,7 @@ async fn a_start_can_fail_panic_or_be_ignored_and_watchers_see_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_factory_knows_which_incarnation_it_makes_and_how_the_last_one_ended() {
+async fn factory_sees_the_incarnation_and_the_last_exit_reason() {
     let told = Arc::new(Mutex::new(Vec::new()));
     let for_factory = told.clone();
     let mut hosted = Hosted::with(move |init, log| {
@@ -272,7 +273,7 @@ async fn the_old_instance_is_cleaned_up_before_its_exit_is_reported() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn orders_of_an_earlier_incarnation_do_not_reach_the_next() {
+async fn commands_for_an_earlier_incarnation_do_not_affect_the_next() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;
     hosted.actor.tell(Msg::Fail("x")).await.unwrap();
@@ -285,7 +286,7 @@ async fn orders_of_an_earlier_incarnation_do_not_reach_the_next() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn events_that_nobody_takes_are_merged_and_counted() {
+async fn unread_monitor_events_are_merged_and_counted() {
     let mut hosted = Hosted::puppet();
     let mut monitor = hosted.actor.monitor();
     for _ in 0..3 {
@@ -294,7 +295,7 @@ async fn events_that_nobody_takes_are_merged_and_counted() {
         hosted.next().await;
         hosted.handle.mark(AddressState::Restarting);
     }
-    // It is the task of the address that tells.
+    // Let the address's task run, because it notifies the monitors.
     tokio::task::yield_now().await;
     let event = soon(monitor.next()).await.unwrap();
     assert_eq!(describe(&event), "down 3 failed restart:true missed:2");
@@ -305,7 +306,7 @@ async fn events_that_nobody_takes_are_merged_and_counted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_monitoring_actor_hears_of_each_end_also_when_nothing_else_reaches_it() {
+async fn idle_monitoring_actor_receives_each_exit() {
     struct Listener(ActorRef<Msg>, Log);
     impl treewarden_runtime::Actor for Listener {
         type Msg = treewarden_runtime::MonitorEvent;
@@ -353,7 +354,7 @@ async fn a_monitoring_actor_hears_of_each_end_also_when_nothing_else_reaches_it(
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_function_of_a_reply_may_panic_when_it_hears_of_a_crash() {
+async fn reply_callback_may_panic_on_a_crash_error() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;
     let reply = treewarden_runtime::Reply::from_fn(|answer: Result<u64, AskError>| {
@@ -369,7 +370,7 @@ async fn the_function_of_a_reply_may_panic_when_it_hears_of_a_crash() {
     assert_eq!(hosted.next().await, "started 2");
 }
 
-/// Something that is closed by a task, such as a connection.
+/// A resource, such as a connection, whose destructor needs a tokio runtime.
 struct Connection(UnboundedSender<bool>);
 
 impl Drop for Connection {
@@ -379,8 +380,7 @@ impl Drop for Connection {
 }
 
 #[tokio::test]
-async fn what_the_factory_of_a_watched_address_holds_is_dropped_with_its_task_and_not_by_the_watchdog()
- {
+async fn watched_factory_is_dropped_in_its_task_not_by_the_watchdog() {
     let (closed, mut is_closed) = unbounded_channel();
     let connection = Connection(closed);
     let factory = move |_| {

@@ -1,4 +1,4 @@
-//! What an observed actor shows to a recorder of the crate `metrics`.
+//! The metrics that an observed actor reports to a recorder of the `metrics` crate.
 
 use std::{
     collections::BTreeMap,
@@ -33,7 +33,7 @@ impl Books {
             .clone()
     }
 
-    /// Those that are not zero.
+    /// Returns the counts that are not zero.
     fn read(&self) -> Vec<String> {
         let accounts = self.0.lock().expect("nobody panics here");
         let read = accounts
@@ -45,7 +45,7 @@ impl Books {
     }
 }
 
-/// Counts the values, and refuses what is no time.
+/// Counts the recorded values, and panics if one is not a plausible duration.
 struct Times(Arc<AtomicU64>);
 
 impl HistogramFn for Times {

@@ -1,4 +1,4 @@
-//! What an observed actor shows in spans.
+//! The tracing spans of an observed actor.
 
 use std::{
     fmt,
@@ -15,7 +15,7 @@ use treewarden_runtime::{
     Actor, ActorRef, Context, Failure, MessageContext, Observed, Reply, SpawnOptions, System,
 };
 
-/// Notes the fields of each span `handle`, and between which events it was entered.
+/// Records the fields of each `handle` span, and the order of span entries, exits and events.
 #[derive(Clone, Default)]
 struct Notes(Arc<(Mutex<Vec<String>>, AtomicU64)>);
 
@@ -102,7 +102,7 @@ impl Actor for Desk {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn each_handler_runs_in_a_span_of_its_own_and_those_of_one_request_have_its_marks() {
+async fn each_handler_has_its_own_span_with_the_request_fields() {
     let notes = Notes::default();
     let _guard = treewarden_testkit::subscribe(notes.clone());
     let system = System::new("test");
@@ -139,7 +139,8 @@ async fn each_handler_runs_in_a_span_of_its_own_and_those_of_one_request_have_it
     expected.push(of(2, "/back", trace_parent));
     expected.extend(marks(2));
     assert_eq!(fields, expected);
-    // The first handler is suspended while the second one runs: a span is entered for a poll, and left after it.
+    // The first handler is suspended while the second runs. A span is entered only during each
+    // poll.
     let polls = [
         "enter 1",
         "event has_next=true",
@@ -153,7 +154,7 @@ async fn each_handler_runs_in_a_span_of_its_own_and_those_of_one_request_have_it
     let without_drops: Vec<_> = deduplicated(rest);
     assert_eq!(without_drops, polls);
 
-    // A message without a context has a span without marks.
+    // The span of a message without a context has no request fields.
     assert_eq!(front.ask(Question::Ask).await, Ok(2));
     let spans: Vec<_> = notes
         .take()
@@ -163,7 +164,7 @@ async fn each_handler_runs_in_a_span_of_its_own_and_those_of_one_request_have_it
     assert_eq!(spans, [of(3, "/front", ""), of(4, "/back", "")]);
 }
 
-/// An instrumented future enters its span once more when it is dropped; that shows nothing.
+/// Removes the extra entry and exit of a span that occur when an instrumented future is dropped.
 fn deduplicated(lines: Vec<String>) -> Vec<String> {
     let mut kept: Vec<String> = Vec::new();
     for line in lines {

@@ -1,4 +1,4 @@
-//! Mailboxes that shed or are fair, and what asks inherit.
+//! Load shedding, fair mailboxes, and the context that asks inherit.
 
 use std::{
     future::poll_fn,
@@ -16,7 +16,7 @@ use treewarden_runtime::{
     MessageContext, Reply, Shedding, SpawnOptions, System, TellError,
 };
 
-/// A puppet with this mailbox, suspended in a handler, so that its queue fills up.
+/// Spawns a puppet with this mailbox and suspends it in a handler, so that its queue fills up.
 async fn suspended(system: &System, mailbox: Mailbox) -> (ActorRef<Msg>, Log, Arc<Notify>) {
     let log = Log::default();
     let actor = system
@@ -36,7 +36,7 @@ fn of(criticality: Criticality) -> MessageContext {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_waited_too_long_is_shed_and_its_asker_may_retry() {
+async fn overdue_message_is_shed_and_its_ask_may_be_retried() {
     let system = system();
     let mailbox = Mailbox::bounded(100).shed(Shedding::adaptive());
     let (actor, log, release) = suspended(&system, mailbox).await;
@@ -75,7 +75,7 @@ async fn what_waited_too_long_is_shed_and_its_asker_may_retry() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_critical_are_served_first_and_displace_the_others() {
+async fn critical_messages_go_first_and_displace_others() {
     let system = system();
     let mailbox = Mailbox::bounded(2).shed(Shedding::adaptive());
     let (actor, log, release) = suspended(&system, mailbox).await;
@@ -105,7 +105,7 @@ async fn the_critical_are_served_first_and_displace_the_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_shed_backlog_does_not_keep_the_worker_from_others() {
+async fn shedding_a_backlog_yields_to_other_tasks() {
     let system = system();
     let mailbox = Mailbox::unbounded().shed(Shedding::adaptive());
     let (actor, _, release) = suspended(&system, mailbox).await;
@@ -116,7 +116,7 @@ async fn a_shed_backlog_does_not_keep_the_worker_from_others() {
     release.notify_one();
     let mut turns = 0;
     let neighbour = tokio::spawn(poll_fn(move |cx| {
-        // Tokio's own yield waits until the scheduler is idle.
+        // Wake directly, because tokio's `yield_now` waits until the scheduler is idle.
         cx.waker().wake_by_ref();
         turns += 1;
         match actor.queue_depth() {
@@ -130,7 +130,7 @@ async fn a_shed_backlog_does_not_keep_the_worker_from_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_tenant_that_floods_gives_way_to_the_others() {
+async fn flooding_tenant_is_displaced_by_other_tenants() {
     let system = system();
     let tenant_of = |msg: &Msg| match msg {
         Msg::Note(n) => n / 100,
@@ -158,7 +158,7 @@ async fn a_tenant_that_floods_gives_way_to_the_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_shed_is_refused_to_a_restarted_or_stopped_actor_as_well() {
+async fn overdue_messages_of_a_killed_actor_are_counted_once() {
     let system = system();
     let mailbox = Mailbox::bounded(10).shed(Shedding::adaptive());
     let (actor, _, _release) = suspended(&system, mailbox).await;
@@ -171,7 +171,8 @@ async fn what_was_shed_is_refused_to_a_restarted_or_stopped_actor_as_well() {
     assert_eq!(system.dead_letters().total(), 5, "each is counted once");
 }
 
-/// Takes a millisecond for each message, and counts who was served by the deadline.
+/// Takes one millisecond per message, and counts by criticality the messages that met their
+/// deadline.
 struct Service {
     served_in_time: Arc<Mutex<[u64; 3]>>,
 }
@@ -191,7 +192,7 @@ impl Actor for Service {
 }
 
 #[tokio::test(start_paused = true)]
-async fn at_ten_times_the_load_all_capacity_goes_to_requests_in_time_and_the_critical_lose_none() {
+async fn tenfold_overload_keeps_goodput_and_critical_requests() {
     const SECONDS: u64 = 5;
     let served_in_time = Arc::new(Mutex::new([0; 3]));
     let service = Service {
@@ -201,7 +202,7 @@ async fn at_ten_times_the_load_all_capacity_goes_to_requests_in_time_and_the_cri
     let service = system()
         .spawn_with(SpawnOptions::new().mailbox(mailbox), service)
         .unwrap();
-    // 10 000 requests a second, with a deadline of 100 ms: 5 % critical, 25 % default, 70 % sheddable.
+    // 10 000 requests a second, with a deadline of 100 ms: 5% critical, 25% default, 70% sheddable.
     for number in 0..10_000 * SECONDS {
         let criticality = match number % 20 {
             0 => Criticality::Critical,
@@ -231,21 +232,21 @@ async fn at_ten_times_the_load_all_capacity_goes_to_requests_in_time_and_the_cri
 
 // Inheritance.
 
-/// Asks the next one, and answers with the context that arrived there.
+/// Asks the next hop, and replies with the context that reached the last one.
 struct Hop {
     next: Option<ActorRef<HopMsg>>,
 }
 
 enum HopMsg {
-    /// Passed on by an ask in the handler.
+    /// Forwarded by an ask in the handler.
     Plain(Reply<Option<MessageContext>>),
-    /// Passed on by an ask with a time-out of its own.
+    /// Forwarded by an ask with its own timeout.
     WithTimeout(Duration, Reply<Option<MessageContext>>),
-    /// Passed on by an ask with an empty context.
+    /// Forwarded by an ask with an empty context.
     Detached(Reply<Option<MessageContext>>),
-    /// Suspends first.
+    /// Forwarded after the handler has been suspended once.
     AfterAWait(Reply<Option<MessageContext>>),
-    /// Passed on by a task.
+    /// Forwarded by a spawned task.
     ByATask(Reply<Option<MessageContext>>),
 }
 
@@ -285,7 +286,7 @@ impl Actor for Hop {
     }
 }
 
-/// Two hops before the one that answers.
+/// Spawns a chain of three hops, and returns the first.
 fn chain(system: &System) -> ActorRef<HopMsg> {
     let last = system.spawn(Hop { next: None });
     let middle = system.spawn(Hop { next: Some(last) });
@@ -314,7 +315,7 @@ async fn asks_made_in_a_handler_inherit_all_of_its_context() {
         assert_eq!(arrived.attempt(), 2);
         assert_eq!(arrived.request_id(), NonZeroU64::new(7));
         assert_eq!(arrived.trace_parent().map(str::len), Some(55));
-        // The next message, without a context, hands none down.
+        // A later message without a context passes none on.
         assert!(soon(first.ask(question)).await.unwrap().is_none());
     }
 }

@@ -1,4 +1,4 @@
-//! The panic hook belongs to the whole process, so it is tested in a process of its own.
+//! The panic hook is global to the process, so these tests run in a dedicated process.
 
 use std::{env, thread};
 
@@ -7,11 +7,11 @@ use treewarden_test_support::{in_own_process, this_test};
 
 use crate::common::{Msg, Puppet, soon, system};
 
-/// Says to this program that it is the child that crashes.
+/// The environment variable that tells the child process where to panic.
 const CRASH: &str = "TREEWARDEN_TEST_CRASH";
 
 #[tokio::test(start_paused = true)]
-async fn the_place_of_a_panic_is_known_if_it_was_asked_for() {
+async fn panic_location_is_recorded_when_enabled() {
     if !in_own_process() {
         return;
     }
@@ -26,7 +26,7 @@ async fn the_place_of_a_panic_is_known_if_it_was_asked_for() {
 }
 
 #[tokio::test]
-async fn a_crash_is_reported_once_with_the_frames_of_the_actor_and_other_panics_as_ever() {
+async fn actor_panic_is_reported_once_and_others_are_unchanged() {
     if let Ok(what) = env::var(CRASH) {
         return crash_in(&what).await;
     }

@@ -1,4 +1,4 @@
-//! Protections as they are seen from outside.
+//! Snapshots and metrics of registered protections.
 
 use std::{
     sync::{
@@ -13,7 +13,8 @@ use treewarden_runtime::{
     protection::{MetricValue, Passage, ProtectionSnapshot},
 };
 
-/// A breaker that is open from the fifth failure on.
+/// Registers a fake circuit breaker that opens at the fifth failure, and returns its failure
+/// counter.
 fn show(system: &System, name: &'static str) -> Arc<AtomicU64> {
     let failures = Arc::new(AtomicU64::new(0));
     let weak = Arc::downgrade(&failures);
@@ -34,7 +35,7 @@ fn show(system: &System, name: &'static str) -> Arc<AtomicU64> {
 }
 
 #[test]
-fn the_snapshot_pictures_what_holds_something_back_and_the_data_has_all() {
+fn system_snapshot_shows_only_degraded_protections() {
     let system = System::new("shop");
     assert_eq!(system.snapshot().to_string(), "shop (0 dead letters)\n");
     let (database, provider) = (show(&system, "db/main"), show(&system, "provider"));
@@ -56,7 +57,7 @@ fn the_snapshot_pictures_what_holds_something_back_and_the_data_has_all() {
 }
 
 #[test]
-fn what_is_dropped_disappears_even_if_nobody_looks() {
+fn dropped_protections_are_pruned_without_a_snapshot() {
     let system = System::new("shop");
     let held = Arc::new(());
     for _ in 0..10_000 {
@@ -154,7 +155,7 @@ mod published {
     }
 
     #[test]
-    fn metrics_tell_the_state_when_asked_and_take_it_back_when_the_protection_is_gone() {
+    fn metrics_are_published_on_demand_and_reset_after_drop() {
         let (books, system) = (Books::default(), System::new("shop"));
         let publish = || metrics::with_local_recorder(&books, || system.protections().publish());
         let failures = show(&system, "provider");
@@ -193,7 +194,7 @@ mod published {
     }
 
     #[test]
-    fn of_two_with_one_name_the_metrics_show_the_worse() {
+    fn metrics_show_the_worse_of_two_with_the_same_name() {
         let (books, system) = (Books::default(), System::new("shop"));
         let (open, closed) = (show(&system, "same"), show(&system, "same"));
         open.store(8, Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! Routers over actors: who gets what while workers crash, end, are ejected and have no room.
+//! Routing while workers crash, exit, are ejected, or have full mailboxes.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -20,7 +20,7 @@ use treewarden_runtime::{
 const SECOND: Duration = Duration::from_secs(1);
 const MILLI: Duration = Duration::from_millis(1);
 
-/// Answers with its number after a while, and counts what it handled.
+/// Replies with its number after a delay, and counts the messages that it handles.
 struct Worker {
     number: u64,
     takes: Duration,
@@ -63,7 +63,7 @@ impl Actor for Worker {
                 reply.send(self.number);
             }
             Msg::Wait(until) => until.notified().await,
-            // Another than a timeout never comes of it.
+            // Keep the reply forever, so that the ask can only time out.
             Msg::Never(reply) => {
                 tokio::spawn(async move {
                     let _reply = reply;
@@ -132,7 +132,7 @@ impl Pool {
     }
 }
 
-/// A worker that a test restarts as it likes.
+/// A worker that the test restarts manually.
 struct Hosted {
     reference: ActorRef<Msg>,
     host: HostHandle,
@@ -200,7 +200,7 @@ async fn every_policy_reaches_every_worker_and_loses_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_crashed_gets_nothing_until_it_is_back() {
+async fn crashed_worker_gets_no_messages_until_restarted() {
     for routing in ALL {
         let system = system();
         let router = seeded(routing);
@@ -227,7 +227,7 @@ async fn a_worker_that_crashed_gets_nothing_until_it_is_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn when_nobody_is_eligible_the_message_is_handed_back() {
+async fn message_is_returned_when_no_worker_is_eligible() {
     let pool = Pool::of(0, seeded(Routing::LeastLoaded)).await;
     assert_nobody(&pool.router).await;
     let mut pool = Pool::of(2, seeded(Routing::LeastLoaded)).await;
@@ -241,7 +241,7 @@ async fn when_nobody_is_eligible_the_message_is_handed_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_was_just_spawned_is_used_and_its_messages_wait_with_it() {
+async fn newly_spawned_worker_is_eligible_before_it_starts() {
     let router = Router::new(Routing::RoundRobin);
     router.add(system().spawn(Worker {
         number: 7,
@@ -262,7 +262,7 @@ async fn assert_nobody(router: &Router<Msg>) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_without_room_is_passed_over_and_when_nobody_has_room_the_sender_waits() {
+async fn full_worker_is_skipped_and_sender_waits_if_all_are_full() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     for _ in 0..2 {
         pool.add(Duration::ZERO, Mailbox::bounded(1));
@@ -274,7 +274,7 @@ async fn a_worker_without_room_is_passed_over_and_when_nobody_has_room_the_sende
     }
     settle().await;
     pool.workers[0].tell(Msg::Count).await.unwrap();
-    // There is room for one, at the second.
+    // Only the second worker has capacity, for one message.
     pool.router.try_tell(Msg::Count).unwrap();
     assert!(matches!(
         pool.router.try_tell(Msg::Count),
@@ -291,7 +291,7 @@ async fn a_worker_without_room_is_passed_over_and_when_nobody_has_room_the_sende
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sender_that_waits_at_a_worker_that_ends_goes_to_another() {
+async fn waiting_sender_is_rerouted_when_its_worker_exits() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     for _ in 0..2 {
         pool.add(Duration::ZERO, Mailbox::bounded(1));
@@ -345,10 +345,10 @@ async fn a_mailbox_that_refuses_hands_the_message_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_least_loaded_is_seen_by_asks_in_flight_and_by_what_is_queued() {
+async fn least_loaded_counts_asks_in_flight_and_queued_messages() {
     let pool = Pool::of(3, seeded(Routing::LeastLoaded)).await;
     let release = Arc::new(Notify::new());
-    // The first has messages from elsewhere, the second has an ask that is in flight.
+    // The first worker has messages that bypassed the router, and the second has an ask in flight.
     pool.workers[0]
         .tell(Msg::Wait(release.clone()))
         .await
@@ -374,7 +374,7 @@ async fn the_least_loaded_is_seen_by_asks_in_flight_and_by_what_is_queued() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_power_of_two_gives_a_slow_worker_little_and_tries_it_again_later() {
+async fn power_of_two_avoids_a_slow_worker_and_retries_it_later() {
     let decay = Duration::from_secs(2);
     let mut pool = Pool::empty(seeded(Routing::PowerOfTwo(PeakEwma { decay })));
     for takes in [200, 1, 1, 1] {
@@ -397,7 +397,7 @@ async fn the_power_of_two_gives_a_slow_worker_little_and_tries_it_again_later() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_dropped_is_not_in_flight_any_more_and_makes_its_worker_look_slow() {
+async fn dropped_ask_leaves_flight_and_counts_toward_latency() {
     let pool = Pool::of(1, seeded(Routing::PowerOfTwo(PeakEwma::default()))).await;
     let ask = pool.router.ask(Msg::Never);
     let dropped = tokio::time::timeout(5 * SECOND, ask.into_future()).await;
@@ -408,7 +408,7 @@ async fn an_ask_that_is_dropped_is_not_in_flight_any_more_and_makes_its_worker_l
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_stays_with_its_worker_and_only_the_keys_of_one_that_leaves_move() {
+async fn only_the_keys_of_a_removed_worker_move() {
     let pool = Pool::of(5, seeded(Routing::RoundRobin)).await;
     let owners = async || {
         let mut owners = HashMap::new();
@@ -421,7 +421,7 @@ async fn a_key_stays_with_its_worker_and_only_the_keys_of_one_that_leaves_move()
     let before = owners().await;
     assert_eq!(before.values().collect::<HashSet<_>>().len(), 5);
     assert_eq!(owners().await, before);
-    // It leaves, is ejected, or ends: the same keys move, to the same workers.
+    // Whether the worker is removed or ejected, the same keys move to the same workers.
     pool.router.remove(&pool.workers[3]).unwrap();
     let without = owners().await;
     for (key, owner) in &before {
@@ -484,7 +484,7 @@ async fn never_more_than_a_share_of_the_workers_is_ejected() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_reported_counts_and_what_was_refused_does_not() {
+async fn reported_failures_eject_but_full_mailboxes_do_not() {
     let router = Router::builder(Routing::RoundRobin)
         .eject(Ejection::after(2))
         .build();
@@ -503,7 +503,7 @@ async fn what_is_reported_counts_and_what_was_refused_does_not() {
     }
     pool.router.report(&pool.workers[0], false);
     assert!(is_ejected(0));
-    // The second has no room: that is no failure of it.
+    // The second worker's mailbox is full, which does not count as its failure.
     pool.workers[1]
         .tell(Msg::Wait(Arc::default()))
         .await
@@ -528,7 +528,7 @@ async fn a_broadcast_reaches_all_that_are_eligible_and_counts_them() {
     pool.router.eject(&pool.workers[2], None);
     pool.add(Duration::ZERO, Mailbox::bounded(1));
     settle().await;
-    // The last one has no room yet; the others do not wait for it.
+    // The last worker's mailbox is full, which does not delay delivery to the others.
     let release = Arc::new(Notify::new());
     let last = &pool.workers[4];
     last.tell(Msg::Wait(release.clone())).await.unwrap();
@@ -547,7 +547,7 @@ async fn a_broadcast_reaches_all_that_are_eligible_and_counts_them() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_broadcast_waits_for_all_that_have_no_room_at_the_same_time() {
+async fn broadcast_waits_for_full_workers_concurrently() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     let gates: [Arc<Notify>; 2] = Default::default();
     for (index, gate) in gates.iter().enumerate() {
@@ -568,7 +568,7 @@ async fn a_broadcast_waits_for_all_that_have_no_room_at_the_same_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_gather_is_over_with_the_first_a_quorum_or_all() {
+async fn gather_completes_on_first_quorum_or_all() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     for takes in [30, 10, 20] {
         pool.add(takes * MILLI, Mailbox::default());
@@ -590,7 +590,7 @@ async fn a_gather_is_over_with_the_first_a_quorum_or_all() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_gather_with_a_dead_member_has_a_quorum_without_it_and_says_who_is_missing_from_all() {
+async fn dead_worker_allows_a_quorum_but_fails_gather_all() {
     let pool = Pool::of(3, seeded(Routing::RoundRobin)).await;
     pool.workers[1].kill();
     settle().await;
@@ -604,13 +604,13 @@ async fn a_gather_with_a_dead_member_has_a_quorum_without_it_and_says_who_is_mis
         panic!("one is dead: {:?}", gathered.failures)
     };
     assert_eq!((&**path, *error), ("/1", RoutedAskError::NotEligible));
-    // Three of two can never be: nobody waits for it.
+    // Two workers can never reach a quorum of three, so the gather fails immediately.
     let few = soon(pool.router.gather(Msg::Never).quorum(3).into_future()).await;
     assert!(few.unwrap_err().gathered.answers.is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_gather_ends_at_its_timeout_with_what_there_is() {
+async fn gather_timeout_returns_the_partial_answers() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     for takes in [1, 2, 3600] {
         pool.add(takes * SECOND, Mailbox::default());
@@ -629,7 +629,7 @@ async fn a_gather_ends_at_its_timeout_with_what_there_is() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_crashes_while_it_is_asked_counts_as_a_failure_of_the_gather() {
+async fn crashed_worker_counts_as_a_gather_failure() {
     let pool = Pool::of(3, seeded(Routing::RoundRobin)).await;
     pool.workers[0].tell(Msg::Panic).await.unwrap();
     let few = soon(pool.router.gather(Msg::Who).all().into_future()).await;
@@ -642,7 +642,7 @@ async fn a_worker_that_crashes_while_it_is_asked_counts_as_a_failure_of_the_gath
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_asks_through_its_own_router_is_not_asked_itself() {
+async fn router_skips_the_worker_that_is_asking() {
     let pool = Pool::of(2, seeded(Routing::RoundRobin)).await;
     let router = pool.router.clone();
     let answers = pool.workers[0].ask(|reply| Msg::AskRouter(router, reply));
@@ -658,7 +658,7 @@ async fn a_worker_that_asks_through_its_own_router_is_not_asked_itself() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_drains_gets_nothing_though_it_runs() {
+async fn draining_worker_gets_no_messages() {
     let pool = Pool::of(2, seeded(Routing::LeastLoaded)).await;
     let until = Arc::new(Notify::new());
     let draining = &pool.workers[0];
@@ -672,7 +672,7 @@ async fn a_worker_that_drains_gets_nothing_though_it_runs() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_leaves_gets_nothing_more_and_answers_what_it_was_asked() {
+async fn removed_worker_gets_nothing_new_and_answers_its_asks() {
     let mut pool = Pool::empty(seeded(Routing::RoundRobin));
     pool.add(SECOND, Mailbox::default());
     pool.add(SECOND, Mailbox::default());
@@ -699,7 +699,7 @@ async fn a_worker_that_leaves_gets_nothing_more_and_answers_what_it_was_asked() 
     }
 }
 
-/// To choose anew among those that are left after each that is full would take minutes here.
+/// Choosing again among the remaining workers after each full one would take minutes here.
 #[tokio::test(start_paused = true)]
 async fn the_only_worker_with_room_is_found_among_thousands() {
     let system = system();
@@ -723,7 +723,7 @@ async fn the_only_worker_with_room_is_found_among_thousands() {
                 worker
             })
             .collect();
-        // Nothing is awaited, so nobody handles anything meanwhile.
+        // Nothing is awaited, so no worker handles a message in the meantime.
         for (number, worker) in workers.iter().enumerate() {
             if number != 2500 {
                 worker.try_tell(Msg::Count).unwrap();

@@ -1,4 +1,4 @@
-//! Actors whose reads run side by side.
+//! Actors whose reads run concurrently.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,11 +11,11 @@ use treewarden_runtime::{
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A number that takes a second to read and to add to.
+/// A number for which each read and each addition takes one second.
 #[derive(Default)]
 struct Number {
     value: u64,
-    /// How many read now, and the most that ever did.
+    /// The current number of concurrent reads. `most` is its maximum so far.
     reading: AtomicU64,
     most: Arc<AtomicU64>,
 }
@@ -55,7 +55,7 @@ impl SharedState for Number {
 
 type Numbers = ActorRef<Access<Get, Add>>;
 
-/// Asks at once, and returns what is answered later.
+/// Sends a read now, and returns a handle to its later reply.
 async fn ask(number: &Numbers) -> tokio::task::JoinHandle<Result<u64, AskError>> {
     let number = number.clone();
     let asked = tokio::spawn(async move {
@@ -67,7 +67,7 @@ async fn ask(number: &Numbers) -> tokio::task::JoinHandle<Result<u64, AskError>>
 }
 
 #[tokio::test(start_paused = true)]
-async fn reads_run_side_by_side_and_writes_alone_and_in_order() {
+async fn reads_run_concurrently_and_writes_exclusively_in_order() {
     let number = System::new("test").spawn(Shared::new(Number::default()));
     let began = Instant::now();
     let mut asked = Vec::new();

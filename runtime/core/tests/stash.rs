@@ -1,4 +1,4 @@
-//! Messages that are set aside.
+//! Stashing: deferring messages until the actor can handle them.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use treewarden_runtime::{
 enum Msg {
     Open,
     Close,
-    /// Handled when open, stashed before.
+    /// Handled while the door is open, and stashed otherwise.
     Note(u32),
     Ask(u32, Reply<u32>),
     Fail,
@@ -56,7 +56,7 @@ impl Actor for Door {
                     self.note(format!("{full}"));
                 }
             }
-            // Closes the door behind it.
+            // A note of 100 or more also closes the door.
             Msg::Note(n) if n >= 100 => {
                 self.is_open = false;
                 self.note(format!("note {n}"));
@@ -148,13 +148,14 @@ async fn settle() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_stashed_is_handled_in_order_before_what_waits() {
+async fn unstashed_messages_are_handled_in_order_before_the_queue() {
     let scene = Scene::new(Stash::default()).await;
     scene
         .tell([Msg::Note(1), Msg::Note(2), Msg::Open, Msg::Note(3)])
         .await;
     assert_eq!(scene.log(), "note 1, note 2, note 3");
-    // One of them closes the door again: those behind it are stashed once more, and keep their order.
+    // One unstashed message closes the door. The later ones are stashed again, and keep their
+    // order.
     scene
         .tell([
             Msg::Close,
@@ -184,7 +185,7 @@ async fn a_full_stash_hands_the_message_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stash_ends_with_its_incarnation_or_is_kept_by_choice() {
+async fn stash_is_discarded_on_restart_unless_configured() {
     for (stash, dead, expected) in [
         (Stash::default(), 2, "note 3"),
         (
@@ -206,7 +207,7 @@ async fn a_stash_ends_with_its_incarnation_or_is_kept_by_choice() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_that_is_stashed_is_answered_later_or_told_that_there_will_be_no_answer() {
+async fn stashed_ask_is_answered_later_or_fails() {
     let mut scene = Scene::new(Stash::default()).await;
     let ask = |n: u32| {
         let door = scene.door.clone();
@@ -222,7 +223,7 @@ async fn an_ask_that_is_stashed_is_answered_later_or_told_that_there_will_be_no_
     scene.tell([Msg::Fail]).await;
     assert_eq!(second.await.unwrap(), Err(AskError::CrashedWhileHandling));
     scene.restart().await;
-    // A deadline goes on while it waits.
+    // A deadline keeps running while the message is stashed.
     let door = scene.door.clone();
     let third = tokio::spawn(async move {
         let ask = door.ask(|reply| Msg::Ask(3, reply));
@@ -236,7 +237,7 @@ async fn an_ask_that_is_stashed_is_answered_later_or_told_that_there_will_be_no_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receipt_is_told_when_the_stashed_message_has_been_handled() {
+async fn receipt_fires_after_the_stashed_message_is_handled() {
     let scene = Scene::new(Stash::default()).await;
     let (sender, mut told) = mpsc::unbounded_channel();
     let receipt = treewarden_runtime::Receipt::new(move |handled| {
@@ -251,7 +252,7 @@ async fn a_receipt_is_told_when_the_stashed_message_has_been_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stop_leaves_the_stash_to_the_dead_letters_and_a_drain_handles_what_was_unstashed() {
+async fn stop_discards_the_stash_and_drain_handles_unstashed_messages() {
     let scene = Scene::new(Stash::default()).await;
     scene.tell([Msg::Note(1), Msg::Note(2), Msg::Stop]).await;
     let dead_letters = scene.system.dead_letters();
@@ -264,7 +265,7 @@ async fn a_stop_leaves_the_stash_to_the_dead_letters_and_a_drain_handles_what_wa
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_restart_and_the_end_of_the_address_discard_what_is_kept() {
+async fn group_restart_and_retirement_discard_a_kept_stash() {
     let mut scene = Scene::new(Stash::default().kept_across_restarts()).await;
     scene.tell([Msg::Note(1), Msg::Fail]).await;
     assert!(matches!(
@@ -287,7 +288,7 @@ async fn a_group_restart_and_the_end_of_the_address_discard_what_is_kept() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receipt_is_told_when_an_observed_actor_has_handled_what_it_had_stashed() {
+async fn receipt_waits_for_the_stash_of_an_observed_actor() {
     let log = Log::default();
     let door = System::new("test").spawn(treewarden_runtime::Observed::new(Door {
         is_open: false,

@@ -1,4 +1,4 @@
-//! Streams into actors, and actors as sinks.
+//! Streams attached to actors, and actors as sinks.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -87,7 +87,7 @@ fn taken(log: &Log) -> String {
     std::mem::take(&mut *log.lock().expect("nobody panics")).join(" ")
 }
 
-/// Counts how many items were taken from it.
+/// An endless stream that counts the items taken from it.
 struct Counted {
     taken: Arc<AtomicU64>,
 }
@@ -134,7 +134,7 @@ async fn a_full_mailbox_holds_the_stream_back() {
     pool.tell(attach(counted)).await.unwrap();
     pool.tell(Msg::Wait(first.clone())).await.unwrap();
     settle().await;
-    // Four in the mailbox, one that waits for room.
+    // Four items are in the mailbox, and one waits for capacity.
     assert_eq!(count.load(Ordering::SeqCst), 5);
     let detach = pool.tell(Msg::Detach);
     first.notify_one();
@@ -162,7 +162,7 @@ async fn items_that_a_mailbox_refuses_or_drops_are_dead_letters() {
         settle().await;
         gate.notify_one();
         settle().await;
-        // Two have found room behind the one that waits; three items and the end have not.
+        // Two items fit behind the `Wait` message. Three items and the end marker do not.
         assert_eq!(taken(&log), "1 2", "{overflow:?}");
         assert_eq!(
             system.dead_letters().count(DeadLetterReason::DroppedNewest),
@@ -173,7 +173,7 @@ async fn items_that_a_mailbox_refuses_or_drops_are_dead_letters() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stream_that_panics_has_ended() {
+async fn panic_in_a_stream_ends_the_stream() {
     let log = Log::default();
     let pool = System::new("test").spawn(Pool::new(&log));
     let stream = stream::iter(1..).map(|n| {
@@ -205,7 +205,7 @@ impl Observer for Lives {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stream_ends_with_its_incarnation_and_what_it_queued_is_not_handled_by_the_next() {
+async fn restart_drops_the_stream_and_its_queued_items() {
     let system = System::new("test");
     let log = Log::default();
     let for_pool = log.clone();
@@ -239,7 +239,7 @@ async fn a_stream_ends_with_its_incarnation_and_what_it_queued_is_not_handled_by
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_is_a_sink_that_waits_for_room_and_hands_back_what_it_cannot_take() {
+async fn sink_waits_for_capacity_and_returns_rejected_items() {
     let log = Log::default();
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
     let pool = System::new("test")
@@ -277,7 +277,7 @@ async fn a_channel_is_a_recipient_like_an_actor() {
 }
 
 #[tokio::test]
-async fn a_stream_that_always_has_an_item_lets_others_have_their_turn() {
+async fn always_ready_stream_yields_to_other_tasks() {
     let log = Log::default();
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(4).overflow(Overflow::DropOldest));
     let pool = System::new("test")

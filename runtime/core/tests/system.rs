@@ -1,4 +1,4 @@
-//! What a system owns: names, pictures, its end.
+//! The system's registry, snapshots, dispatchers and shutdown.
 
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ async fn a_snapshot_shows_state_queue_and_ends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_shutdown_ends_all_actors_newest_first_and_kills_what_does_not_stop() {
+async fn shutdown_stops_newest_first_and_kills_on_timeout() {
     let system = system();
     let log = Log::default();
     let first = system.spawn(Puppet::logging(&log));
@@ -107,7 +107,7 @@ impl Actor for Blocks {
 }
 
 #[tokio::test]
-async fn what_blocks_elsewhere_does_not_block_its_neighbours() {
+async fn blocking_on_another_dispatcher_does_not_block_neighbors() {
     let own = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         .enable_all()
@@ -123,7 +123,8 @@ async fn what_blocks_elsewhere_does_not_block_its_neighbours() {
         let ask = blocks.ask(|reply| reply);
         tokio::pin!(ask);
         assert!(poll!(&mut ask).is_pending());
-        // This test runs on one thread; if the blocking handler were on it, this would never be answered.
+        // This test has one thread. If the blocking handler ran on it, this ask would never be
+        // answered.
         let neighbour = system.spawn(Puppet::default());
         assert_eq!(neighbour.ask(Msg::Total).await, Ok(0));
         release.send(()).unwrap();
@@ -143,7 +144,7 @@ fn an_actor_on_a_thread_of_its_own_ends_with_its_runtime() {
     let runtime = || Runtime::new().unwrap();
     let (its_own, other) = (runtime(), runtime());
     let actor = its_own.block_on(async {
-        // A name that its thread cannot have.
+        // This name is not a valid thread name.
         let options = SpawnOptions::new().name("own\0thread");
         let options = options.dispatcher(Dispatcher::OwnThread);
         let actor = system().spawn_with(options, Puppet::default()).unwrap();
@@ -156,7 +157,7 @@ fn an_actor_on_a_thread_of_its_own_ends_with_its_runtime() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_cannot_be_spawned_says_why() {
+async fn spawn_errors_name_their_cause() {
     let system = system();
     let unknown = system.spawn_with(
         SpawnOptions::new().dispatcher(Dispatcher::Dispatcher("gpu".into())),
@@ -170,7 +171,7 @@ async fn what_cannot_be_spawned_says_why() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_kept_of_a_name_that_was_taken_back() {
+async fn unregistered_name_is_not_retained() {
     let system = system();
     let actor = system.spawn(Puppet::default());
     let name: Arc<str> = "leader".into();
@@ -181,7 +182,7 @@ async fn nothing_is_kept_of_a_name_that_was_taken_back() {
     assert_eq!(Arc::strong_count(&name), 1);
 }
 
-/// Ends its own system.
+/// An actor that shuts down its own system.
 struct Ender;
 
 impl Actor for Ender {
@@ -195,7 +196,7 @@ impl Actor for Ender {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_shutdown_goes_on_when_it_ends_whoever_began_it() {
+async fn shutdown_continues_after_killing_its_caller() {
     let system = system();
     let older = system.spawn(Puppet::default());
     let ender = system.spawn(Ender);

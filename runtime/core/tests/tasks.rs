@@ -1,4 +1,4 @@
-//! Work beside the handlers.
+//! Background tasks that an actor runs alongside its handlers.
 
 use std::{
     num::NonZeroU64,
@@ -22,19 +22,19 @@ type Log = Arc<Mutex<Vec<String>>>;
 
 enum Msg {
     Note(&'static str),
-    /// Works for so long, and then notes this.
+    /// Starts a task that takes this long, and then logs this line.
     Work(Duration, &'static str),
     /// Like `Work`, on a thread.
     Block(Duration, &'static str),
     /// Blocks a thread until the sender is dropped.
     BlockUntil(std::sync::mpsc::Receiver<()>),
     Done(&'static str),
-    /// Works until told, and says when it was dropped.
+    /// Starts a task that waits for a signal, and logs when it is dropped.
     Wait(oneshot::Receiver<()>, SaysWhenDropped),
     Panic,
     TryPanic,
     Panicked(String),
-    /// What the work inherits, and what the message that it becomes.
+    /// Replies with the context that a task inherits, and the context of its result message.
     Inherited(Reply<[Option<MessageContext>; 2]>),
     GiveInherited(Option<MessageContext>, Reply<[Option<MessageContext>; 2]>),
     Fail,
@@ -159,13 +159,13 @@ async fn an_actor_handles_messages_while_its_tasks_work_and_gets_their_results()
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_task_too_many_waits_in_the_handler_until_another_has_ended() {
+async fn task_above_the_limit_waits_in_the_handler_for_a_slot() {
     let (worker, log) = worker(2);
     let began = Instant::now();
     for line in ["a", "b", "c"] {
         worker.tell(Msg::Work(SECOND, line)).await.unwrap();
     }
-    // Behind the third, which finds no room before a second is over.
+    // This ask is queued behind the third task, which has to wait one second for a free slot.
     assert_eq!(worker.ask(Msg::Ask).await, Ok(7));
     assert_eq!(began.elapsed(), SECOND);
     sleep(2 * SECOND).await;
@@ -177,7 +177,7 @@ async fn a_result_is_handled_before_a_full_mailbox() {
     let (worker, log) = worker(8);
     let (free, told) = oneshot::channel();
     worker.tell(Msg::Work(SECOND, "result")).await.unwrap();
-    // Both places are taken, so the next handler waits, and the mailbox fills behind it.
+    // While the first task still runs, start one task that waits and one that completes at once.
     worker
         .tell(Msg::Wait(told, SaysWhenDropped(log.clone(), "freed")))
         .await
@@ -219,7 +219,7 @@ async fn an_actor_that_drains_handles_the_results_of_its_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn tasks_are_dropped_before_the_end_of_an_actor_that_failed_is_told() {
+async fn tasks_are_dropped_before_a_failure_is_reported() {
     let (worker, log) = worker(8);
     let (_tell, told) = oneshot::channel();
     worker
@@ -278,7 +278,7 @@ async fn a_task_that_panics_fails_its_actor() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_panic_becomes_a_message_if_that_is_wanted() {
+async fn try_pipe_turns_a_panic_into_a_message() {
     let (worker, log) = worker(8);
     worker.tell(Msg::TryPanic).await.unwrap();
     sleep(SECOND).await;
@@ -291,7 +291,7 @@ async fn a_panic_becomes_a_message_if_that_is_wanted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn work_and_its_result_inherit_the_context_of_the_message_but_the_result_no_deadline() {
+async fn task_inherits_the_context_and_its_result_drops_the_deadline() {
     let (worker, _) = worker(8);
     let context = MessageContext::new()
         .with_request_id(NonZeroU64::new(3).unwrap())
@@ -307,7 +307,7 @@ async fn work_and_its_result_inherit_the_context_of_the_message_but_the_result_n
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_for_an_answer_is_told_when_the_task_that_has_it_is_dropped() {
+async fn ask_fails_when_the_task_with_its_reply_is_dropped() {
     let (worker, _) = worker(8);
     let asked = tokio::spawn({
         let worker = worker.clone();
@@ -319,7 +319,7 @@ async fn who_waits_for_an_answer_is_told_when_the_task_that_has_it_is_dropped() 
 }
 
 #[tokio::test]
-async fn blocking_work_takes_one_place() {
+async fn blocking_work_uses_one_task_slot() {
     let (worker, _) = worker(2);
     let (_release, released) = std::sync::mpsc::channel();
     worker.tell(Msg::BlockUntil(released)).await.unwrap();

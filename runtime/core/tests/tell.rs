@@ -1,4 +1,4 @@
-//! What becomes of a message that is told.
+//! The outcomes of a tell.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -10,7 +10,7 @@ use treewarden_runtime::{
     Receipt, SpawnOptions, System, TellError,
 };
 
-/// A puppet with this mailbox, suspended in a handler, so that its queue fills up.
+/// Spawns a puppet with this mailbox and suspends it in a handler, so that its queue fills up.
 async fn suspended(system: &System, mailbox: Mailbox) -> (ActorRef<Msg>, Log, Arc<Notify>) {
     let log = Log::default();
     let actor = system
@@ -32,7 +32,7 @@ fn notes(log: &Log) -> Vec<String> {
         .collect()
 }
 
-/// Everything that was queued has been handled.
+/// Waits until all queued messages have been handled.
 async fn settled(actor: &ActorRef<Msg>) {
     while actor.queue_depth() > 0 {
         tokio::task::yield_now().await;
@@ -82,7 +82,7 @@ async fn tell_all_says_which_messages_were_not_accepted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn try_tell_all_queues_what_there_is_room_for_and_hands_the_next_one_back() {
+async fn try_tell_all_fills_the_mailbox_and_returns_the_next_message() {
     let weighed = Mailbox::bounded(3).weigh(1 << 20, |_: &Msg| 1);
     for mailbox in [Mailbox::bounded(3), weighed] {
         let (actor, log, release) = suspended(&system(), mailbox).await;
@@ -102,7 +102,7 @@ async fn try_tell_all_queues_what_there_is_room_for_and_hands_the_next_one_back(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_mailbox_that_waits_hands_a_try_tell_back_and_makes_a_tell_wait() {
+async fn full_mailbox_rejects_try_tell_and_makes_tell_wait() {
     let (actor, log, release) = suspended(&system(), Mailbox::bounded(2)).await;
     actor.try_tell(Msg::Note(1)).unwrap();
     actor.try_tell(Msg::Note(2)).unwrap();
@@ -214,8 +214,7 @@ async fn an_expired_message_is_a_dead_letter_and_not_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_queued_at_the_end_of_an_address_is_a_dead_letter_and_later_sends_are_handed_back()
-{
+async fn stop_turns_the_queue_into_dead_letters_and_rejects_tells() {
     let system = system();
     let (actor, _, release) = suspended(&system, Mailbox::bounded(8)).await;
     actor.tell(Msg::Note(1)).await.unwrap();
@@ -255,7 +254,7 @@ async fn a_discarded_message_whose_drop_panics_does_no_harm() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_recipient_takes_what_messages_are_made_from() {
+async fn recipient_converts_its_input_into_messages() {
     let log = Log::default();
     let actor = system().spawn(Puppet::logging(&log));
     let recipient = actor.recipient::<u64>();
@@ -281,7 +280,7 @@ async fn a_weak_reference_does_not_keep_an_ended_address() {
 
 #[tokio::test]
 async fn a_busy_actor_does_not_starve_others_of_its_worker() {
-    // This test has one thread. The backlog is handled in slices, so the quiet one gets its turn.
+    // This test has one thread. The backlog is handled in slices, so the quiet actor gets to run.
     let system = system();
     let options = SpawnOptions::new().mailbox(Mailbox::unbounded());
     let busy = system.spawn_with(options, Puppet::default()).unwrap();
@@ -297,8 +296,9 @@ async fn a_busy_actor_does_not_starve_others_of_its_worker() {
 }
 
 #[tokio::test]
-async fn a_sender_that_never_has_to_wait_gives_way_to_others() {
-    // This test has one thread. If the sender kept it, nobody would handle anything, and more would be dropped for ever.
+async fn sender_that_never_waits_yields_to_other_tasks() {
+    // This test has one thread. If the sender never yielded, no actor would run and the loop would
+    // never end.
     let drops = Mailbox::bounded(10).overflow(Overflow::DropNewest);
     let refuses = Mailbox::bounded(10).overflow(Overflow::Refuse);
     for mailbox in [drops, refuses, Mailbox::unbounded()] {
@@ -321,7 +321,7 @@ async fn a_sender_that_never_has_to_wait_gives_way_to_others() {
 }
 
 #[tokio::test]
-async fn an_actor_that_is_slow_gives_way_after_each_message() {
+async fn slow_actor_yields_after_each_message() {
     /// Blocks its thread for longer than a slice.
     struct Blocks;
     impl Actor for Blocks {
@@ -338,7 +338,7 @@ async fn an_actor_that_is_slow_gives_way_after_each_message() {
     for _ in 0..50 {
         slow.try_tell(()).unwrap();
     }
-    // In a task, because tokio comes back to the test's own future only after many turns of tasks.
+    // Ask from a task, because tokio polls the test's own future only after many task polls.
     let asking = tokio::spawn(async move {
         for _ in 0..3 {
             quiet.ask(Msg::Total).await.unwrap();
@@ -370,7 +370,7 @@ async fn a_receipt_is_told_whether_its_message_was_handled() {
         }
     }
 
-    /// What the receipts of these messages are told, in order of the messages.
+    /// Returns the result that each message's receipt receives, in message order.
     async fn told(messages: &[u64]) -> Vec<bool> {
         let actor = System::new("test").spawn(Picky);
         let (told, mut heard) = tokio::sync::mpsc::unbounded_channel();
@@ -401,8 +401,8 @@ async fn a_receipt_is_told_whether_its_message_was_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receipt_hears_nothing_of_the_asks_that_the_handler_of_its_message_makes() {
-    /// Asks another one, and ends as that did not.
+async fn receipt_is_independent_of_the_handlers_own_asks() {
+    /// Asks another actor. It fails if that ask succeeds, and succeeds if it fails.
     struct Asks(ActorRef<Msg>);
 
     impl Actor for Asks {
@@ -433,7 +433,7 @@ async fn a_receipt_hears_nothing_of_the_asks_that_the_handler_of_its_message_mak
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_actor_that_tells_itself_gets_its_message_back_when_it_has_no_room() {
+async fn self_tell_to_a_full_mailbox_returns_the_message() {
     struct Chatty {
         told: tokio::sync::mpsc::UnboundedSender<u64>,
     }

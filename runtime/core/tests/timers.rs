@@ -17,7 +17,7 @@ type Set = Box<dyn FnOnce(&mut Context<Clock>) -> Option<Timer> + Send>;
 enum Msg {
     /// Sets a timer, and keeps its handle.
     Set(Set),
-    /// Cancels the timer that was set last, and tells what that said.
+    /// Cancels the most recent timer, and reports the result.
     Cancel,
     Tick(&'static str),
     Busy(Duration),
@@ -33,7 +33,7 @@ impl Drop for PanicsInDrop {
     }
 }
 
-/// Tells what it handles, and when, in seconds since the test began.
+/// Reports each tick with its time, in seconds since the start of the test.
 struct Clock {
     began: Instant,
     told: mpsc::UnboundedSender<String>,
@@ -70,7 +70,7 @@ impl Actor for Clock {
 struct Told(mpsc::UnboundedReceiver<String>);
 
 impl Told {
-    /// What was told within so much time from now.
+    /// Waits for `time`, and returns the reports since the last call.
     async fn within(&mut self, time: Duration) -> String {
         tokio::time::sleep(time).await;
         let mut all = Vec::new();
@@ -88,7 +88,7 @@ fn clock(system: &System) -> (ActorRef<Msg>, Told) {
         told,
         timer: None,
     };
-    // As small as can be: timers need no room.
+    // The smallest capacity is enough, because timer messages do not use it.
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
     let clock = system.spawn_with(options, clock).expect("no name to clash");
     (clock, Told(receiver))
@@ -99,7 +99,7 @@ fn set(set: impl FnOnce(&mut Context<Clock>) -> Timer + Send + 'static) -> Msg {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_is_sent_when_its_delay_has_passed_and_not_after_it_was_cancelled() {
+async fn send_after_fires_after_its_delay_unless_cancelled() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     let once = || set(|cx| cx.send_after(2 * SECOND, Msg::Tick("tick")));
@@ -122,7 +122,7 @@ async fn a_message_is_sent_when_its_delay_has_passed_and_not_after_it_was_cancel
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_that_waits_in_the_mailbox_is_not_handled_once_its_timer_is_cancelled() {
+async fn cancelling_a_timer_discards_its_queued_message() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     let (hand, handle) = std::sync::mpsc::channel();
@@ -143,7 +143,7 @@ async fn a_message_that_waits_in_the_mailbox_is_not_handled_once_its_timer_is_ca
 }
 
 #[tokio::test(start_paused = true)]
-async fn ticks_that_come_while_one_waits_are_skipped_made_up_for_or_delayed() {
+async fn missed_ticks_are_skipped_burst_or_delayed() {
     let table = [
         // Busy from 1.5 to 4.7.
         (MissedTicks::Skip, "t@1.0 t@4.7 t@5.0 t@6.0"),
@@ -196,7 +196,7 @@ async fn an_idle_timeout_counts_from_the_last_handler_and_comes_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receive_timeout_comes_unless_another_message_does() {
+async fn receive_timeout_fires_unless_a_message_arrives() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     let timeout = || set(|cx| cx.receive_timeout(3 * SECOND, Msg::Tick("timeout")));
@@ -209,7 +209,7 @@ async fn a_receive_timeout_comes_unless_another_message_does() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn timeouts_of_no_time_keep_nobody_from_running() {
+async fn zero_timeouts_do_not_starve_other_work() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     for timeout in [
@@ -234,7 +234,7 @@ async fn timeouts_of_no_time_keep_nobody_from_running() {
     );
 }
 
-/// Passes the lives of a hosted address on.
+/// Forwards the lifecycle events of a hosted address to a channel.
 struct Lives(mpsc::UnboundedSender<Life>);
 
 impl Observer for Lives {
@@ -244,7 +244,7 @@ impl Observer for Lives {
 }
 
 #[tokio::test(start_paused = true)]
-async fn timers_end_with_their_incarnation_also_those_whose_message_waits() {
+async fn restart_cancels_timers_and_their_queued_messages() {
     let system = System::new("test");
     let (told, receiver) = mpsc::unbounded_channel();
     let mut told_by = Told(receiver);
@@ -277,7 +277,7 @@ async fn timers_end_with_their_incarnation_also_those_whose_message_waits() {
         }))
         .await
         .unwrap();
-    // Those that are due meanwhile wait behind the failure.
+    // Timer messages that fall due in the meantime are queued behind `Fail`.
     clock
         .tell(Msg::Busy(Duration::from_millis(2500)))
         .await
@@ -298,7 +298,7 @@ async fn timers_end_with_their_incarnation_also_those_whose_message_waits() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_function_that_panics_ends_its_timer_and_nothing_else() {
+async fn panic_in_a_timer_callback_ends_only_that_timer() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     let mut left = 2;
@@ -331,7 +331,7 @@ async fn a_hundred_thousand_timers_fire_each_in_its_time() {
         type Error = Failure;
         async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
             for number in 0..TIMERS {
-                // In an order that is not theirs.
+                // Schedule the timers out of order.
                 let due_ms = (number * 7919) % TIMERS;
                 cx.send_after(Duration::from_millis(due_ms), due_ms);
             }
@@ -385,7 +385,7 @@ async fn the_function_of_a_timer_may_cancel_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_due_past_the_end_of_time_never_comes() {
+async fn timer_with_an_overflowing_deadline_never_fires() {
     let (clock, mut told) = clock(&System::new("test"));
     let never = Duration::MAX;
     let timers = [
@@ -402,7 +402,7 @@ async fn what_is_due_past_the_end_of_time_never_comes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_that_panics_when_its_timer_drops_it_does_not_stop_the_others() {
+async fn panicking_drop_of_a_timer_message_spares_other_timers() {
     let (clock, mut told) = clock(&System::new("test"));
     let boom = |cx: &mut Context<Clock>| {
         cx.receive_timeout(SECOND, Msg::Boom(PanicsInDrop));
@@ -415,7 +415,7 @@ async fn a_message_that_panics_when_its_timer_drops_it_does_not_stop_the_others(
 }
 
 #[tokio::test(start_paused = true)]
-async fn many_timers_that_are_due_at_once_let_others_have_their_turn() {
+async fn many_simultaneous_timers_yield_to_other_tasks() {
     let (clock, _told) = clock(&System::new("test"));
     let fired = std::sync::Arc::new(std::sync::atomic::AtomicUsize::new(0));
     let counts = fired.clone();

@@ -26,7 +26,7 @@ impl Actor for Doubler {
 }
 
 #[tokio::test]
-async fn a_call_is_an_ask_and_its_error_that_of_the_ask() {
+async fn service_call_performs_an_ask_and_returns_its_error() {
     let doubler = System::new("test").spawn(Doubler);
     let mut service = doubler.service(|n: u32, reply| (n, reply));
     let is_ready = poll_fn(|cx| Poll::Ready(Service::<u32>::poll_ready(&mut service, cx))).await;

@@ -1,4 +1,5 @@
-//! Work pulling: backpressure to producers, workers that crash with an item, and choice about giving it out again.
+//! Work pulling: backpressure on producers, workers that crash while they hold an item, and
+//! optional redelivery.
 
 use std::{
     sync::{Arc, Mutex},
@@ -14,17 +15,17 @@ use treewarden_runtime::{
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What is done with an item.
+/// A work item, which determines the worker's behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Job {
     Note(u64),
     Take(Duration),
     Panic,
     Fail,
-    /// Panics, the first time it is given out.
+    /// Panics on the first delivery.
     PanicOnce,
     GiveBackOnce,
-    /// Fails after a second, the first time it is given out.
+    /// Fails after one second on the first delivery.
     FailLaterOnce,
 }
 
@@ -103,7 +104,7 @@ impl Actor for Worker {
     }
 }
 
-/// A worker that is restarted after `pause` whenever it ends.
+/// Spawns a worker that is restarted `pause` after each exit.
 fn supervised(
     system: &System,
     name: &'static str,
@@ -187,7 +188,7 @@ async fn actors_take_work_when_they_are_free_and_a_slow_one_takes_less() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_item_that_a_worker_crashes_with_is_counted_and_not_given_out_again() {
+async fn crashed_item_is_counted_and_not_redelivered_by_default() {
     let (system, log) = (system(), Log::default());
     let lost = Arc::<Mutex<Vec<Job>>>::default();
     let seen = lost.clone();
@@ -222,21 +223,21 @@ async fn an_item_that_a_worker_crashes_with_is_counted_and_not_given_out_again()
 }
 
 #[tokio::test(start_paused = true)]
-async fn by_choice_it_is_given_out_again_behind_the_others_and_to_another_worker_first() {
+async fn redelivered_item_goes_last_and_to_another_worker() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::builder(8).redeliver(2).build();
     supervised(&system, "a", &queue, &log, SECOND);
     queue.push(Job::PanicOnce).await.unwrap();
     queue.push(Job::Note(1)).await.unwrap();
     settle().await;
-    // The first one is down; the other comes only now.
+    // Start the second worker only now that the first has crashed.
     supervised(&system, "b", &queue, &log, SECOND);
     settle().await;
     assert_eq!(
         log.take(),
         ["a PanicOnce 1", "b Note(1) 1", "b PanicOnce 2"]
     );
-    // One that crashes every worker is lost in the end.
+    // An item that crashes every worker is eventually counted as lost.
     queue.push(Job::Panic).await.unwrap();
     queue.close();
     soon(queue.finished()).await;
@@ -247,12 +248,12 @@ async fn by_choice_it_is_given_out_again_behind_the_others_and_to_another_worker
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_is_not_given_to_the_very_worker_that_crashed_with_it_while_there_is_another() {
+async fn redelivery_avoids_the_worker_that_crashed() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::builder(8).redeliver(1).build();
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
     settle().await;
-    // It pulls once more before it comes to the item.
+    // The worker pulls again before it reaches the item.
     a.tell(Msg::Busy(SECOND)).await.unwrap();
     a.tell(Msg::Pull).await.unwrap();
     settle().await;
@@ -264,7 +265,7 @@ async fn it_is_not_given_to_the_very_worker_that_crashed_with_it_while_there_is_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_crashed_gets_nothing_until_it_is_back() {
+async fn crashed_worker_gets_no_work_until_restarted() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::new(8);
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
@@ -295,7 +296,7 @@ async fn a_worker_has_one_pull_open_however_often_it_pulls() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_is_killed_in_the_middle_of_an_item_has_crashed_with_it() {
+async fn kill_during_an_item_counts_as_a_crash() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::builder(8).redeliver(1).build();
     let a = supervised(&system, "a", &queue, &log, SECOND);
@@ -313,12 +314,12 @@ async fn a_worker_that_is_killed_in_the_middle_of_an_item_has_crashed_with_it() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_item_that_waits_at_a_worker_when_that_one_ends_goes_to_another_and_is_no_crash() {
+async fn unhandled_item_of_an_exited_worker_is_requeued_not_crashed() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::new(8);
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
     settle().await;
-    // It has pulled, and then it is busy with something else: the item waits in its mailbox.
+    // The worker has pulled but is busy with another message, so the item waits in its mailbox.
     a.tell(Msg::Busy(SECOND)).await.unwrap();
     a.tell(Msg::Panic).await.unwrap();
     settle().await;
@@ -326,11 +327,11 @@ async fn an_item_that_waits_at_a_worker_when_that_one_ends_goes_to_another_and_i
     settle().await;
     assert_eq!(queue.counts().held, 1);
     supervised(&system, "b", &queue, &log, SECOND);
-    // When the next incarnation of the first comes up, what was for the one before goes back.
+    // When `a` restarts, the item that was sent to its previous incarnation returns to the queue.
     sleep(12 * SECOND).await;
     assert_eq!(log.take(), ["b Note(1) 1"]);
     assert_eq!((queue.counts().crashed, queue.counts().done), (0, 1));
-    // The pull of the incarnation that crashed is withdrawn, that of the next one is open.
+    // The pull of the crashed incarnation is withdrawn, and that of the new one is open.
     queue.push(Job::Note(2)).await.unwrap();
     queue.push(Job::Note(3)).await.unwrap();
     settle().await;
@@ -338,7 +339,7 @@ async fn an_item_that_waits_at_a_worker_when_that_one_ends_goes_to_another_and_i
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_stops_for_ever_leaves_its_item_to_the_others() {
+async fn item_of_a_permanently_stopped_worker_is_requeued() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::new(8);
     let worker = |name| Worker {
@@ -385,7 +386,7 @@ async fn work_reaches_a_worker_whose_mailbox_is_full() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_given_back_goes_to_another_worker_and_counts_as_nothing() {
+async fn returned_item_goes_to_another_worker_without_counting() {
     let (system, log) = (system(), Log::default());
     let queue = WorkQueue::new(8);
     supervised(&system, "a", &queue, &log, SECOND);
@@ -399,7 +400,7 @@ async fn what_is_given_back_goes_to_another_worker_and_counts_as_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_closed_queue_takes_nothing_more_and_is_over_when_all_is_done() {
+async fn closed_queue_rejects_pushes_and_finishes_when_drained() {
     let queue = WorkQueue::builder(2).redeliver(1).build();
     queue.push(1).await.unwrap();
     queue.push(2).await.unwrap();
@@ -413,7 +414,7 @@ async fn a_closed_queue_takes_nothing_more_and_is_over_when_all_is_done() {
     assert_eq!(queue.try_push(4), Err(PushError::Closed(4)));
     let first = soon(queue.next()).await.unwrap();
     soon(queue.next()).await.unwrap().done();
-    // One is in the hands of a worker, and may come back: it is not over.
+    // A worker still holds an item, which may be redelivered, so the queue is not finished.
     let next = tokio::spawn({
         let queue = queue.clone();
         async move { queue.next().await.map(Work::take) }
@@ -428,7 +429,7 @@ async fn a_closed_queue_takes_nothing_more_and_is_over_when_all_is_done() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_stops_waiting_for_work_takes_none_with_it() {
+async fn cancelled_waiter_does_not_take_an_item() {
     let queue = WorkQueue::<u64>::new(8);
     let mut waiting = Vec::new();
     for _ in 0..4 {
@@ -439,7 +440,7 @@ async fn a_task_that_stops_waiting_for_work_takes_none_with_it() {
     }
     settle().await;
     queue.push(1).await.unwrap();
-    // The one that was woken has not run yet.
+    // Abort the task that was woken, before it runs.
     waiting.remove(0).abort();
     settle().await;
     let mut taken = 0;

@@ -13,8 +13,9 @@ use treewarden_supervisor::machine::{
 /// One step of a script. Each variant shows its syntax.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// `supervisor STRATEGY [intensity N PERIOD] [seconds] [any|all] [otp] [max N] [hung TIME] [abandon]`: the
-    /// settings; `seconds` measures the intensity in whole seconds, `otp` escalates with `shutdown`.
+    /// `supervisor STRATEGY [intensity N PERIOD] [seconds] [any|all] [otp] [max N] [hung TIME] [abandon]`:
+    /// the settings. `seconds` measures the intensity in whole seconds, and `otp` escalates with
+    /// `shutdown`.
     Supervisor(Flags),
     /// `start CHILD...`: adds the children and starts the supervisor.
     Begin(Vec<ChildLine>),
@@ -22,8 +23,8 @@ pub enum Step {
     Exit(Arc<str>, Outcome),
     /// `tick TIME`: time passes, and timers that are due fire.
     Tick(Duration),
-    /// `fail ID [N]`, `ignore ID [N]`, `hang ID`, `stubborn ID`, `stuck ID`, `obey ID`: how the child behaves from
-    /// now on, or for the next `N` starts.
+    /// `fail ID [N]`, `ignore ID [N]`, `hang ID`, `stubborn ID`, `stuck ID`, `obey ID`: how the
+    /// child behaves from now on, or for the next `N` starts.
     Behave(Arc<str>, Fate, u32),
     /// `started ID`: a start that hung succeeds.
     Started(Arc<str>),
@@ -88,7 +89,8 @@ pub enum ChildOption {
     Supervisor,
     /// `starts=TIME`: the deadline of a start.
     StartTimeout(Duration),
-    /// `backoff=FIRST..CAP[xN]`: doubling delays without jitter; gives up after `N` failures in a row.
+    /// `backoff=FIRST..CAP[xN]`: doubling delays without jitter. The supervisor gives up after `N`
+    /// consecutive failures.
     Backoff(Backoff),
     /// `lose`: its queue is discarded when it fails.
     Lose,

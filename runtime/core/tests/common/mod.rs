@@ -1,4 +1,4 @@
-//! An actor that does what it is told, and an observer that can be awaited.
+//! A test actor that executes commands, and an observer whose events can be awaited.
 #![allow(dead_code, missing_docs, unreachable_pub)]
 
 use std::sync::{Arc, Mutex};
@@ -10,7 +10,7 @@ use treewarden_runtime::{
 };
 pub use treewarden_test_support::soon;
 
-/// What the puppet saw, in order.
+/// An ordered log of the puppet's events.
 #[derive(Clone, Default)]
 pub struct Log(Arc<Mutex<Vec<String>>>);
 
@@ -28,7 +28,7 @@ impl Log {
     }
 }
 
-/// Does what it is told and writes down what it did.
+/// An actor that executes a test's commands and logs its actions.
 #[derive(Default)]
 pub struct Puppet {
     pub log: Log,
@@ -42,7 +42,7 @@ pub enum Msg {
     Note(u64),
     Add(u64),
     Total(Reply<u64>),
-    /// Drops the reply and goes on.
+    /// Drops the reply and keeps running.
     Ignore(Reply<u64>),
     /// Drops the reply and then fails.
     IgnoreAndFail(Reply<u64>),
@@ -179,7 +179,7 @@ pub fn system() -> System {
     System::new("test")
 }
 
-/// Passes the events of a hosted address on to a channel.
+/// Forwards the lifecycle events of a hosted address to a channel.
 pub struct Events(mpsc::UnboundedSender<Life>);
 
 impl Observer for Events {

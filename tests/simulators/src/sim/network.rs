@@ -11,7 +11,8 @@ const REPEATED_AFTER: Duration = Duration::from_millis(200);
 /// The number of attempts after which a stream counts as broken.
 const REPEATED_MAX: usize = 6;
 
-/// How long a packet takes: `least`, plus an exponentially distributed part with the mean `tail_mean`.
+/// The latency of a packet: `least`, plus an exponentially distributed part with the mean
+/// `tail_mean`.
 #[derive(Clone, Copy, Debug)]
 pub struct Latency {
     /// The shortest time.

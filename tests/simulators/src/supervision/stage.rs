@@ -22,7 +22,8 @@ use treewarden_supervisor::{
     Supervisor, Tree,
 };
 
-/// Long enough for all deadlines of a step, and short enough for a whole script to take less than a second.
+/// Long enough for all deadlines of a step, and short enough for a whole script to take less than a
+/// second.
 const STEP: Duration = Duration::from_millis(12);
 const DEADLINE: Duration = Duration::from_millis(1);
 
