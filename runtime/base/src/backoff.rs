@@ -1,18 +1,20 @@
-//! How delays grow from failure to failure.
+//! The formula for exponential backoff.
 
 use std::time::Duration;
 
-/// The delay after the `failures`th failure in a row (counted from 1), before any jitter: `first`, each time `factor` times as long, and never
-/// more than `cap`. A factor below 1 counts as 1.
+/// Returns the delay without jitter after `failures` consecutive failures, counted from 1.
+///
+/// The delay starts at `first`, grows by `factor` with each failure, and never exceeds `cap`. A
+/// factor below 1 counts as 1.
 #[must_use]
 pub fn grown(first: Duration, cap: Duration, factor: f64, failures: u32) -> Duration {
     if first.is_zero() {
-        // Nothing grows from nothing; zero times infinity would be not-a-number.
+        // Return early, because zero times infinity would be NaN.
         return Duration::ZERO;
     }
     let exponent = i32::try_from(failures.saturating_sub(1)).unwrap_or(i32::MAX);
     let grown_s = first.as_secs_f64() * factor.max(1.0).powi(exponent);
-    // What a duration can't hold, infinity included, is beyond the cap.
+    // A value that overflows a `Duration`, including infinity, exceeds the cap.
     Duration::try_from_secs_f64(grown_s).map_or(cap, |grown| grown.min(cap))
 }
 

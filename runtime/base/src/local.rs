@@ -1,16 +1,17 @@
-//! Thread-local cells on paths that every message takes.
+//! Always-inlined access to thread-local cells on the hot path of messages.
 //!
-//! The methods of [`LocalKey`] are not marked for inlining. Whether they are inlined depends on how a program is cut into units of code, and where
-//! they are not, a store takes 15 instructions instead of two.
+//! The methods of [`LocalKey`] are not marked `#[inline]`, so their inlining depends on how the
+//! program is split into codegen units. Without inlining, a store takes 15 instructions instead of
+//! two.
 
 use std::{cell::Cell, thread::LocalKey};
 
-/// For cells without a destructor, which are there for as long as their thread.
+/// Accessors for cells without a destructor, which live as long as their thread.
 pub trait LocalExt<T: Copy> {
-    /// What the cell holds.
+    /// Returns the value of the cell.
     fn load(&'static self) -> T;
 
-    /// Puts `value` into the cell, and returns what it held.
+    /// Stores `value`, and returns the previous value.
     fn swap(&'static self, value: T) -> T;
 
     /// Puts `value` into the cell.

@@ -1,7 +1,8 @@
-//! Random numbers that follow from a seed: for jitter, choices and simulations, never for secrets.
+//! Seeded pseudorandom numbers for jitter, choices and simulations. Never use them for secrets.
 //!
-//! SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number generators", OOPSLA 2014). Its state only counts, so threads can
-//! share it with one atomic addition for each number.
+//! The generator is SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number
+//! generators", OOPSLA 2014). Its state is a counter, so threads can share it with one atomic
+//! addition per number.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
@@ -10,7 +11,7 @@ use std::time::Duration;
 
 const GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
-/// Another number for each number, without a pattern: every bit of the result depends on every bit of `number`.
+/// Scrambles `number` bijectively. Every bit of the result depends on every bit of the input.
 #[inline]
 #[must_use]
 pub fn mix(number: u64) -> u64 {
@@ -19,26 +20,27 @@ pub fn mix(number: u64) -> u64 {
     number ^ (number >> 31)
 }
 
-/// `random` as a share: at least 0 and below 1.
+/// Maps `random` to `0.0..1.0`.
 #[inline]
 #[must_use]
 pub fn share(random: u64) -> f64 {
-    // 53 bits are what an f64 holds exactly, so that the largest value stays below 1.
+    // An `f64` holds 53 bits exactly, so the largest value stays below 1.
     (random >> 11) as f64 / (1u64 << 53) as f64
 }
 
-/// `random` as a number below `bound`, which is biased by at most `bound` / 2^64; 0 for a bound of 0.
+/// Maps `random` to `0..bound`, with a bias of at most `bound` / 2^64. Returns 0 if `bound` is 0.
 #[inline]
 #[must_use]
 pub fn below(random: u64, bound: usize) -> usize {
     ((u128::from(random) * bound as u128) >> 64) as usize
 }
 
-/// A seed that differs from process to process and from call to call. In a simulation, it follows
+/// Returns a seed that differs between processes and between calls. In a simulation, it is derived
 /// from the seed of the run.
 #[must_use]
 pub fn fresh_seed() -> u64 {
-    // The standard library's hash keys are random for each process, and differ for each `RandomState`.
+    // The standard library's hash keys are random for each process, and differ for each
+    // `RandomState`.
     crate::env::seeded().unwrap_or_else(|| RandomState::new().build_hasher().finish())
 }
 
@@ -47,26 +49,26 @@ pub fn fresh_seed() -> u64 {
 pub struct Random(u64);
 
 impl Random {
-    /// A generator whose whole sequence follows from `seed`.
+    /// Creates a generator whose sequence is determined by `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 bits.
     #[inline]
     pub fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(GAMMA);
         mix(self.0)
     }
 
-    /// A number in `0..bound`; 0 for a bound of 0.
+    /// Returns a number in `0..bound`, or 0 if `bound` is 0.
     #[inline]
     pub fn below(&mut self, bound: usize) -> usize {
         below(self.next_u64(), bound)
     }
 
-    /// A number from 0 to `max`, both possible.
+    /// Returns a number in `0..=max`.
     pub fn up_to(&mut self, max: u64) -> u64 {
         match max.checked_add(1) {
             Some(end) => ((u128::from(self.next_u64()) * u128::from(end)) >> 64) as u64,
@@ -74,22 +76,22 @@ impl Random {
         }
     }
 
-    /// A number in `0.0..1.0`.
+    /// Returns a number in `0.0..1.0`.
     pub fn unit(&mut self) -> f64 {
         share(self.next_u64())
     }
 
-    /// True with the given probability.
+    /// Returns `true` with the given probability.
     pub fn chance(&mut self, probability: f64) -> bool {
         self.unit() < probability
     }
 
-    /// True once in `count` times; always for 0 and 1.
+    /// Returns `true` with a probability of `1 / count`, and always if `count` is 0 or 1.
     pub fn one_in(&mut self, count: u64) -> bool {
         self.up_to(count.saturating_sub(1)) == 0
     }
 
-    /// A span in `0..limit`, to the nanosecond.
+    /// Returns a duration in `0..limit`, with nanosecond resolution.
     pub fn duration_below(&mut self, limit: Duration) -> Duration {
         limit.mul_f64(self.unit())
     }
@@ -102,18 +104,18 @@ impl Random {
     }
 }
 
-/// The same generator for many threads.
+/// A variant of `Random` that threads can share.
 #[derive(Debug)]
 pub struct SharedRandom(AtomicU64);
 
 impl SharedRandom {
-    /// A generator whose whole sequence follows from `seed`.
+    /// Creates a generator whose sequence is determined by `seed`.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self(AtomicU64::new(seed))
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 bits.
     #[inline]
     pub fn next_u64(&self) -> u64 {
         // Relaxed: only the addition has to be atomic.

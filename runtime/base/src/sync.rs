@@ -1,15 +1,16 @@
-//! A mutex whose poison is ignored.
+//! Mutex locking that ignores poisoning.
 //!
-//! No lock of these crates is held while a user's code runs, so a panic can't leave half-changed state behind.
+//! These crates hold no lock while user code runs, so a panic cannot leave half-changed state
+//! behind.
 
 use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 
-/// Locks a mutex also after a panic of whoever held it.
+/// Locks a mutex even if a previous holder has panicked.
 pub trait MutexExt<T: ?Sized> {
     /// Waits for the lock.
     fn locked(&self) -> MutexGuard<'_, T>;
 
-    /// `None`: it is locked, perhaps by this thread.
+    /// Locks without waiting. Returns `None` if the mutex is locked, possibly by this thread.
     fn try_locked(&self) -> Option<MutexGuard<'_, T>>;
 }
 
@@ -46,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lock_outlives_the_panic_of_its_holder() {
+    fn poisoned_mutex_can_still_be_locked() {
         let lock = Mutex::new(7);
         std::thread::scope(|scope| {
             let panics = scope.spawn(|| {
@@ -61,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_that_is_held_is_not_waited_for() {
+    fn try_locked_fails_while_the_mutex_is_held() {
         let lock = Mutex::new(7);
         let _held = lock.locked();
         assert!(lock.try_locked().is_none());

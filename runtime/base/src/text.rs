@@ -152,7 +152,7 @@ impl Encoding {
             [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(TextError::Utf32),
             [0xff, 0xfe, ..] => Ok(Self::Utf16(little)),
             [0xfe, 0xff, ..] => Ok(Self::Utf16(big)),
-            // Zeros alone are what some file systems leave after a crash.
+            // Some file systems leave a file of zeros after a crash. That is not UTF-32.
             [0, 0, 0, 0, ..] => Ok(Self::Utf8),
             [_, 0, 0, 0, ..] | [0, 0, 0, _, ..] => Err(TextError::Utf32),
             [0, 0, ..] => Ok(Self::Utf8),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_the_same_in_utf_8_and_utf_16_with_and_without_a_byte_order_mark() {
+    fn utf_8_and_utf_16_decode_with_or_without_a_bom() {
         let marked = format!("{BYTE_ORDER_MARK}{TEXT}");
         for text in [TEXT, &marked] {
             for bytes in [
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn line_ends_are_those_of_the_text_unless_there_are_carriage_returns_alone() {
+    fn line_endings_change_only_if_all_are_carriage_returns() {
         for (bytes, expected) in [
             ("a\r\nb\r\n", "a\r\nb\r\n"),
             ("a\rb\r", "a\nb\n"),
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn an_encoding_that_is_not_read_is_named_with_its_line_and_what_to_do() {
+    fn unsupported_encoding_is_reported_with_a_remedy() {
         let utf32: Vec<u8> = TEXT
             .chars()
             .flat_map(|c| (c as u32).to_le_bytes())
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_that_only_looks_like_a_plain_one_is_named() {
+    fn look_alike_character_is_reported() {
         let quoted = look_alike("zone = \u{201c}a\u{201d}");
         assert!(quoted.contains("U+201C"), "{quoted}");
         assert_eq!(look_alike("zone = \"Zürich\""), "");
@@ -270,7 +270,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_secret_that_every_user_can_read_is_found_out() {
+    fn world_readable_secret_is_detected() {
         use std::os::unix::fs::PermissionsExt;
         let path = std::env::temp_dir().join(format!("treewarden-open-{}", std::process::id()));
         std::fs::write(&path, "secret").unwrap();

@@ -28,7 +28,7 @@ const KNOWN: &str = "the arguments of `actor` are `message = Name`, `client = Na
      `derive(Trait, ..)` and `crate = path`";
 
 impl Arguments {
-    /// Those that are good, and what is wrong with the others.
+    /// Returns the valid arguments, and the errors of the invalid ones.
     pub(crate) fn read(tokens: TokenStream) -> (Self, Errors) {
         let (mut arguments, mut errors) = (Self::default(), Errors::default());
         read_list(tokens, &mut errors, |input| arguments.parse_one(input));
@@ -165,7 +165,7 @@ pub(crate) fn set<T>(slot: &mut Option<T>, span: Span, value: T) -> Result<()> {
     }
 }
 
-/// To the next argument, behind one that is wrong.
+/// Skips the rest of an invalid argument, up to the next comma.
 fn skip_to_comma(input: ParseStream<'_>) -> Result<()> {
     while !input.is_empty() && !input.peek(Token![,]) {
         input.parse::<TokenTree>()?;

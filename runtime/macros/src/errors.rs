@@ -1,11 +1,11 @@
-//! Errors at the user's lines, shown all at once.
+//! Collects errors with spans in the user's code, so that they are all reported at once.
 
 use std::fmt;
 
 use quote::ToTokens;
 use syn::{Error, Result};
 
-/// What is wrong so far.
+/// The errors collected so far.
 #[derive(Default)]
 pub(crate) struct Errors(Option<Error>);
 
@@ -21,7 +21,7 @@ impl Errors {
         self.add(Error::new_spanned(at, what));
     }
 
-    /// The value, or `None` and one error more.
+    /// Returns the value, or records the error and returns `None`.
     pub(crate) fn keep<T>(&mut self, result: Result<T>) -> Option<T> {
         result.map_err(|error| self.add(error)).ok()
     }

@@ -1,4 +1,4 @@
-//! The `impl` block, read.
+//! Parses and validates the `impl` block of an actor.
 
 use std::collections::{HashMap, HashSet};
 
@@ -16,21 +16,21 @@ use crate::{
     types::{bare, generics_of, last_segment},
 };
 
-/// Everything that is written out again in another form.
+/// The input of the code generator.
 pub(crate) struct Input {
-    /// The block without our marks and without the hooks.
+    /// The block without the marker attributes and the hooks.
     pub(crate) block: ItemImpl,
     pub(crate) methods: Vec<Method>,
     pub(crate) hooks: Vec<ImplItemFn>,
     pub(crate) names: Names,
 }
 
-/// What the generated items are called and share.
+/// The names and shared properties of the generated items.
 pub(crate) struct Names {
     pub(crate) actor: Ident,
     pub(crate) message: Ident,
     pub(crate) client: Ident,
-    /// Of the enum and of the client.
+    /// The generic parameters of the enum and the client.
     pub(crate) generics: Generics,
     pub(crate) vis: Visibility,
     pub(crate) error: Option<Type>,
@@ -43,16 +43,16 @@ pub(crate) struct Names {
 
 const HOOKS: [&str; 3] = ["started", "stopped", "label"];
 
-/// What is to be written, and what was wrong. Where only some methods are wrong the others are still written, so that
-/// there is one error for each mistake, and not another one for each use.
+/// The parsed input and its errors. Valid methods are generated even if others are not, so that
+/// each mistake causes one error instead of one per use.
 pub(crate) struct Output {
-    /// `Err`: only this.
+    /// With `Err`, only these tokens are emitted.
     pub(crate) input: std::result::Result<Input, TokenStream>,
     pub(crate) error: Option<Error>,
 }
 
 impl Input {
-    /// Reads `item`. Arguments that are wrong are in `errors`.
+    /// Parses `item`. `errors` contains the errors of invalid arguments.
     pub(crate) fn read(arguments: Arguments, mut errors: Errors, item: TokenStream) -> Output {
         let mut block = match block(item.clone()) {
             Ok(block) => block,
@@ -144,7 +144,7 @@ fn refuse_forgotten_hook(method: &ImplItemFn, errors: &mut Errors) {
     }
 }
 
-/// A method of the trait, as the trait has it.
+/// Converts a hook to the form that the `Actor` trait declares.
 fn hook(method: &ImplItemFn) -> Result<ImplItemFn> {
     let mut method = method.clone();
     let signature = &mut method.sig;
@@ -172,7 +172,8 @@ fn hook(method: &ImplItemFn) -> Result<ImplItemFn> {
     Ok(method)
 }
 
-/// The name of the actor. Without one, or with lifetimes, nothing can be written.
+/// Returns the name of the actor. Nothing can be generated for a type without a name or with
+/// lifetimes.
 fn check_block(block: &mut ItemImpl) -> Result<Ident> {
     let mut errors = Errors::default();
     block.attrs.retain(|attribute| {
@@ -220,7 +221,7 @@ fn check_hooks(hooks: Vec<ImplItemFn>, errors: &mut Errors) -> Vec<ImplItemFn> {
     kept.collect()
 }
 
-/// Those methods that do not meet in the enum or in the client.
+/// Returns the methods whose names do not collide in the enum or the client.
 fn check_names(methods: Vec<Method>, errors: &mut Errors) -> Vec<Method> {
     let tells = methods.iter().filter(|method| method.answer().is_none());
     let tries: HashMap<_, _> = tells
@@ -236,7 +237,7 @@ fn check_names(methods: Vec<Method>, errors: &mut Errors) -> Vec<Method> {
         } else {
             match variants.insert(variant.clone(), name.clone()) {
                 None => return true,
-                // Methods of one name are for different configurations, or the compiler's to refuse.
+                // Same-named methods have different `cfg`s, or the compiler rejects them.
                 Some(other) if other == *name => return true,
                 Some(other) => format!(
                     "`{other}` and `{name}` both give the message `{variant}`: rename one of them"
@@ -304,7 +305,7 @@ fn widest(methods: &[Method]) -> Visibility {
             {
                 Visibility::Restricted(one)
             }
-            // Whatever they are restricted to lies in this crate.
+            // `pub(crate)` includes both restrictions.
             (Visibility::Restricted(_), Visibility::Restricted(_)) => {
                 syn::parse_quote!(pub(crate))
             }

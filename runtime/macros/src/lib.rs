@@ -1,9 +1,11 @@
-//! The attribute [`actor`]: write an actor as methods, and get its message enum, its dispatch and a typed client.
+//! The attribute [`actor`]: write an actor as methods, and get its message enum, its dispatch and a
+//! typed client.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! Use it as `treewarden::actor`, with the feature `macros`. You could write all of the generated code by hand, and can
-//! mix both: the messages are a normal enum, and the client is an `ActorRef` with methods.
+//! Use it as `treewarden::actor`, with the feature `macros`. You could write all of the generated
+//! code by hand, and can mix both: the messages are a normal enum, and the client is an `ActorRef`
+//! with methods.
 //!
 //! This page describes `actor`. The crate also has two macros for durable state, which are beta:
 //! [`macro@entity`] turns methods into a durable entity, and [`Stored`] gives a serde type a
@@ -34,7 +36,8 @@
 //!
 //! # What is generated
 //!
-//! This is all of it, except that names other than your own are written in full (`::treewarden::runtime::Reply`).
+//! This is the complete expansion, except that the real one uses full paths such as
+//! `::treewarden::runtime::Reply`.
 //!
 #![doc = "```"]
 #![doc = "# use std::{fmt, num::ParseIntError};"]
@@ -73,20 +76,28 @@ use proc_macro::TokenStream;
 ///
 /// # Marking methods
 ///
-/// | mark | the method | in the enum | in the client |
-/// |---|---|---|---|
-/// | `#[tell] fn add(&mut self, n: u64)` | returns nothing, or a `Result<(), E>` whose error fails the actor | `Add(u64)` | `add(n)` is a `Tell`; `try_add(n)` does not wait |
-/// | `#[ask] fn total(&self) -> u64` | its return value is the answer, even if that is a `Result` | `Total(Reply<u64>)` | `total()` is an `Ask`, with `.timeout(..)` and so on |
-/// | `#[ask(fails)] fn take(&mut self) -> Result<u64, E>` | the `u64` is the answer; an error fails the actor, and the asker gets `AskError::CrashedWhileHandling` | `Take(Reply<u64>)` | `take()`, as above |
-/// | `#[ask] fn later(&mut self, reply: Reply<u64>)` | answers later, through `reply`; returns what a tell returns | `Later(Reply<u64>)` | `later()`, as above |
-/// | `#[hook] async fn started(..)` | `started`, `stopped` or `label`: moves into `impl Actor` unchanged | | |
-/// | none | an ordinary method | | |
+/// - `#[tell] fn add(&mut self, n: u64)` returns nothing, or a `Result<(), E>` whose error fails
+///   the actor. Its variant is `Add(u64)`. The client's `add(n)` returns a `Tell`, and `try_add(n)`
+///   does not wait.
+/// - `#[ask] fn total(&self) -> u64` replies with its return value, even if that is a `Result`. Its
+///   variant is `Total(Reply<u64>)`. The client's `total()` returns an `Ask`, with `.timeout(..)`
+///   and its other methods.
+/// - `#[ask(fails)] fn take(&mut self) -> Result<u64, E>` replies with the `u64`. An error fails
+///   the actor, and the asker gets `AskError::CrashedWhileHandling`. Its variant is
+///   `Take(Reply<u64>)`, and the client's `take()` returns an `Ask`.
+/// - `#[ask] fn later(&mut self, reply: Reply<u64>)` replies through `reply`, possibly later, and
+///   has the return type of a tell. Its variant is `Later(Reply<u64>)`, and the client's `later()`
+///   returns an `Ask`.
+/// - `#[hook]` moves `started`, `stopped` or `label` into `impl Actor` unchanged.
+/// - A method without an attribute stays an ordinary method.
 ///
-/// - Methods take `&mut self` or `&self`, can be `async`, and can take `cx: &mut Context<Self>` in any position. An
-///   `async` method with `&self` needs an actor that is `Sync`, because its future moves between threads; otherwise use
-///   `&mut self`.
-/// - The other arguments are the fields of the message, in order. They must be owned values, because the message outlives
-///   the call.
+/// These rules apply to tells and asks:
+///
+/// - Methods take `&mut self` or `&self`, can be `async`, and can take `cx: &mut Context<Self>` in
+///   any position. An `async` method with `&self` needs an actor that is `Sync`, because its future
+///   moves between threads; otherwise use `&mut self`.
+/// - The other arguments are the fields of the message, in order. They must be owned values,
+///   because the message outlives the call.
 /// - Documentation, `cfg`, `deprecated` and visibility are copied from the method.
 /// - An error becomes the actor's error with `?`, and the
 ///   [`Failure`](../treewarden_runtime/struct.Failure.html) names the line at which the method
@@ -101,14 +112,16 @@ use proc_macro::TokenStream;
 /// | `message = Name` | the name of the enum | `CounterMsg` for a `Counter` |
 /// | `client = Name` | the name of the client | `CounterClient` |
 /// | `error = Type` | `Actor::Error` | `Failure` |
-/// | `vis = pub` | the visibility of the enum and of the client. It must be at least as wide as that of the actor | the widest of the methods that are messages |
+/// | `vis = pub` | the visibility of the enum and the client | the widest among the message methods |
 /// | `derive(Clone, Debug)` | what the enum derives | nothing |
-/// | `crate = path` | where the facade is, if not at `::treewarden` | |
+/// | `crate = path` | the path of the facade | `::treewarden` |
+///
+/// The visibility must be at least as wide as that of the actor.
 ///
 /// # Generics
 ///
 /// The parameters and `where` clauses of the block are copied to the generated code. The enum and
-/// the client have those parameters that the messages name, so an actor can have others that its
+/// the client have only the parameters that the messages use, so an actor can have others that its
 /// users never see:
 ///
 /// ```
@@ -145,10 +158,10 @@ use proc_macro::TokenStream;
 /// # }
 /// ```
 ///
-/// # By hand
+/// # Using the reference directly
 ///
-/// The client only sends messages. Everything else goes through its `actor_ref()`, and takes
-/// messages:
+/// The client only sends messages. For everything else, use its `actor_ref()`, whose methods take
+/// the message enum:
 ///
 /// ```
 /// use treewarden::{prelude::*, runtime::{Criticality, MessageContext}};

@@ -1,4 +1,4 @@
-//! One method: what it is marked with, what it takes, what it answers.
+//! Parses one method of an actor: its marker attribute, parameters and reply.
 
 use std::mem::discriminant;
 
@@ -22,23 +22,23 @@ pub(crate) struct Method {
     /// `doc`, `cfg` and `deprecated`.
     pub(crate) attributes: Vec<Attribute>,
     pub(crate) is_async: bool,
-    /// What it is called with, in order.
+    /// The parameters in order.
     pub(crate) inputs: Vec<Input>,
     pub(crate) answer: Answer,
-    /// It returns a `Result` whose error ends the incarnation.
+    /// Present if the method returns a `Result` whose error ends the incarnation.
     pub(crate) fails: Option<Fails>,
 }
 
 pub(crate) struct Fails {
-    /// Where it says so.
+    /// The span of the return type.
     pub(crate) at: Span,
-    /// By a name that does not show what is in the `Ok`.
+    /// Whether the return type is an alias that hides the `Ok` type.
     pub(crate) is_alias: bool,
 }
 
 pub(crate) enum Input {
     Context,
-    /// With the type of its answer.
+    /// A `Reply<T>` parameter, with its `T`.
     Reply(Type),
     Field {
         name: Ident,
@@ -49,14 +49,14 @@ pub(crate) enum Input {
 pub(crate) enum Answer {
     /// A tell.
     None,
-    /// What it returns.
+    /// The method returns its reply, of this type.
     Returned(Type),
-    /// What it sends to the `Reply` that it takes.
+    /// The method takes a `Reply` of this type.
     Replied(Type),
 }
 
 impl Method {
-    /// The names and types that the message carries beside the reply.
+    /// Returns the names and types of the message's fields, without the reply.
     pub(crate) fn fields(&self) -> impl Iterator<Item = (&Ident, &Type)> {
         self.inputs.iter().filter_map(|input| match input {
             Input::Field { name, ty } => Some((name, ty)),
@@ -82,14 +82,14 @@ impl Method {
     }
 }
 
-/// What a method is marked with.
+/// The marker attribute of a method.
 pub(crate) enum Mark {
     Tell,
     Ask { fails: bool },
     Hook,
 }
 
-/// Takes the marks off `method`. More than one is an error.
+/// Removes the marker attributes from `method`. More than one is an error.
 pub(crate) fn take_mark(method: &mut ImplItemFn, errors: &mut Errors) -> Option<Mark> {
     let mut found = None;
     method.attrs.retain(|attribute| {
@@ -115,7 +115,8 @@ pub(crate) fn take_mark(method: &mut ImplItemFn, errors: &mut Errors) -> Option<
     found
 }
 
-/// The one name of a path. In front of a mark stands nothing, but `treewarden::` is an easy mistake.
+/// Returns the name of an attribute. A marker has no path, so the common mistake of a
+/// `treewarden::` prefix is reported.
 fn name_of_mark(path: &Path, errors: &mut Errors) -> Option<String> {
     if let Some(name) = path.get_ident() {
         return Some(name.to_string());
@@ -216,7 +217,7 @@ fn read_with(
     })
 }
 
-/// One argument. `None`: it cannot be in a message.
+/// Parses one parameter. Returns `None` if it cannot be part of a message.
 fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) -> Option<Input> {
     let ty = &*argument.ty;
     if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
@@ -317,7 +318,7 @@ pub(crate) fn names_last(ty: &Type, name: &str) -> bool {
     last_segment(ty).is_some_and(|(last, _)| last == name)
 }
 
-/// Whether `ty` is `Context<..>`. Other things are called `Context` as well.
+/// Returns whether `ty` is `Context<..>`. A `Context` without type arguments is a user's type.
 pub(crate) fn is_context(ty: &Type) -> bool {
     last_segment(ty).is_some_and(|(last, arguments)| last == "Context" && !arguments.is_empty())
 }
@@ -331,7 +332,7 @@ fn reply_of(ty: &Type) -> Option<&Type> {
     }
 }
 
-/// The answer of an ask that returns it.
+/// Determines the reply type of an ask that returns its reply.
 fn returned_answer(
     signature: &Signature,
     fails: bool,
@@ -363,7 +364,8 @@ fn returned_answer(
     ))
 }
 
-/// What a method may return that answers nothing: nothing, or an error.
+/// Checks the return type of a method that does not return a reply. It must be `()` or a
+/// `Result<(), E>`.
 fn only_fails(output: &ReturnType, replies: bool, errors: &mut Errors) -> Option<Fails> {
     let ty = returned(output)?;
     let of = result_of(ty);
@@ -400,7 +402,7 @@ pub(crate) fn variant(method: &Ident) -> Ident {
             first.chain(letters).collect::<Vec<_>>()
         })
         .collect();
-    // `_1` would give a number, and `self_` the one reserved word that begins like a variant.
+    // `_1` would become a number, and `self_` would become the keyword `Self`.
     match name.chars().next() {
         _ if name == "Self" => format_ident!("Self_", span = method.span()),
         Some(first) if !first.is_numeric() => Ident::new(&name, method.span()),

@@ -1,4 +1,5 @@
-//! What may be the type of a field or an answer, and which parameters of the actor it names.
+//! Inspects the types of message fields and replies: whether they are owned, and which generic
+//! parameters they use.
 
 use std::mem;
 
@@ -15,7 +16,7 @@ use syn::{
 
 use crate::errors::Errors;
 
-/// `ty` without parentheses, and out of the group in which a `macro_rules` hands it on.
+/// Strips parentheses, and the invisible group that `macro_rules` puts around a type.
 pub(crate) fn bare(ty: &Type) -> &Type {
     match ty {
         Type::Group(group) => bare(&group.elem),
@@ -24,7 +25,7 @@ pub(crate) fn bare(ty: &Type) -> &Type {
     }
 }
 
-/// `Name` of `path::Name<..>`, with what stands between its angle brackets.
+/// Returns the `Name` of `path::Name<..>`, and its type arguments.
 pub(crate) fn last_segment(ty: &Type) -> Option<(&Ident, Vec<&Type>)> {
     let Type::Path(TypePath { path, .. }) = bare(ty) else {
         return None;
@@ -44,7 +45,8 @@ pub(crate) fn last_segment(ty: &Type) -> Option<(&Ident, Vec<&Type>)> {
     Some((&last.ident, arguments))
 }
 
-/// The `T` of `Result<T, E>`, or of an alias whose name ends in `Result`. `Some(None)`: an alias that does not say.
+/// Returns the `T` of `Result<T, E>`, or of an alias whose name ends in `Result`. Returns
+/// `Some(None)` for an alias without type arguments.
 pub(crate) fn result_of(ty: &Type) -> Option<Option<&Type>> {
     let (name, arguments) = last_segment(ty)?;
     name.to_string()
@@ -52,7 +54,7 @@ pub(crate) fn result_of(ty: &Type) -> Option<Option<&Type>> {
         .then(|| arguments.first().copied())
 }
 
-/// The type behind `->`. `None`: nothing, or `()`.
+/// Returns the type after `->`, or `None` if it is missing or `()`.
 pub(crate) fn returned(output: &ReturnType) -> Option<&Type> {
     match output {
         ReturnType::Type(_, ty) if !is_unit(ty) => Some(ty),
@@ -75,7 +77,7 @@ pub(crate) fn must_be_owned(ty: &Type, errors: &mut Errors) {
 
 struct Owned<'a> {
     errors: &'a mut Errors,
-    /// The lifetimes of each `for<'a>` around the place that is looked at: who calls it lends.
+    /// The lifetimes of the enclosing `for<'a>` binders. They do not make the message borrow.
     bound: Vec<Ident>,
 }
 
@@ -126,7 +128,7 @@ impl<'ast> Visit<'ast> for Owned<'_> {
             .at(ty, "the type becomes part of a message: write it out");
     }
 
-    // The references in `fn(&str)` and `Fn(&str)` are borrowed by whoever calls them.
+    // References in `fn(&str)` and `Fn(&str)` are borrowed only during a call.
     fn visit_type_bare_fn(&mut self, _: &'ast TypeBareFn) {}
 
     fn visit_parenthesized_generic_arguments(
@@ -136,7 +138,8 @@ impl<'ast> Visit<'ast> for Owned<'_> {
     }
 }
 
-/// `ty` with the type of the actor in place of `Self`, which is another one in the enum and in the client.
+/// Replaces `Self` in `ty` with the actor's type, because `Self` means another type in the enum and
+/// the client.
 pub(crate) fn without_self(ty: &Type, actor: &Type) -> Type {
     let mut ty = ty.clone();
     WithoutSelf { actor }.visit_type_mut(&mut ty);
@@ -164,7 +167,7 @@ impl VisitMut for WithoutSelf<'_> {
         visit_mut::visit_type_mut(self, ty);
     }
 
-    /// The length of an array.
+    /// Replaces `Self` in the length of an array.
     fn visit_expr_mut(&mut self, length: &mut Expr) {
         if let Expr::Path(ExprPath {
             qself: None, path, ..
@@ -181,7 +184,8 @@ impl VisitMut for WithoutSelf<'_> {
     }
 }
 
-/// The parameters of the actor that `types` name, with the bounds that name no others: those of the enum and of the client.
+/// Returns the generics of the enum and the client: the actor's parameters that `types` use, with
+/// the bounds that mention no other parameters.
 pub(crate) fn generics_of<'a>(
     generics: &Generics,
     types: impl Iterator<Item = &'a Type>,
@@ -234,7 +238,7 @@ fn name(param: &GenericParam) -> &Ident {
     }
 }
 
-/// Whether the name `wanted` stands anywhere in `tokens`.
+/// Returns whether the identifier `wanted` occurs in `tokens`.
 fn names<W: ?Sized>(tokens: TokenStream, wanted: &W) -> bool
 where
     Ident: PartialEq<W>,
@@ -253,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn self_is_the_actor_wherever_it_stands() {
+    fn self_is_replaced_in_every_position() {
         let without = |ty: Type| {
             without_self(&ty, &parse_quote!(Counter<T>))
                 .to_token_stream()
@@ -279,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_are_kept_if_they_name_nothing_that_is_left_out() {
+    fn bounds_on_omitted_parameters_are_dropped() {
         let block: ItemImpl = parse_quote! {
             impl<A: Send + From<B>, B, C: Into<A>, const N: usize> Actor<A, B, C, N>
             where

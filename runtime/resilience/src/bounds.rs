@@ -1,4 +1,4 @@
-//! [`ConfigError`], and the range checks that the builders of all policies share.
+//! The configuration error, and the range checks that the builders of all policies share.
 
 use std::fmt::{self, Debug};
 use std::ops::RangeInclusive;

@@ -1,11 +1,11 @@
-//! Where in a test something was expected.
+//! The source location of an expectation, for failure messages.
 
 use std::{fmt::Debug, panic::Location, time::Duration};
 
 use tokio::time::Instant;
 
-/// The line of a test. An async function cannot know who calls it, so expectations are functions that return futures,
-/// and keep the line from the call.
+/// A line in a test. An async function cannot track its caller, so expectations are plain functions
+/// that record the location and return a future.
 #[derive(Clone, Copy)]
 pub(crate) struct CallSite(&'static Location<'static>);
 
@@ -15,7 +15,7 @@ impl CallSite {
         Self(Location::caller())
     }
 
-    /// Fails the test: what was not met, and what was seen instead.
+    /// Panics with the unmet expectation and the values that were received instead.
     pub(crate) fn fail(self, what: &str, instead: &[String]) -> ! {
         let mut text = format!("{}: {what}", self.0);
         match instead {
@@ -36,13 +36,13 @@ pub(crate) fn shown<T: Debug>(value: &T) -> String {
     format!("{value:?}")
 }
 
-/// That long from now; a century, if it is more than an instant holds.
+/// Returns the instant `within` from now, capped at a century to avoid overflow.
 pub(crate) fn deadline(within: Duration) -> Instant {
     const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
     Instant::now() + within.min(CENTURY)
 }
 
-/// `future`, or `None` after `within` of tokio's time.
+/// Returns the output of `future`, or `None` if `within` elapses first on tokio's clock.
 pub(crate) async fn in_time<T>(within: Duration, future: impl Future<Output = T>) -> Option<T> {
     tokio::time::timeout(within, future).await.ok()
 }

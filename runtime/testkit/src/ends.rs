@@ -1,4 +1,4 @@
-//! Expecting that something ends, or is lost.
+//! Expectations for actor exits and dead letters.
 
 use std::{fmt, future::Future, time::Duration};
 
@@ -42,7 +42,7 @@ use crate::call_site::{CallSite, deadline, in_time, shown};
 ///
 /// # Panics
 ///
-/// If it does not end `within` this time, counted from the await on.
+/// Panics if the actor does not exit `within` this time, counted from the await.
 #[track_caller]
 pub fn expect_end<M: Send + 'static>(
     subject: &ActorRef<M>,
@@ -100,7 +100,7 @@ impl DeadLetterProbe {
     ///
     /// # Panics
     ///
-    /// If none comes `within` this time.
+    /// Panics if no such dead letter occurs `within` this time.
     #[track_caller]
     pub fn expect(
         &mut self,
@@ -128,7 +128,7 @@ impl DeadLetterProbe {
     ///
     /// # Panics
     ///
-    /// If there is one.
+    /// Panics if a dead letter occurs.
     #[track_caller]
     pub fn expect_nothing(&mut self, during: Duration) -> impl Future<Output = ()> {
         let call_site = CallSite::here();
@@ -144,7 +144,7 @@ impl DeadLetterProbe {
             loop {
                 match self.feed.recv().await {
                     Ok(letter) => return Some(letter),
-                    // It misses only what is older than the 1024 newest.
+                    // Only dead letters older than the newest 1024 are missed.
                     Err(RecvError::Lagged(_)) => {}
                     Err(RecvError::Closed) => return None,
                 }
@@ -164,8 +164,8 @@ impl fmt::Debug for DeadLetterProbe {
 
 /// Runs all tasks that are ready, and the timers of the next millisecond.
 ///
-/// A paused clock advances only when all tasks are idle, so with one this returns when the system
-/// is idle.
+/// A paused clock advances only when all tasks are idle. With a paused clock, this function
+/// therefore returns when the system is idle.
 pub async fn settle() {
     tokio::time::sleep(Duration::from_millis(1)).await;
 }

@@ -2,18 +2,19 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! | part | for |
-//! |---|---|
-//! | [`Probe`], [`expect_end`], [`DeadLetterProbe`], [`settle`] | expectations: an actor controlled by the test, and failures that say what came instead |
-//! | [`LogCapture`], [`subscribe`] | what is logged on a test's thread |
-//! | [`FaultPlan`] | fault injection: delayed, dropped, lost and duplicated messages, crashes on the nth |
-//! | [`run`], [`Seeds`], [`Env`] | running a test under many schedules, each of which replays from its seed |
+//! - [`Probe`], [`expect_end`], [`DeadLetterProbe`] and [`settle`] check expectations. A failed
+//!   expectation reports what was received instead.
+//! - [`LogCapture`] and [`subscribe`] capture the logs of a test's thread.
+//! - [`FaultPlan`] injects faults: delayed, dropped, lost and duplicated messages, and crashes.
+//! - [`run`], [`Seeds`] and [`Env`] run a test under many schedules, each of which replays from its
+//!   seed.
 //!
-//! You can use each part alone. All time is tokio's: with `#[tokio::test(start_paused = true)]`, hours cost nothing.
+//! You can use each part alone. All of them use tokio's clock, so with
+//! `#[tokio::test(start_paused = true)]` a test can wait for hours instantly.
 //!
 //! # Expectations
 //!
-//! [`Probe`] also answers asks, and can pick out some of the messages.
+//! A [`Probe`] is an actor that the test controls. It can also answer asks and filter messages.
 //!
 //! ```
 //! use std::time::Duration;
@@ -22,7 +23,7 @@
 //!
 //! const SECOND: Duration = Duration::from_secs(1);
 //!
-//! /// Passes on what is even, and breaks at zero.
+//! /// Forwards even numbers, and fails on zero.
 //! struct Sieve(Recipient<u64>);
 //!
 //! impl Actor for Sieve {
@@ -58,7 +59,8 @@
 //!
 //! # Faults
 //!
-//! A [`FaultPlan`] wraps an actor, or the factory of a child, so that it continues across restarts:
+//! A [`FaultPlan`] wraps an actor. It can also wrap the factory of a child, and then persists
+//! across restarts:
 //!
 //! ```
 //! # use std::time::Duration;
@@ -74,7 +76,8 @@
 //!     .duplicate(When::nth(3))
 //!     .delay(When::nth(4), Duration::from_secs(30));
 //!
-//! // Faults on the way to the probe. For your own actors, use `plan.wrap(actor)` or `plan.factory(..)`.
+//! // Faults on the way to the probe. For your own actors, use `plan.wrap(actor)` or
+//! // `plan.factory(..)`.
 //! let target = plan.between(&system, &probe.actor_ref());
 //! target.tell_all(1..=4).await?;
 //! probe.expect_in_order(Duration::from_secs(60), [1, 3, 3, 4]).await;
@@ -85,9 +88,10 @@
 //!
 //! # Schedules
 //!
-//! [`run`] runs a test body with one seed after the other. The seed decides which of the ready tasks continues: the actors,
-//! supervisors and children of [`Env::system`], the tasks of [`Env::spawn`], and the body itself. Here, two clerks check the
-//! stock before they take an item. Under some schedules, both take the last one:
+//! [`run`] runs a test body once per seed. The seed decides which ready task is polled next, among
+//! the actors, supervisors and children of [`Env::system`], the tasks of [`Env::spawn`], and the
+//! body itself. Here, two clerks check the stock before they take an item. Under some schedules,
+//! both take the last one:
 //!
 //! ```
 //! use std::sync::{Arc, atomic::{AtomicU32, Ordering::Relaxed}};
@@ -110,18 +114,19 @@
 //!     }
 //! }
 //!
-//! // A test would say `treewarden_testkit::run(100, two_clerks)`, and fail with the seed to replay.
+//! // A test would call `treewarden_testkit::run(100, two_clerks)`, which reports the seed.
 //! let failure = Seeds::first(100).find_failure(two_clerks).expect("some seed finds it");
 //! let again = Seeds::range(failure.seed..failure.seed + 1).find_failure(two_clerks);
 //! assert_eq!(again, Some(failure));
 //! ```
 //!
-//! **Limits.** A schedule varies which task runs between two awaits, one message for each turn of an actor. It does not
-//! interrupt code between awaits, as threads do; for that, use loom or shuttle. A run replays only if nothing but the seed
-//! decides: no other threads, I/O, real clock, or hash map order. A run that does not replay is reported as such.
+//! **Limits.** A schedule varies which task runs at each await, and an actor handles one message
+//! per turn. It does not preempt code between awaits, as threads do. Use loom or shuttle for that.
+//! A run replays only if it depends on nothing but the seed, so it must not use other threads, I/O,
+//! the real clock or hash map order. A failure that does not replay is reported as such.
 
 #![forbid(unsafe_code)]
-// A struct with public fields can grow only if nobody can write it as a literal.
+// A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]
 
 mod call_site;

@@ -1,8 +1,10 @@
-//! What is logged while a test runs.
+//! Captures the logs of a test.
 //!
-//! `tracing` remembers for a whole process whether anybody listens to a place in the code. While there is only one subscriber it asks the thread that
-//! meets the place first, and that may be one of another test, to which nobody listens: then the place is silent for all. So there is always a second
-//! subscriber here, which makes `tracing` ask them all.
+//! `tracing` caches for the whole process whether any subscriber is interested in a call site. With
+//! only one subscriber, it asks the subscriber of the thread that reaches the call site first. That
+//! thread may belong to another test without a subscriber, which disables the call site for all
+//! tests. This module therefore keeps a second subscriber alive, which makes `tracing` ask all of
+//! them.
 
 use std::fmt::{self, Write as _};
 use std::sync::{Arc, LazyLock, Mutex};
@@ -15,10 +17,12 @@ use treewarden_base::sync::MutexExt;
 
 static SECOND: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(NoSubscriber::default()));
 
-/// Sends all log events and spans of this thread to a subscriber until the guard is dropped, whatever other tests of the same process do.
+/// Sends all log events and spans of this thread to a subscriber until the guard is dropped,
+/// whatever other tests of the same process do.
 ///
-/// For tests on one thread, as `#[tokio::test]` makes them. Use it instead of
-/// `tracing::subscriber::set_default`, which can miss call sites that another test reached first.
+/// It is meant for single-threaded tests, which is the default of `#[tokio::test]`. Use it instead
+/// of `tracing::subscriber::set_default`, which can miss call sites that another test reached
+/// first.
 pub fn subscribe(subscriber: impl Subscriber + Send + Sync + 'static) -> DefaultGuard {
     LazyLock::force(&SECOND);
     tracing::subscriber::set_default(subscriber)
@@ -48,7 +52,7 @@ impl LogCapture {
         Self { lines, _guard }
     }
 
-    /// What was logged since the start or the last `take`, in order.
+    /// Removes and returns the captured events, in order.
     pub fn take(&self) -> Vec<Logged> {
         std::mem::take(&mut *self.lines.locked())
     }
@@ -65,7 +69,7 @@ impl fmt::Debug for LogCapture {
     }
 }
 
-/// One line of a log. Shown as `LEVEL message field=value ..`.
+/// A captured log event. It is displayed as `LEVEL message field=value ..`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Logged {
@@ -73,9 +77,9 @@ pub struct Logged {
     pub level: Level,
     /// The target of the event, which is its module by default.
     pub target: String,
-    /// Its text.
+    /// The message of the event.
     pub message: String,
-    /// Its other fields, `name=value`, with a blank between them.
+    /// The other fields as `name=value`, separated by spaces.
     pub fields: String,
 }
 
@@ -95,7 +99,7 @@ struct Keeper(Level, Lines);
 
 impl Visit for Logged {
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
-        // Writing to a string cannot fail; what panics while it is shown is the concern of whoever logs it.
+        // Writing to a `String` cannot fail. A panic in `Debug` propagates to the code that logs.
         let _ = match (field.name(), self.fields.is_empty()) {
             ("message", _) => write!(self.message, "{value:?}"),
             (name, true) => write!(self.fields, "{name}={value:?}"),
@@ -142,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_another_thread_logged_first_is_still_heard() {
+    fn call_site_first_hit_by_another_thread_is_captured() {
         for _ in 0..2 {
             let log = LogCapture::start(Level::INFO);
             std::thread::spawn(chatter).join().expect("it only logs");

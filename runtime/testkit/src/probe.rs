@@ -1,4 +1,4 @@
-//! [`Probe`]: an actor in the hands of a test.
+//! [`Probe`]: an actor that a test controls.
 
 use std::{fmt, future::Future, sync::Arc, time::Duration};
 
@@ -9,11 +9,11 @@ use crate::call_site::{CallSite, deadline, in_time, shown};
 
 /// An actor that records its messages for a test to inspect.
 ///
-/// Give its [`actor_ref`](Self::actor_ref) or a [`recipient`](Self::recipient) to whatever is tested. An ask is answered
-/// by taking its message and using the [`Reply`](treewarden_runtime::Reply) in it.
+/// Give its [`actor_ref`](Self::actor_ref) or a [`recipient`](Self::recipient) to the code under
+/// test. To answer an ask, take its message and use the [`Reply`](treewarden_runtime::Reply) in it.
 ///
-/// An expectation that is not met in time panics, with the line of the test and what came instead.
-/// Time is tokio's: under a paused clock, a timeout takes no time at all.
+/// An expectation that is not met in time panics, and reports the line of the test and the messages
+/// that arrived instead. Timeouts use tokio's clock, so they elapse instantly when it is paused.
 ///
 /// ```
 /// use std::time::Duration;
@@ -33,7 +33,7 @@ use crate::call_site::{CallSite, deadline, in_time, shown};
 /// let system = System::new("test");
 /// let mut store = Probe::spawn(&system, "store");
 ///
-/// // What is tested would do this:
+/// // The code under test would do this:
 /// let user = store.actor_ref();
 /// let asking = tokio::spawn(async move {
 ///     user.tell(Store::Put(7)).await.unwrap();
@@ -65,7 +65,7 @@ impl<M: Send + 'static> Actor for Inlet<M> {
 
     async fn handle(&mut self, message: M, cx: &mut Context<Self>) -> Result<(), Failure> {
         if self.0.send(message).is_err() {
-            // The probe has been dropped, and its actor goes with it, so that senders hear of it.
+            // The probe was dropped. Stop its actor, so that senders get an error.
             cx.stop();
         }
         Ok(())
@@ -73,11 +73,11 @@ impl<M: Send + 'static> Actor for Inlet<M> {
 }
 
 impl<M: Send + 'static> Probe<M> {
-    /// A probe with a name in the system; its path is then `/name`.
+    /// Spawns a named probe, whose path is `/name`.
     ///
     /// # Panics
     ///
-    /// If the name is taken, and outside a tokio runtime.
+    /// Panics if the name is taken, or outside a tokio runtime.
     #[track_caller]
     pub fn spawn(system: &System, name: impl Into<Arc<str>>) -> Self {
         let (sender, inbox) = mpsc::unbounded_channel();
@@ -87,11 +87,11 @@ impl<M: Send + 'static> Probe<M> {
         }
     }
 
-    /// A probe without a name.
+    /// Spawns a probe without a name.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime.
+    /// Panics outside a tokio runtime.
     #[track_caller]
     pub fn nameless(system: &System) -> Self {
         let (sender, inbox) = mpsc::unbounded_channel();
@@ -99,12 +99,12 @@ impl<M: Send + 'static> Probe<M> {
         Self { reference, inbox }
     }
 
-    /// A reference to it.
+    /// Returns a reference to the probe's actor.
     pub fn actor_ref(&self) -> ActorRef<M> {
         self.reference.clone()
     }
 
-    /// The probe as something that takes a `T`.
+    /// Returns a recipient that converts a `T` into the probe's message type.
     pub fn recipient<T: Send + 'static>(&self) -> Recipient<T>
     where
         M: From<T>,
@@ -112,18 +112,18 @@ impl<M: Send + 'static> Probe<M> {
         self.reference.recipient()
     }
 
-    /// The next message, if one is there.
+    /// Takes the next message without waiting, if there is one.
     pub fn take(&mut self) -> Option<M> {
         self.inbox.try_recv().ok()
     }
 }
 
 impl<M: fmt::Debug + Send + 'static> Probe<M> {
-    /// The next message.
+    /// Waits for the next message.
     ///
     /// # Panics
     ///
-    /// If none comes `within` this time.
+    /// Panics if no message arrives `within` this time.
     #[track_caller]
     pub fn expect(&mut self, within: Duration) -> impl Future<Output = M> {
         let call_site = CallSite::here();
@@ -138,11 +138,11 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         }
     }
 
-    /// The next message that `fits`. Earlier messages are skipped.
+    /// Waits for the next message for which `fits` returns `true`. Earlier messages are skipped.
     ///
     /// # Panics
     ///
-    /// If none comes `within` this time.
+    /// Panics if no matching message arrives `within` this time.
     #[track_caller]
     pub fn expect_where(
         &mut self,
@@ -160,7 +160,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
     ///
     /// # Panics
     ///
-    /// If none comes `within` this time.
+    /// Panics if no matching message arrives `within` this time.
     #[track_caller]
     pub fn expect_map<T>(
         &mut self,
@@ -186,7 +186,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
     ///
     /// # Panics
     ///
-    /// If another comes, or not all of them `within` this time.
+    /// Panics if a different message arrives, or if not all arrive `within` this time.
     #[track_caller]
     pub fn expect_in_order(
         &mut self,
@@ -218,7 +218,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
     ///
     /// # Panics
     ///
-    /// If one does.
+    /// Panics if a message arrives.
     #[track_caller]
     pub fn expect_nothing(&mut self, during: Duration) -> impl Future<Output = ()> {
         let call_site = CallSite::here();

@@ -1,4 +1,4 @@
-//! Faults at mailboxes.
+//! Tests of fault injection.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use treewarden_testkit::{Crash, Fault, FaultPlan, Probe, When, expect_end, settl
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Tells a probe of everything that happens to it.
+/// Reports its starts, messages and stops to a probe.
 struct Talker(Recipient<String>);
 
 #[derive(Debug)]
@@ -61,7 +61,8 @@ impl Actor for Talker {
     }
 }
 
-/// A tree with one talker, whose messages go through `plan`, and what it said since its start.
+/// Starts a tree with one talker whose messages pass through `plan`. The probe receives the
+/// talker's reports after its start.
 async fn tree(plan: &FaultPlan<Msg>) -> (Tree, ActorRef<Msg>, Probe<String>) {
     let system = System::new("test");
     let mut probe = Probe::<String>::spawn(&system, "probe");
@@ -95,7 +96,7 @@ fn said(probe: &mut Probe<String>) -> String {
     lines.join(" ")
 }
 
-/// What a talker says to the messages 1 to 6 under this plan, and which faults befell which message.
+/// Sends the messages 1 to 6, and checks the talker's reports and the injected faults.
 async fn check(plan: FaultPlan<Msg>, expected: &str, faults: &[(u64, Fault)]) {
     let (_tree, talker, mut probe) = tree(&plan).await;
     say(&talker, 1..=6).await;
@@ -119,7 +120,7 @@ async fn a_plan_without_faults_changes_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_fault_befalls_its_message() {
+async fn each_fault_affects_the_selected_message() {
     use Fault::{Crashed, CrashedAfter, Dropped, Duplicated, Lost};
     let third = || When::nth(3);
     check(plan().drop(third()), "1 2 4 5 6", &[(3, Dropped)]).await;
@@ -130,7 +131,7 @@ async fn each_fault_befalls_its_message() {
         &[(3, Duplicated)],
     )
     .await;
-    // The restart after it does not crash again, and the queue is kept.
+    // The restarted actor does not crash again, and keeps its mailbox.
     let panics = plan().crash(third(), Crash::Panic);
     check(panics, "1 2 +2 4 5 6", &[(3, Crashed(Crash::Panic))]).await;
     let fails = plan().crash(third(), Crash::Error);
@@ -140,7 +141,7 @@ async fn each_fault_befalls_its_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_befalls_a_message_can_depend_on_it() {
+async fn faults_can_filter_messages_and_be_combined() {
     let even = || When::every(2).of(|msg| matches!(msg, Msg::Say(n) if n % 2 == 0));
     check(plan().drop(even()), "1 2 3 5 6", &[(4, Fault::Dropped)]).await;
     let both = plan().drop(even()).duplicate(When::every(3));
@@ -153,7 +154,7 @@ async fn what_befalls_a_message_can_depend_on_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_delay_holds_up_those_behind_it_and_keeps_the_order() {
+async fn delay_blocks_later_messages_and_keeps_the_order() {
     let plan = plan().delay(When::nth(2), SECOND);
     let (_tree, talker, mut probe) = tree(&plan).await;
     let began = Instant::now();
@@ -167,7 +168,7 @@ async fn a_delay_holds_up_those_behind_it_and_keeps_the_order() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_left_to_chance_follows_from_the_seed() {
+async fn seed_determines_the_random_faults() {
     async fn faults(seed: u64) -> Vec<(u64, Fault)> {
         let plan = FaultPlan::seeded(seed)
             .drop(When::chance(0.3))
@@ -187,14 +188,14 @@ async fn what_is_left_to_chance_follows_from_the_seed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_asked_hears_of_a_drop_and_waits_after_a_loss() {
+async fn dropped_ask_fails_and_lost_ask_times_out() {
     let plan = plan().drop(When::nth(1)).lose(When::nth(2));
     let (_tree, talker, _probe) = tree(&plan).await;
     assert_eq!(talker.ask(Msg::Ask).await, Err(AskError::NoReply));
     let began = Instant::now();
     let lost = talker.ask(Msg::Ask).timeout(SECOND).await;
     assert_eq!((lost, began.elapsed()), (Err(AskError::Timeout), SECOND));
-    // It can come late.
+    // The lost message can still be delivered late.
     let [late] = &mut plan.take_lost()[..] else {
         panic!("one was lost")
     };
@@ -203,7 +204,7 @@ async fn whoever_asked_hears_of_a_drop_and_waits_after_a_loss() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_crash_names_the_message_and_tells_its_asker() {
+async fn injected_crash_fails_the_ask_and_names_the_message() {
     let plan = plan().crash(When::nth(1), Crash::Panic);
     let (tree, talker, _probe) = tree(&plan).await;
     let mut events = tree.events();
@@ -236,7 +237,7 @@ async fn a_start_can_fail() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_actor_inside_has_its_own_context() {
+async fn wrapped_actor_can_stop_through_its_context() {
     let (_tree, talker, mut probe) = tree(&plan()).await;
     let end = expect_end(&talker, SECOND);
     talker.tell(Msg::Stop).await.expect("it is there");
@@ -246,7 +247,7 @@ async fn the_actor_inside_has_its_own_context() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn faults_can_lie_on_the_way_to_an_actor() {
+async fn relay_injects_faults_in_front_of_an_actor() {
     let system = System::new("test");
     let mut probe = Probe::spawn(&system, "probe");
     let plan = FaultPlan::seeded(7)

@@ -1,4 +1,4 @@
-//! Probes, ends and dead letters: what they see, and what they say when it does not come.
+//! Tests of probes, exit expectations and dead letter probes, including their failure messages.
 
 use std::{future::Future, time::Duration};
 
@@ -12,7 +12,7 @@ use treewarden_testkit::{DeadLetterProbe, Probe, expect_end, settle};
 const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// The text with which the future panics.
+/// Returns the message with which the future panics.
 async fn failure(future: impl Future<Output: Send> + Send + 'static) -> String {
     let Err(error) = tokio::spawn(async move { drop(future.await) }).await else {
         panic!("it was to fail")
@@ -21,7 +21,7 @@ async fn failure(future: impl Future<Output: Send> + Send + 'static) -> String {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_probe_hands_out_what_it_is_sent() {
+async fn probe_returns_received_messages() {
     let system = System::new("test");
     let mut probe = Probe::spawn(&system, "probe");
     let sender = probe.actor_ref();
@@ -36,7 +36,7 @@ async fn a_probe_hands_out_what_it_is_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_expectation_can_have_all_the_time_there_is() {
+async fn expectations_accept_duration_max() {
     let system = System::new("test");
     let mut dead = DeadLetterProbe::new(&system);
     let mut probe = Probe::spawn(&system, "probe");
@@ -75,7 +75,7 @@ async fn an_ask_is_answered_by_the_test() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn waiting_takes_the_time_of_the_test_and_no_other() {
+async fn expectations_use_tokios_paused_clock() {
     let began = Instant::now();
     let mut probe = Probe::nameless(&System::new("test"));
     probe.expect_nothing(HOUR).await;
@@ -89,7 +89,7 @@ async fn waiting_takes_the_time_of_the_test_and_no_other() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_not_met_says_where_and_what_came_instead() {
+async fn failed_expectation_reports_its_line_and_the_messages() {
     let system = System::new("test");
     let probe = |name: &str| {
         let probe = Probe::spawn(&system, name);
@@ -133,7 +133,7 @@ async fn what_is_not_met_says_where_and_what_came_instead() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_sends_to_a_probe_that_was_dropped_hears_of_it() {
+async fn tell_to_a_dropped_probe_stops_its_actor() {
     let probe = Probe::<u8>::nameless(&System::new("test"));
     let sender = probe.actor_ref();
     drop(probe);
@@ -163,7 +163,7 @@ impl Actor for Puppet {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_end_is_told_with_its_reason_also_when_it_came_before() {
+async fn expect_end_returns_the_reason_even_after_the_exit() {
     let system = System::new("test");
     let puppet = system.spawn(Puppet);
     let end = expect_end(&puppet, SECOND);
@@ -178,7 +178,7 @@ async fn an_end_is_told_with_its_reason_also_when_it_came_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_end_that_does_not_come_says_how_the_actor_is() {
+async fn expect_end_timeout_reports_the_actor_state() {
     let puppet = System::new("test").spawn(Puppet);
     for _ in 0..3 {
         puppet.tell("wait").await.unwrap();

@@ -1,4 +1,4 @@
-//! Schedules that follow from a seed.
+//! Tests of seeded schedules.
 
 use std::{collections::BTreeSet, panic::catch_unwind, pin::Pin, time::Duration};
 
@@ -9,7 +9,7 @@ use treewarden_testkit::{Crash, Env, Failed, Probe, Run, Seeds, When, run};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Stock, and clerks who look before they take: right as long as nobody else takes in between.
+/// A stock of items. Clerks that check before they take race with each other.
 struct Stock(i64);
 
 enum StockMsg {
@@ -63,7 +63,7 @@ impl Actor for Clerk {
 
 type Customer = Pin<Box<dyn Future<Output = bool> + Send>>;
 
-/// Two customers, who come at different times, and one thing in stock. How many were sold.
+/// Two customers arrive at different times for one item in stock. Returns how many were sold.
 async fn shop(
     system: &System,
     spawn: impl Fn(Customer) -> JoinHandle<bool>,
@@ -106,7 +106,7 @@ fn a_planted_race_is_found_and_replays() {
         let only = Seeds::range(found.seed..found.seed + 1);
         assert_eq!(only.find_failure(careless).as_ref(), Some(&found));
     }
-    // It is a race, not a certainty.
+    // Only some schedules trigger the race.
     let runs = Seeds::first(100).runs(careless);
     let failed = runs.filter(|run| run.failed.is_some()).count();
     println!("{failed} of 100 seeds find it");
@@ -114,7 +114,7 @@ fn a_planted_race_is_found_and_replays() {
 }
 
 #[tokio::test]
-async fn tokio_alone_does_not_find_it() {
+async fn tokios_default_schedule_misses_the_race() {
     for _ in 0..100 {
         let system = System::new("test");
         assert_eq!(
@@ -149,7 +149,7 @@ fn a_failure_names_the_seed_and_how_to_replay_it() {
 }
 
 #[test]
-fn a_failure_that_does_not_replay_is_said_not_to() {
+fn nondeterministic_failure_is_reported_as_not_replaying() {
     let runs = std::sync::atomic::AtomicU32::new(0);
     let failure = catch_unwind(|| {
         Seeds::first(1).run(|_| {
@@ -173,7 +173,7 @@ impl Actor for Counter {
     }
 }
 
-/// In which order the messages of three actors arrive at a fourth.
+/// Records the order in which the messages of three actors arrive at a probe.
 fn interleaving(seed: u64) -> Run {
     let body = |env: Env| async move {
         let mut probe = Probe::nameless(env.system());
@@ -200,7 +200,7 @@ fn the_same_seed_gives_the_same_order_and_other_seeds_give_others() {
         assert_eq!(run.failed, None);
         fingerprints.insert(run.fingerprint);
         orders.insert(run.notes.join(" "));
-        // What one of them sent arrives in order, whatever the schedule.
+        // The messages of each sender arrive in order under every schedule.
         for id in 0..3 {
             let own: Vec<_> = run
                 .notes
@@ -265,7 +265,7 @@ fn a_tree_with_restarts_and_jitter_replays_too() {
 }
 
 #[test]
-fn a_run_that_waits_for_ever_or_goes_in_circles_fails() {
+fn hanging_or_spinning_run_fails() {
     let failed = |body: fn(Env) -> Pin<Box<dyn Future<Output = ()> + Send>>| {
         let seeds = Seeds::first(1).time_max(60 * SECOND).turns_max(10_000);
         seeds.find_failure(body).and_then(|run| run.failed)
@@ -304,7 +304,7 @@ fn a_task_that_panics_fails_the_run_and_an_actor_that_panics_does_not() {
 }
 
 #[test]
-fn systems_do_not_choose_unless_they_are_told_to() {
+fn only_env_systems_have_a_task_scheduler() {
     run(1, |env| async move {
         assert!(env.system().has_task_scheduler() && env.another_system().has_task_scheduler());
         assert!(!System::new("other").has_task_scheduler());

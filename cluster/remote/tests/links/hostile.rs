@@ -348,8 +348,7 @@ async fn each_hostile_handshake_fails_and_is_counted_once() {
 }
 
 #[tokio::test]
-async fn protocol_violation_closes_the_link_and_is_counted()
- {
+async fn protocol_violation_closes_the_link_and_is_counted() {
     let world = World::default();
     let a = Node::start(&world, "a").await;
     let b = Node::start(&world, "b").await;

@@ -1,18 +1,20 @@
-//! The clocks of this machine, each for what it is good for.
+//! The three clocks of a machine, and their uses.
 //!
-//! | clock | used for | not used for |
-//! |---|---|---|
-//! | tokio's, monotonic | timers | it stands still while the machine is suspended |
-//! | `Moment`, which counts through a suspension (feature `clock`) | noticing that this process did not run | |
-//! | [`now`], [`wall_clock`], which people and programs set | what outlives this process: when a durable timer is due, when a certificate ends, boots and epochs that rise across restarts | how long something took; which of two came first |
+//! - Tokio's monotonic clock is for timers. It stops while the machine is suspended.
+//! - `Moment` (feature `clock`) keeps counting during a suspend. It detects that this process did
+//!   not run.
+//! - The wall clock ([`now`], [`wall_clock`]) is for times that outlive this process: the due time
+//!   of a durable timer, the expiry of a certificate, and boots and epochs that increase across
+//!   restarts. It can be set at any time, so it must not measure durations or order events.
 //!
-//! All that the runtime does by the wall clock, it reads here: so [`set_off`] shows what becomes of a service whose clock is wrong. Who only watches a
-//! service (logs, events, figures, experiments) reads the clock of the machine itself: what is told of a wrong clock has the right time.
+//! The runtime reads the wall clock only through this module, so [`set_off`] can test a service
+//! with a wrong clock. Observers of a service (logs, events, metrics and experiments) read the
+//! system clock directly, so their reports about a wrong clock have correct timestamps.
 //!
-//! | file | subject |
+//! | File | Subject |
 //! |---|---|
-//! | `wall` | the wall clock, and how it is set wrong on purpose |
-//! | `moment` | time that counts through a suspension |
+//! | `wall` | The wall clock, and deliberate offsets |
+//! | `moment` | Time that keeps counting during a suspend |
 
 #[cfg(feature = "clock")]
 mod moment;
@@ -22,15 +24,15 @@ mod wall;
 pub use moment::{Clock, Moment, unbroken};
 pub use wall::{Off, now, set_off, wall_clock};
 
-/// What a test does to the clocks of its own thread.
+/// Offsets that a test can apply to the clocks of its own thread.
 #[cfg(any(test, feature = "skewed-clocks"))]
 pub mod skew {
     use std::{cell::Cell, time::Duration};
 
     thread_local! {
-        /// By how much the wall clock is ahead.
+        /// How far the wall clock is ahead.
         pub static AHEAD: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-        /// For how long the machine was suspended in all.
+        /// The total time for which the machine appears to have been suspended.
         pub static SUSPENDED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     }
 }

@@ -1,7 +1,8 @@
-//! Time that counts through a suspension of the machine.
+//! Time that keeps counting while the machine is suspended.
 //!
-//! It is `CLOCK_BOOTTIME` on Linux and Android, and `CLOCK_MONOTONIC` on Apple's systems. Elsewhere the wall clock stands in for it: set forward by more
-//! than 100 ms, it looks like a pause, which costs an interruption and no more.
+//! The source is `CLOCK_BOOTTIME` on Linux and Android, and `CLOCK_MONOTONIC` on Apple's systems.
+//! Other platforms use the wall clock. There, a forward jump of more than 100 ms is mistaken for a
+//! suspend, which only causes an interruption.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -10,10 +11,11 @@ use tokio::time::Instant;
 
 use crate::env;
 
-/// Shorter differences between clocks come from reading one after the other.
+/// The shortest detected suspend. Smaller differences come from reading the clocks at different
+/// times.
 const SUSPENSION_LEAST: Duration = Duration::from_millis(100);
 
-/// A moment, by a clock that goes on while the machine is suspended.
+/// An instant on a clock that keeps counting while the machine is suspended.
 #[derive(Clone, Copy, Debug)]
 pub struct Moment {
     at: Instant,
@@ -22,7 +24,7 @@ pub struct Moment {
 }
 
 impl Moment {
-    /// This one.
+    /// Returns the current moment.
     pub fn now() -> Self {
         Self {
             at: Instant::now(),
@@ -31,14 +33,14 @@ impl Moment {
         }
     }
 
-    /// How long ago it was, suspensions included.
+    /// Returns the time since this moment, including suspends.
     pub fn elapsed(&self) -> Duration {
         self.at.elapsed() + self.suspended()
     }
 
-    /// For how long the machine has been suspended since.
+    /// Returns how long the machine has been suspended since this moment.
     fn suspended(&self) -> Duration {
-        // In this order a pause between the two readings makes the result smaller, not greater.
+        // In this order, a pause between the two readings can only make the result smaller.
         let unbroken = unbroken().saturating_sub(self.unbroken);
         let suspended = unbroken.saturating_sub(env::since(self.running));
         match suspended >= SUSPENSION_LEAST {
@@ -48,7 +50,7 @@ impl Moment {
     }
 }
 
-/// The time of a machine: since the start, suspensions included. It never goes back.
+/// A monotonic clock that measures the time since its start, including suspends.
 #[derive(Debug)]
 pub struct Clock {
     start: Moment,
@@ -56,7 +58,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// Starts at zero.
+    /// Starts a clock at zero.
     pub fn start() -> Self {
         Self {
             start: Moment::now(),
@@ -64,13 +66,14 @@ impl Clock {
         }
     }
 
-    /// The time since the start.
+    /// Returns the time since the start.
     pub fn now(&self) -> Duration {
         self.start.at.elapsed() + self.suspended()
     }
 
-    /// Until when to sleep so that it is `due`, if the machine is not suspended meanwhile. If it is, the sleep ends late by what was left of
-    /// it, and by then the clock shows the whole pause.
+    /// Returns the tokio instant at which this clock reaches `due`, unless the machine is suspended
+    /// before that. After a suspend, a sleep until that instant still runs for its remaining time,
+    /// and the clock then includes the whole suspend.
     pub fn instant(&self, due: Duration) -> Instant {
         self.start.at + due.saturating_sub(self.suspended())
     }
@@ -121,7 +124,7 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(3600);
 
     #[tokio::test(start_paused = true)]
-    async fn a_suspension_counts_though_the_clock_of_timers_stands_still() {
+    async fn suspend_counts_although_the_timer_clock_stops() {
         let (moment, clock) = (Moment::now(), Clock::start());
         tokio::time::advance(Duration::from_secs(1)).await;
         assert_eq!(moment.elapsed(), Duration::from_secs(1));

@@ -1,18 +1,19 @@
-//! What this process takes for the time of day.
+//! The wall clock of this process, which fault injection can offset.
 //!
-//! Rules. One clock for the whole process, as on a machine. While it is right, reading it costs one relaxed load beside the call of the system.
+//! The whole process has one wall clock, as a machine does. Without an offset, a reading costs one
+//! relaxed load in addition to the system call.
 
 use std::{
     sync::atomic::{AtomicI64, AtomicU64, Ordering},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-/// How far it is ahead, in milliseconds; below 0 it is behind.
+/// The offset in milliseconds. A negative value puts the clock behind.
 static AHEAD_MS: AtomicI64 = AtomicI64::new(0);
-/// How often it was read while it was wrong.
+/// The number of readings while an offset was active.
 static READ: AtomicU64 = AtomicU64::new(0);
 
-/// The time of day, as far as this process knows it.
+/// Returns the wall-clock time of this process.
 pub fn now() -> SystemTime {
     if let Some(process) = crate::env::simulated() {
         return process.wall_clock();
@@ -37,27 +38,28 @@ fn wrong(now: SystemTime, ahead_ms: i64) -> SystemTime {
     wrong.unwrap_or(now)
 }
 
-/// The same as time since 1970.
+/// Returns the wall-clock time as the duration since 1970.
 pub fn wall_clock() -> Duration {
     now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-/// The clock of this process is wrong until this is dropped.
+/// A guard that keeps the wall clock offset until it is dropped.
 #[derive(Debug)]
 pub struct Off {
     read_before: u64,
 }
 
-/// Puts the clock of this process so many milliseconds ahead, or behind if there are fewer than none. `None`: it is wrong already, or would be right.
+/// Offsets the wall clock of this process by `ahead_ms` milliseconds, which can be negative.
+/// Returns `None` if an offset is already active or `ahead_ms` is 0.
 pub fn set_off(ahead_ms: i64) -> Option<Off> {
     let read_before = READ.load(Ordering::Relaxed);
     let was = AHEAD_MS.compare_exchange(0, ahead_ms, Ordering::Relaxed, Ordering::Relaxed);
-    // Only whoever has set it may have it dropped.
+    // Create the guard only if this call set the offset, because its drop clears the offset.
     (was.is_ok() && ahead_ms != 0).then(|| Off { read_before })
 }
 
 impl Off {
-    /// How often somebody has read the wrong time.
+    /// Returns how often the clock was read since the offset was set.
     pub fn read(&self) -> u64 {
         READ.load(Ordering::Relaxed) - self.read_before
     }
@@ -73,7 +75,7 @@ impl Drop for Off {
 mod tests {
     use super::*;
 
-    /// By how many hours [`now`] is ahead of the machine, rounded.
+    /// Returns by how many hours [`now`] is ahead of the system clock, rounded.
     fn hours_ahead() -> i64 {
         let (real, shown) = (SystemTime::now(), now());
         let seconds = match shown.duration_since(real) {
@@ -84,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clock_is_wrong_for_as_long_as_somebody_wants_it_and_by_one_alone() {
+    fn clock_offset_is_exclusive_and_ends_with_its_guard() {
         const HOUR_MS: i64 = 3_600_000;
         assert!(set_off(0).is_none());
         for hours in [5, -5] {

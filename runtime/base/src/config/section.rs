@@ -8,7 +8,7 @@ use crate::duration;
 /// A table that is being read.
 ///
 /// Each method that reads a field returns `None` if the field is absent, and records its name as
-/// known. [`finish`](Self::finish) then rejects the fields that were never asked for.
+/// known. [`finish`](Self::finish) then rejects the fields that were never read.
 #[derive(Clone, Debug)]
 pub struct Section {
     prefix: String,
@@ -283,7 +283,7 @@ impl Section {
         Err(self.invalid(name, format_args!("{text:?}"), bound))
     }
 
-    /// Rejects the first field that was never asked for.
+    /// Rejects the first field that was never read.
     pub fn finish(&self) -> Result<(), Error> {
         let mut names = self.fields.iter().map(|field| field.name.as_str());
         let Some(name) = names.find(|name| !self.known.contains(name)) else {

@@ -109,8 +109,8 @@ pub fn cores() -> Option<usize> {
 
 /// The environment in which a value was created. `default` captures the current one.
 ///
-/// A test uses the handles of simulated nodes from outside their processes. Such a handle does its
-/// work at home, because the instants of two processes cannot be compared.
+/// A test uses the handles of simulated nodes from outside their processes. Such a handle runs its
+/// work in the process that created it, because the instants of two processes cannot be compared.
 #[derive(Clone)]
 pub struct Home(Option<Arc<dyn Process>>);
 
@@ -128,7 +128,7 @@ impl Home {
         (!is_here).then(|| home.clone())
     }
 
-    /// Calls a function at home.
+    /// Calls a function in the captured environment.
     pub fn call<T>(&self, work: impl FnOnce() -> T) -> T {
         let Some(home) = self.if_away() else {
             return work();
@@ -138,7 +138,8 @@ impl Home {
         output.expect("a process calls the function once")
     }
 
-    /// Polls a future at home. If that process exits first, `exited` supplies the output.
+    /// Polls a future in the captured environment. If that process exits first, `exited` supplies
+    /// the output.
     #[inline]
     pub fn run<'a, T: Send + 'a>(
         &self,

@@ -1,4 +1,4 @@
-//! The client.
+//! Generates the typed client of an actor.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
@@ -155,13 +155,13 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     }
 }
 
-/// `, n: u64`
+/// Generates the parameter list after `self`, such as `, n: u64`.
 fn arguments(method: &Method) -> TokenStream {
     let fields = method.fields().map(|(name, ty)| quote!(, #name: #ty));
     fields.collect()
 }
 
-/// `CounterMsg::Add(n)`
+/// Generates the message expression, such as `CounterMsg::Add(n)`.
 fn made(method: &Method, names: &Names, reply: Option<&Ident>) -> TokenStream {
     let message = &names.message;
     let variant = &method.variant;

@@ -1,4 +1,4 @@
-//! `impl Actor`.
+//! Generates the `impl Actor` that dispatches messages to methods.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
@@ -24,7 +24,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
     let msg = local("msg");
     let arms = input.methods.iter().map(|method| arm(method, names, &cx));
     let label = needs_label(input).then(|| label(input));
-    // What does not fit the actor is shown at its name.
+    // With this span, unmet trait bounds are reported at the actor's name.
     let at = names.actor.span();
     let this = this(at);
     let types = quote_spanned! {at=>
@@ -59,7 +59,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
     }
 }
 
-/// A name that cannot be one of the user's.
+/// Returns a hygienic identifier that cannot collide with the user's.
 fn local(name: &str) -> Ident {
     Ident::new(name, Span::mixed_site())
 }
@@ -83,7 +83,8 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
         method::Input::Reply(_) => quote!(#reply),
         method::Input::Field { name, .. } => quote!(#name),
     });
-    // All of it lies at the method, so that errors are shown there; and a failure names the line of its `?`.
+    // Give the call the method's span, so that errors are reported there. A `Failure` records the
+    // line of its `?`.
     let at = match &method.fails {
         Some(fails) => fails.at,
         None => name.span(),
@@ -95,7 +96,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let is_alias = method.fails.as_ref().is_some_and(|fails| fails.is_alias);
     let done = match method.answer {
         Answer::Returned(_) => quote!(#reply.send(#call)),
-        // Only the compiler knows whether there is a value, and may not pass over it.
+        // An alias hides the `Ok` type, so make the compiler check that it is `()`.
         Answer::None | Answer::Replied(_) if is_alias => quote_spanned!(at=> { let () = #call; }),
         Answer::None | Answer::Replied(_) => call,
     };
@@ -106,7 +107,7 @@ fn needs_label(input: &Input) -> bool {
     !input.hooks.iter().any(|hook| hook.sig.ident == "label")
 }
 
-/// The names of the variants.
+/// Generates `Actor::label`, which returns the name of a message's variant.
 fn label(input: &Input) -> TokenStream {
     let names = &input.names;
     let message = names.message_type();

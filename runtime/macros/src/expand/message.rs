@@ -1,4 +1,4 @@
-//! The enum.
+//! Generates the message enum of an actor.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};

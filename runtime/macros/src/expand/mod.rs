@@ -1,4 +1,4 @@
-//! What is written out: the enum, the client and the dispatch.
+//! Code generation for `#[actor]`: the message enum, the client and the dispatch.
 
 mod client;
 mod dispatch;
@@ -16,7 +16,7 @@ use crate::{
     method::Method,
 };
 
-/// The whole of what stands in place of the block.
+/// Returns the code that replaces the block.
 pub(crate) fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let (arguments, errors) = Arguments::read(arguments);
     let Output { input, error } = Input::read(arguments, errors, item);
@@ -33,13 +33,14 @@ pub(crate) fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
     }
 }
 
-/// The `self` of generated methods, wherever it is shown. The user's names may come from another macro, which has a `self` of its own.
+/// Returns the `self` of generated methods, with diagnostics located at `shown_at`. It has
+/// call-site hygiene, because the user's names may come from another macro with a different `self`.
 pub(crate) fn this(shown_at: Span) -> Ident {
     Ident::new("self", Span::call_site().located_at(shown_at))
 }
 
 impl Names {
-    /// The enum as a type.
+    /// Returns the message enum's type, with its generic parameters.
     fn message_type(&self) -> TokenStream {
         let name = &self.message;
         let (_, generics, _) = self.generics.split_for_impl();
@@ -87,7 +88,7 @@ pub(crate) fn selected(attributes: &[Attribute], names: &[&str]) -> TokenStream 
         .collect()
 }
 
-/// The line of a `doc` attribute.
+/// Returns the text of a `doc` attribute.
 fn text(doc: &Attribute) -> Option<&LitStr> {
     match &doc.meta {
         Meta::NameValue(MetaNameValue {

@@ -1,10 +1,10 @@
-//! What the documentation shows is what is written.
+//! Checks that the expansions in the documentation match the generated code.
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::ItemImpl;
 
-/// The tokens, one after the other, without commas before a closing bracket.
+/// Flattens the tokens into a list, without trailing commas.
 fn flat(tokens: TokenStream, into: &mut Vec<String>) {
     for token in tokens {
         let TokenTree::Group(group) = token else {
@@ -29,7 +29,7 @@ fn flat(tokens: TokenStream, into: &mut Vec<String>) {
     }
 }
 
-/// One line for each item or statement, as names are written where they are imported.
+/// Returns one line per item or statement, with paths shortened as if they were imported.
 fn lines(tokens: TokenStream) -> Vec<String> {
     let mut flattened = Vec::new();
     flat(tokens, &mut flattened);
@@ -51,7 +51,7 @@ fn lines(tokens: TokenStream) -> Vec<String> {
 }
 
 #[test]
-fn what_is_written_by_hand_in_the_docs_is_what_is_generated() {
+fn actor_in_the_docs_is_what_is_generated() {
     let mut block: ItemImpl = syn::parse_str(include_str!("../written/input.rs")).unwrap();
     block.attrs.clear();
     let generated = super::actor(TokenStream::new(), block.into_token_stream());

@@ -6,27 +6,27 @@ impl Counter {
         self.total += n;
     }
 
-    /// Adds what `text` says. If it is not a number, the counter crashes.
+    /// Adds the number in `text`. If it is not a number, the counter crashes.
     #[tell]
     pub async fn parse(&mut self, text: String) -> Result<(), ParseIntError> {
         self.total += text.parse::<u64>()?;
         Ok(())
     }
 
-    /// The total, and in which incarnation it was reached.
+    /// Returns the total and the current incarnation.
     #[ask]
     pub async fn total(&mut self, cx: &mut Context<Self>) -> (u64, u64) {
         (self.total, cx.incarnation())
     }
 
-    /// Divides the total. An error is an answer; the counter goes on.
+    /// Divides the total. An error is returned to the asker, and the counter keeps running.
     #[ask]
     pub fn divide(&mut self, by: u64) -> Result<u64, DivideError> {
         self.total = self.total.checked_div(by).ok_or(DivideError)?;
         Ok(self.total)
     }
 
-    /// Takes `n` away. If there is less, the counter crashes, and the asker hears of that.
+    /// Subtracts `n`. If the total is smaller, the counter crashes and the ask fails.
     #[ask(fails)]
     pub fn take(&mut self, n: u64) -> Result<u64, Failure> {
         let rest = self.total.checked_sub(n);

@@ -4,24 +4,24 @@ impl Counter {
         self.total += n;
     }
 
-    /// Adds what `text` says. If it is not a number, the counter crashes.
+    /// Adds the number in `text`. If it is not a number, the counter crashes.
     pub async fn parse(&mut self, text: String) -> Result<(), ParseIntError> {
         self.total += text.parse::<u64>()?;
         Ok(())
     }
 
-    /// The total, and in which incarnation it was reached.
+    /// Returns the total and the current incarnation.
     pub async fn total(&mut self, cx: &mut Context<Self>) -> (u64, u64) {
         (self.total, cx.incarnation())
     }
 
-    /// Divides the total. An error is an answer; the counter goes on.
+    /// Divides the total. An error is returned to the asker, and the counter keeps running.
     pub fn divide(&mut self, by: u64) -> Result<u64, DivideError> {
         self.total = self.total.checked_div(by).ok_or(DivideError)?;
         Ok(self.total)
     }
 
-    /// Takes `n` away. If there is less, the counter crashes, and the asker hears of that.
+    /// Subtracts `n`. If the total is smaller, the counter crashes and the ask fails.
     pub fn take(&mut self, n: u64) -> Result<u64, Failure> {
         let rest = self.total.checked_sub(n);
         self.total = rest.ok_or(Failure::msg("less than nothing"))?;
@@ -37,13 +37,13 @@ impl Counter {
 pub enum CounterMsg {
     /// Adds `n`.
     Add(u64),
-    /// Adds what `text` says. If it is not a number, the counter crashes.
+    /// Adds the number in `text`. If it is not a number, the counter crashes.
     Parse(String),
-    /// The total, and in which incarnation it was reached.
+    /// Returns the total and the current incarnation.
     Total(Reply<(u64, u64)>),
-    /// Divides the total. An error is an answer; the counter goes on.
+    /// Divides the total. An error is returned to the asker, and the counter keeps running.
     Divide(u64, Reply<Result<u64, DivideError>>),
-    /// Takes `n` away. If there is less, the counter crashes, and the asker hears of that.
+    /// Subtracts `n`. If the total is smaller, the counter crashes and the ask fails.
     Take(u64, Reply<u64>),
 }
 
@@ -95,7 +95,7 @@ impl CounterClient {
         self.0.try_tell(CounterMsg::Add(n))
     }
 
-    /// Adds what `text` says. If it is not a number, the counter crashes.
+    /// Adds the number in `text`. If it is not a number, the counter crashes.
     pub fn parse(&self, text: String) -> Tell<'_, CounterMsg> {
         self.0.tell(CounterMsg::Parse(text))
     }
@@ -105,14 +105,14 @@ impl CounterClient {
         self.0.try_tell(CounterMsg::Parse(text))
     }
 
-    /// The total, and in which incarnation it was reached.
+    /// Returns the total and the current incarnation.
     pub fn total(
         &self,
     ) -> Ask<'_, CounterMsg, (u64, u64), impl FnOnce(Reply<(u64, u64)>) -> CounterMsg> {
         self.0.ask(CounterMsg::Total)
     }
 
-    /// Divides the total. An error is an answer; the counter goes on.
+    /// Divides the total. An error is returned to the asker, and the counter keeps running.
     pub fn divide(
         &self,
         by: u64,
@@ -125,7 +125,7 @@ impl CounterClient {
         self.0.ask(move |reply| CounterMsg::Divide(by, reply))
     }
 
-    /// Takes `n` away. If there is less, the counter crashes, and the asker hears of that.
+    /// Subtracts `n`. If the total is smaller, the counter crashes and the ask fails.
     pub fn take(&self, n: u64) -> Ask<'_, CounterMsg, u64, impl FnOnce(Reply<u64>) -> CounterMsg> {
         self.0.ask(move |reply| CounterMsg::Take(n, reply))
     }

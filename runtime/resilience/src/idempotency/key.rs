@@ -1,4 +1,4 @@
-//! [`IdempotencyKey`], which identifies an operation across its attempts.
+//! The key that identifies an operation across its attempts.
 
 use std::fmt;
 

@@ -6,7 +6,8 @@ use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 
 use super::plan::{Crash, Fault, FaultPlan, Injected};
 
-/// An actor whose messages go through a [`FaultPlan`] first. Made by [`FaultPlan::wrap`] and [`FaultPlan::factory`].
+/// An actor whose messages go through a [`FaultPlan`] first. Made by [`FaultPlan::wrap`] and
+/// [`FaultPlan::factory`].
 ///
 /// It is transparent: it has the messages, labels, address and exit reasons of the inner actor.
 pub struct Faulty<A: Actor> {
@@ -26,7 +27,7 @@ impl<A: Actor> Faulty<A> {
 
     fn crash(&self, nth: u64, crash: Crash) -> Result<(), Failure> {
         match crash {
-            // Without the panic hook, which would fill the output of a test with what was to happen.
+            // `resume_unwind` skips the panic hook, which would print every injected panic.
             Crash::Panic => resume_unwind(Box::new(format!("injected at message {nth}"))),
             Crash::Error => Err(Failure::msg(format!("injected at message {nth}"))),
         }

@@ -1,11 +1,11 @@
-//! Faults at mailboxes.
+//! Fault injection for the messages of an actor.
 //!
-//! | file | subject |
+//! | File | Subject |
 //! |---|---|
-//! | `when` | which messages a fault befalls |
-//! | `plan` | the plan, which the incarnations share, and its record of what it did |
-//! | `faulty` | an actor whose messages go through a plan first |
-//! | `between` | the same on the way to an actor that cannot be wrapped |
+//! | `when` | Selects the messages that a fault affects |
+//! | `plan` | The plan that all incarnations share, and its record of faults |
+//! | `faulty` | A wrapper that applies a plan to an actor's messages |
+//! | `relay` | Applies a plan in front of an actor that cannot be wrapped |
 
 mod faulty;
 mod plan;

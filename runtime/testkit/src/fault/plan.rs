@@ -1,4 +1,4 @@
-//! [`FaultPlan`]: what goes wrong, and what did.
+//! [`FaultPlan`]: the faults to inject, and a record of the injected ones.
 
 use std::{
     fmt,
@@ -31,20 +31,21 @@ pub enum Crash {
 pub enum Fault {
     /// The message was delayed by this time, which also delayed the messages behind it.
     Delayed(Duration),
-    /// It was dropped, and never reached the actor. If it was an ask, its asker was told that there is no reply.
+    /// The message was dropped, and never reached the actor. If it was an ask, the ask failed with
+    /// `NoReply`.
     Dropped,
     /// The message was removed, and never reached the actor. If it was an ask, the asker was not
     /// notified.
     Lost,
-    /// It was handled twice.
+    /// The message was handled twice.
     Duplicated,
-    /// The incarnation crashed on it, before the actor saw it.
+    /// The incarnation crashed before the actor handled the message.
     Crashed(Crash),
-    /// The incarnation crashed on it, after the actor had handled it.
+    /// The incarnation crashed after the actor had handled the message.
     CrashedAfter(Crash),
     /// A start failed. No message was involved.
     StartFailed,
-    /// It was sent on through [`FaultPlan::between`], but its target did not accept it.
+    /// The target of a [`FaultPlan::between`] relay did not accept the message.
     NotAccepted,
 }
 
@@ -52,7 +53,7 @@ pub enum Fault {
 #[derive(Clone, Debug)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Injected {
-    /// What was done.
+    /// The kind of fault.
     pub fault: Fault,
     /// The number of the affected message among all that passed through the plan, or of the
     /// affected start, counted from 1.
@@ -67,8 +68,8 @@ pub struct Injected {
 
 /// The faults to inject into the messages of an actor, and a record of those that were injected.
 ///
-/// A clone is the same plan. The incarnations of an actor share it, so that an nth message is the
-/// nth of the address, and the restart after a crash does not crash on the same number again.
+/// Clones share the plan, and so do the incarnations of an actor. Messages are therefore counted
+/// per address, and a restarted actor does not crash on the same message number again.
 /// [`injected`](Self::injected) lists every message that the plan removes.
 ///
 /// ```
@@ -124,7 +125,7 @@ pub struct FaultPlan<M> {
 struct Shared<M> {
     seed: u64,
     rules: Vec<Rule<M>>,
-    /// First and last.
+    /// The inclusive ranges of start numbers that fail.
     failing_starts: Vec<(u64, u64)>,
     starts: u64,
     messages: u64,
@@ -135,7 +136,7 @@ struct Shared<M> {
 struct Rule<M> {
     when: When<M>,
     kind: FaultKind<M>,
-    /// How many messages fitted so far.
+    /// The number of messages that have matched the rule's filter.
     fitted: u64,
 }
 
@@ -149,7 +150,7 @@ enum FaultKind<M> {
     CrashAfter(Crash),
 }
 
-/// What is to happen to one message. Everything that befalls it, in the order of the fields.
+/// The faults for one message. They are applied in the order of the fields.
 pub(super) struct MessageFaults<M> {
     pub(super) nth: u64,
     pub(super) delay: Option<Duration>,
@@ -178,7 +179,8 @@ impl<M: Send + 'static> FaultPlan<M> {
 
     /// Delays messages by `time`. Later messages wait too, so the order is preserved.
     ///
-    /// The actor counts as handling them: a stop waits, a kill does not.
+    /// During the delay, the actor counts as handling the message, so a stop waits and a kill does
+    /// not.
     pub fn delay(self, when: When<M>, time: Duration) -> Self {
         self.rule(when, FaultKind::Delay(time))
     }
@@ -188,7 +190,7 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::Jitter(time_max))
     }
 
-    /// Drops messages. Asks among them are told that there is no reply.
+    /// Drops messages. A dropped ask fails with `NoReply`.
     pub fn drop(self, when: When<M>) -> Self {
         self.rule(when, FaultKind::Drop)
     }
@@ -199,7 +201,7 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::Lose)
     }
 
-    /// Lets messages be handled twice, one after the other.
+    /// Makes the actor handle the selected messages twice in a row.
     pub fn duplicate(self, when: When<M>) -> Self
     where
         M: Clone,
@@ -218,7 +220,8 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::CrashAfter(crash))
     }
 
-    /// Fails these starts, counted from 1: `2..=3` the first two restarts, `2..` all of them.
+    /// Fails the starts with these numbers, counted from 1. For example, `2..=3` fails the first
+    /// two restarts, and `2..` fails all restarts.
     pub fn fail_starts(self, starts: impl RangeBounds<u64>) -> Self {
         let first = match starts.start_bound() {
             Bound::Included(first) => *first,
@@ -234,12 +237,13 @@ impl<M: Send + 'static> FaultPlan<M> {
         self
     }
 
-    /// `actor`, with its messages going through this plan first.
+    /// Wraps `actor`, so that its messages pass through this plan.
     pub fn wrap<A: Actor<Msg = M>>(&self, actor: A) -> Faulty<A> {
         Faulty::new(actor, self.clone())
     }
 
-    /// The factory of a child, with the messages of each incarnation going through this plan first.
+    /// Wraps the factory of a child, so that the messages of each incarnation pass through this
+    /// plan.
     pub fn factory<A, F, Fut>(
         &self,
         mut factory: F,
@@ -264,19 +268,20 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.shared.locked().injected.clone()
     }
 
-    /// How many of the faults that were injected so far are of a kind.
+    /// Returns the number of injected faults for which `is_counted` returns `true`.
     pub fn count(&self, mut is_counted: impl FnMut(&Fault) -> bool) -> usize {
         let shared = self.shared.locked();
         let faults = shared.injected.iter().map(|injected| &injected.fault);
         faults.filter(|fault| is_counted(fault)).count()
     }
 
-    /// How many messages went through the plan, whatever was done to them.
+    /// Returns the number of messages that have passed through the plan, with or without a fault.
     pub fn messages(&self) -> u64 {
         self.shared.locked().messages
     }
 
-    /// The messages that were [lost](Self::lose) since the last time. They can still be sent to their actor, late.
+    /// Takes the messages that were [lost](Self::lose) since the last call. A test can still
+    /// deliver them late.
     pub fn take_lost(&self) -> Vec<M> {
         std::mem::take(&mut self.shared.locked().lost)
     }
@@ -307,7 +312,7 @@ impl<M: Send + 'static> FaultPlan<M> {
                 continue;
             }
             rule.fitted += 1;
-            // Each rule has dice of its own.
+            // Each rule has an independent random sequence.
             let seed = mix(shared.seed ^ mix(number));
             if !rule.when.selects(rule.fitted, seed) {
                 continue;
@@ -328,7 +333,7 @@ impl<M: Send + 'static> FaultPlan<M> {
         faults
     }
 
-    /// Which start this is, if it is to fail.
+    /// Counts a start, and returns its number if it must fail.
     pub(super) fn failing_start(&self) -> Option<u64> {
         let mut shared = self.shared.locked();
         shared.starts += 1;

@@ -1,5 +1,5 @@
-//! Faults on the way to an actor that cannot be wrapped: because it belongs to somebody else, or because the faults are
-//! to befall one of its senders alone.
+//! Fault injection through a relay. It suits an actor that the test cannot wrap, or faults that
+//! should affect only one of the actor's senders.
 
 use std::any::type_name;
 
@@ -7,7 +7,7 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
 
 use super::plan::{Fault, FaultPlan, Injected};
 
-/// Sends on what it is sent.
+/// Forwards each message to the target.
 struct Relay<M: Send + 'static> {
     target: ActorRef<M>,
     plan: FaultPlan<M>,
@@ -36,7 +36,8 @@ impl<M: Send + 'static> Actor for Relay<M> {
 }
 
 impl<M: Send + 'static> FaultPlan<M> {
-    /// A reference through which messages go to `target`, one after the other, with the faults of this plan on the way.
+    /// Spawns a relay that forwards messages to `target` in order and injects the faults of this
+    /// plan.
     ///
     /// The relay has its own mailbox, so the target may still reject a message that the relay has
     /// accepted. What the target does not accept is recorded as [`Fault::NotAccepted`]. A crash

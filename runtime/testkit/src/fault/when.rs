@@ -1,4 +1,4 @@
-//! [`When`]: which messages a fault befalls.
+//! [`When`], which selects the messages that a fault affects.
 
 use std::fmt;
 
@@ -6,8 +6,8 @@ use treewarden_base::random::{mix, share};
 
 /// Selects the messages that a fault affects.
 ///
-/// Messages are counted from 1, separately for each fault, across incarnations. If a fault is for
-/// [some](Self::of) of the messages, it counts those alone.
+/// Messages are counted from 1, separately for each fault, across incarnations. A fault with a
+/// [filter](Self::of) counts only the matching messages.
 pub struct When<M> {
     selection: Selection,
     of: Option<Fits<M>>,
@@ -23,12 +23,12 @@ enum Selection {
 }
 
 impl<M> When<M> {
-    /// The `n`th message alone.
+    /// Selects only the `n`th message.
     pub fn nth(n: u64) -> Self {
         Self::new(Selection::Nth(n))
     }
 
-    /// Every `n`th message: all of them if it is 1.
+    /// Selects every `n`th message. With 1, it selects all messages.
     pub fn every(n: u64) -> Self {
         Self::new(Selection::Every(n.max(1)))
     }
@@ -38,7 +38,7 @@ impl<M> When<M> {
         Self::new(Selection::Chance(probability))
     }
 
-    /// Only messages for which `fits` holds. It must not block.
+    /// Restricts the selection to messages for which `fits` returns `true`. `fits` must not block.
     pub fn of(self, fits: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
         Self {
             of: Some(Box::new(fits)),
@@ -57,8 +57,8 @@ impl<M> When<M> {
         self.of.as_ref().is_none_or(|fits| fits(message))
     }
 
-    /// Whether a fault befalls the `n`th message that fits. It follows from `seed` and `n` alone, whatever else draws
-    /// random numbers.
+    /// Returns whether the `n`th matching message is selected. The result depends only on `seed`
+    /// and `n`, and not on other uses of randomness.
     pub(super) fn selects(&self, n: u64, seed: u64) -> bool {
         match self.selection {
             Selection::Nth(nth) => n == nth,

@@ -1,4 +1,4 @@
-//! [`Env`]: what the body of a test sees of its run.
+//! [`Env`]: the test body's handle to its run.
 
 use std::{
     fmt,
@@ -16,7 +16,7 @@ use treewarden_runtime::System;
 use super::scheduler::{ScheduledTasks, Scheduler};
 use crate::fault::FaultPlan;
 
-/// One run of a test body: its system, its tasks and its seed. Cloning it costs one increment.
+/// A handle to one run of a test body: its system, its tasks and its seed. It is cheap to clone.
 #[derive(Clone)]
 pub struct Env {
     inner: Arc<Inner>,
@@ -27,7 +27,7 @@ struct Inner {
     system: System,
     scheduler: Arc<Scheduler>,
     notes: Mutex<Vec<String>>,
-    /// What a spawned task panicked with.
+    /// The message of the first panic in a spawned task.
     panicked: Mutex<Option<String>>,
     has_panicked: Notify,
 }
@@ -53,7 +53,7 @@ impl Env {
             .build()
     }
 
-    /// The seed of this run.
+    /// Returns the seed of this run.
     pub fn seed(&self) -> u64 {
         self.inner.seed
     }
@@ -63,14 +63,15 @@ impl Env {
         &self.inner.system
     }
 
-    /// Another such system in the same run.
+    /// Creates an additional system that is scheduled by the same run.
     pub fn another_system(&self) -> System {
         Self::new_system(mix(self.inner.seed), &self.inner.scheduler)
     }
 
     /// Spawns a task that is scheduled by the seed. If it panics, the run has failed.
     ///
-    /// What is spawned with [`tokio::spawn`] runs in the order of tokio, between any two of these.
+    /// Tasks from [`tokio::spawn`] are not scheduled by the seed. They run in tokio's order,
+    /// between the turns of the scheduled tasks.
     pub fn spawn<F>(&self, future: F) -> JoinHandle<F::Output>
     where
         F: Future<Output: Send + 'static> + Send + 'static,
@@ -97,7 +98,7 @@ impl Env {
         }))
     }
 
-    /// A fault plan that follows from the seed of this run.
+    /// Creates a fault plan whose seed is derived from this run.
     pub fn faults<M: Send + 'static>(&self) -> FaultPlan<M> {
         FaultPlan::seeded(self.random())
     }
@@ -133,7 +134,7 @@ impl Env {
     }
 }
 
-/// What a panic said.
+/// Returns the message of a panic payload.
 pub(super) fn text_of(payload: &(dyn std::any::Any + Send)) -> String {
     if let Some(text) = payload.downcast_ref::<&str>() {
         (*text).to_owned()

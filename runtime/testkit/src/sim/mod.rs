@@ -1,11 +1,11 @@
-//! Schedules that follow from a seed.
+//! Deterministic task schedules that are derived from a seed.
 //!
-//! | file | subject |
+//! | File | Subject |
 //! |---|---|
-//! | `scheduler` | who is polled next: one task at a time, chosen by seed |
-//! | `env` | what the body of a test sees |
-//! | `once` | one run with one seed |
-//! | `seeds` | many runs, and what is said of the one that fails |
+//! | `scheduler` | Chooses by seed which task is polled next |
+//! | `env` | The test body's handle to its run |
+//! | `once` | One run with one seed |
+//! | `seeds` | Many runs, and the report of a failure |
 
 mod env;
 mod once;

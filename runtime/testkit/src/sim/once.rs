@@ -16,7 +16,7 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Run {
-    /// Its seed.
+    /// The seed of the run.
     pub seed: u64,
     /// How many times a task was chosen and polled.
     pub turns: u64,
@@ -25,7 +25,7 @@ pub struct Run {
     pub fingerprint: u64,
     /// The notes that the body [recorded](Env::note).
     pub notes: Vec<String>,
-    /// How it failed, if it did.
+    /// The failure, if the run failed.
     pub failed: Option<Failed>,
 }
 
@@ -35,7 +35,7 @@ pub struct Run {
 pub enum Failed {
     /// The body panicked.
     Panicked(String),
-    /// A task panicked that the body had spawned.
+    /// A task that the body had spawned panicked.
     TaskPanicked(String),
     /// The body did not end before this time had passed in the run.
     OutOfTime(Duration),
@@ -62,7 +62,7 @@ impl fmt::Display for Failed {
     }
 }
 
-/// How long a run may go on.
+/// The time and turn limits of a run.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     pub(super) time: Duration,
@@ -78,8 +78,8 @@ where
         // No I/O: it could not be replayed.
         .enable_time()
         .start_paused(true)
-        // Tokio wakes who called its `yield_now` when it looks for events. After each poll, or else they would always be
-        // the last.
+        // Tokio wakes tasks that called `yield_now` when it checks for events. Check after every
+        // poll, or those tasks would always run last.
         .event_interval(1)
         .build()
         .expect("a tokio runtime can be made");
@@ -94,7 +94,7 @@ where
         let body = tokio::spawn(scheduler.wrap(body));
         tokio::select! {
             biased;
-            // First, because the body often panics when it joins that task.
+            // Check this first, because the body often panics when it joins the panicked task.
             text = env.panicked() => Some(Failed::TaskPanicked(text)),
             ended = body => match ended {
                 Ok(()) => None,

@@ -1,16 +1,19 @@
-//! Whose turn it is: of all tasks that have something to do, one is polled, and a seed says which.
+//! A deterministic scheduler that polls one ready task at a time, chosen by a seed.
 //!
-//! Tokio offers no choice of its scheduler, so the choice is made in front of it. Each task is wrapped: when tokio polls
-//! it, it only joins those who wait for a turn. The [runner](Scheduler::run), a task like any other, gives a turn
-//! to one of them, waits until it has been polled once, and gives the next. A current_thread runtime polls in the
-//! order of waking, so once the runner has gone to the end of that order, everybody who was woken before has joined.
+//! Tokio's scheduler cannot be replaced, so each task is wrapped. When tokio polls a wrapped task,
+//! the task only registers for a turn. The [runner](Scheduler::run), itself an ordinary task, gives
+//! a turn to one registered task, waits until that task has been polled once, and repeats. A
+//! `current_thread` runtime polls tasks in wake order, so after the runner has yielded, all
+//! previously woken tasks have registered.
 //!
-//! Two ways to choose. In two thirds of the seeds each of those who wait is as likely as the others. In one third each
-//! task has a priority that stays for some turns, as in PCT (Burckhardt and others, "A randomized scheduler with
-//! probabilistic guarantees of finding bugs", ASPLOS 2010): so that one task is held up for long while others go on.
+//! There are two strategies. For two thirds of the seeds, the choice among the registered tasks is
+//! uniform. For one third, each task has a random priority that lasts for several turns, as in PCT
+//! (Burckhardt and others, "A randomized scheduler with probabilistic guarantees of finding bugs",
+//! ASPLOS 2010). This can stall one task for a long time while the others run.
 //!
-//! An executor of our own would need timers, a paused clock, and everything else that a task may call. Random pauses in front of each handler would
-//! only vary delays: they do not hold one task back while twenty others go on.
+//! A custom executor would have to provide timers, a paused clock, and everything else that a task
+//! may call. Random pauses before each handler would only vary delays, and would not stall one task
+//! while twenty others run.
 
 use std::{
     collections::HashMap,
@@ -27,17 +30,17 @@ use treewarden_base::{
 };
 use treewarden_runtime::{Task, TaskScheduler};
 
-/// How many turns a priority holds, on average.
+/// The average number of turns for which a priority lasts.
 const PRIORITY_TURNS: usize = 16;
 
-/// Gives turns.
+/// Decides which task is polled next.
 pub(crate) struct Scheduler {
     state: Mutex<State>,
 }
 
 struct State {
     random: Random,
-    /// By task, if they decide.
+    /// The priority of each task, if this run uses priorities.
     priorities: Option<HashMap<u64, u64>>,
     tasks: u64,
     waiting: Vec<(u64, Waker)>,
@@ -45,14 +48,14 @@ struct State {
     runner: Option<Waker>,
     given: u64,
     given_max: u64,
-    /// Of all turns, in order.
+    /// A hash of the sequence of turns.
     fingerprint: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Turn {
     Nobody,
-    /// It was woken, and is not polled yet.
+    /// The task was woken for its turn, and has not been polled yet.
     Given(u64),
     Taken(u64),
 }
@@ -76,7 +79,7 @@ impl Scheduler {
         })
     }
 
-    /// How many turns were given.
+    /// Returns the number of turns so far.
     pub(crate) fn given(&self) -> u64 {
         self.state.locked().given
     }
@@ -89,7 +92,7 @@ impl Scheduler {
         self.state.locked().random.next_u64()
     }
 
-    /// Gives turns until there were too many of them.
+    /// Gives out turns, and completes when the turn limit is reached.
     pub(crate) fn run(self: Arc<Self>) -> impl Future<Output = ()> + Send {
         let mut has_let_others_join = false;
         poll_fn(move |cx| {
@@ -103,7 +106,7 @@ impl Scheduler {
             }
             has_let_others_join = !has_let_others_join;
             if has_let_others_join {
-                // Behind those who were woken by the last turn, or just after it.
+                // Yield, so that the tasks woken by the last turn can register first.
                 cx.waker().wake_by_ref();
             } else if let Some(waker) = state.give() {
                 drop(state);
@@ -113,7 +116,7 @@ impl Scheduler {
         })
     }
 
-    /// `future` as a task that is polled when it has a turn.
+    /// Wraps `future`, so that it is polled only when it has a turn.
     pub(crate) fn wrap<F: Future>(self: &Arc<Self>, future: F) -> Waiting<F> {
         let mut state = self.state.locked();
         state.tasks += 1;
@@ -124,7 +127,7 @@ impl Scheduler {
         }
     }
 
-    /// True: it has the turn. Otherwise it waits from now on.
+    /// Returns `true` if the task has the turn. Otherwise registers it for one.
     fn join(&self, number: u64, waker: &Waker) -> bool {
         let mut state = self.state.locked();
         if state.turn == Turn::Given(number) {
@@ -225,7 +228,7 @@ impl<F: Future> Future for Waiting<F> {
             return Poll::Pending;
         }
         let this = &mut *self;
-        // Also when the poll panics.
+        // The guard ends the turn even if the poll panics.
         let _turn = TakenTurn(&this.scheduler, this.number);
         this.future.as_mut().poll(cx)
     }

@@ -1,4 +1,4 @@
-//! Many runs, each with a seed of its own.
+//! Runs a test body with many seeds, and reports the first failure.
 
 use std::{fmt::Write, future::Future, ops::Range, time::Duration};
 
@@ -7,12 +7,12 @@ use super::{
     once::{Limits, Run, run_once},
 };
 
-/// Runs `body` once for each seed from 0 to below `seeds`, each on a tokio runtime of its own with a paused clock, and lets
-/// the seed choose which task goes on at each moment. See [`Seeds`].
+/// Runs `body` once for each seed in `0..seeds`. Each run has its own tokio runtime with a paused
+/// clock, and its seed decides which task is polled next. See [`Seeds`].
 ///
 /// # Panics
 ///
-/// At the first seed with which it fails, with the command that runs that seed alone.
+/// Panics at the first failing seed, and prints the command that replays it.
 #[track_caller]
 pub fn run<F, Fut>(seeds: u64, body: F)
 where
@@ -22,10 +22,10 @@ where
     Seeds::first(seeds).run(body);
 }
 
-/// Which seeds a test runs with, and how long each run may go on.
+/// The seeds that a test runs with, and the limits of each run.
 ///
-/// The variable `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=10000` that many instead of those that the
-/// test asks for.
+/// Environment variables override the seeds: `TREEWARDEN_SEED=17` runs only that seed, and
+/// `TREEWARDEN_SEEDS=10000` runs that many.
 #[derive(Clone, Debug)]
 #[must_use = "seeds do nothing until something is run with them"]
 pub struct Seeds {
@@ -34,12 +34,12 @@ pub struct Seeds {
 }
 
 impl Seeds {
-    /// The seeds from 0 to below `count`.
+    /// Selects the seeds `0..count`.
     pub fn first(count: u64) -> Self {
         Self::range(0..count)
     }
 
-    /// These seeds.
+    /// Selects this range of seeds.
     pub fn range(seeds: Range<u64>) -> Self {
         Self {
             seeds,
@@ -66,8 +66,8 @@ impl Seeds {
     ///
     /// # Panics
     ///
-    /// At the first seed with which it fails. The seed has been run a second time by then, so that the message can say
-    /// whether the failure replays.
+    /// Panics at the first failing seed. That seed is run a second time, so that the message can
+    /// report whether the failure replays.
     #[track_caller]
     pub fn run<F, Fut>(self, body: F)
     where
@@ -85,7 +85,7 @@ impl Seeds {
         }
     }
 
-    /// The first run that fails, if one does. The environment does not matter.
+    /// Returns the first failing run, if any. It ignores the environment variables.
     pub fn find_failure<F, Fut>(&self, body: F) -> Option<Run>
     where
         F: Fn(Env) -> Fut,
@@ -117,7 +117,7 @@ fn seeds_to_run(asked_for: Range<u64>) -> Range<u64> {
 
 /// # Panics
 ///
-/// If the variable is set to something else than a number: a run with other seeds than were meant would mislead.
+/// Panics if the variable is not a number, because silently running other seeds would mislead.
 fn number(variable: &str) -> Option<u64> {
     let value = std::env::var(variable).ok()?;
     match value.parse() {
