@@ -73,8 +73,8 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// # Errors
     ///
-    /// The first message that was not accepted. Those before it are queued; those after it remain
-    /// in `messages`, in order.
+    /// Returns the first message that was not accepted. Earlier messages are queued, and later ones
+    /// remain in `messages`, in order.
     pub fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Result<(), TellError<M>> {
         let pushed = self.cell.push_many(messages);
         pushed.map_err(|rejected| self.cell.tell_error(rejected))
@@ -109,10 +109,10 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// # Errors
     ///
-    /// The first message that was not accepted. Those before it are queued; it and those after it
-    /// are in the [`TellAllError`].
+    /// Fails at the first message that is not accepted. Earlier messages are queued. That message
+    /// and the later ones are in the [`TellAllError`].
     ///
-    /// Cancel safety: what was queued stays queued, the rest is dropped.
+    /// Cancel safety: queued messages stay queued, and the rest are dropped.
     pub async fn tell_all<I>(&self, messages: I) -> Result<(), TellAllError<M, I::IntoIter>>
     where
         I: IntoIterator<Item = M>,

@@ -30,7 +30,7 @@ struct Named {
 }
 
 impl Registry {
-    /// Gives `target` a name.
+    /// Registers `target` under a name.
     ///
     /// # Errors
     ///

@@ -1,12 +1,11 @@
-//! Actors whose reads run side by side: [`Shared`].
+//! [`Shared`]: an actor whose reads run concurrently.
 //!
-//! A read is a [task](crate::tasks) of the actor that holds the state together with the others. A
-//! write waits in its handler until no read is left, and has the state alone. The handler takes one
-//! message after the other, so a read sees all writes that came before it, and none that came
-//! after.
+//! A read is a [task](crate::tasks) of the actor that shares the state with other reads. A write
+//! waits in its handler until all reads have ended, and then has exclusive access. Messages are
+//! handled in order, so a read sees all earlier writes and no later ones.
 //!
-//! There is no lock: a semaphore counts the reads, and whoever has all its permits is the only one
-//! who has the state.
+//! The state has no lock. A semaphore counts the reads, and holding all its permits guarantees
+//! exclusive access.
 
 use std::{any::type_name, fmt, future::Future, sync::Arc};
 
@@ -14,10 +13,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{actor::Actor, context::Context, exit::ExitReason, failure::Failure};
 
-/// How many reads run at a time, unless said otherwise.
+/// The default limit on concurrent reads.
 const READS_MAX: u32 = 16;
 
-/// How many tasks the writes may have beside the reads.
+/// The number of tasks that writes may start, in addition to the reads.
 const OTHER_TASKS_MAX: u32 = 64;
 
 /// State that messages read or change. [`Shared`] makes an actor of it.
@@ -156,7 +155,7 @@ impl<S: SharedState> Shared<S> {
         }
     }
 
-    /// Waits until nobody reads.
+    /// Waits until all reads have ended, and returns the state exclusively.
     async fn alone(&mut self) -> (&mut S, OwnedSemaphorePermit) {
         let all = permits(&self.reads, self.reads_max).await;
         let state = Arc::get_mut(&mut self.state);
@@ -169,14 +168,15 @@ async fn permits(reads: &Arc<Semaphore>, count: u32) -> OwnedSemaphorePermit {
     permits.expect("it is never closed")
 }
 
-/// One who reads. The state is given back before the permit is.
+/// A running read. The field order releases the state before the permit.
 struct Reading<S> {
     state: Arc<S>,
     _permit: OwnedSemaphorePermit,
 }
 
 impl<S: SharedState> Reading<S> {
-    /// By value: a block that only mentioned the state would let go of the permit.
+    /// Takes `self` by value, because an async block that captured only the state would release the
+    /// permit early.
     async fn handle(self, message: S::Read) -> Result<(), S::Error> {
         self.state.read(message).await
     }

@@ -1,10 +1,9 @@
-//! Setting messages aside until the actor is ready for them.
+//! The stash, which defers messages until the actor is ready for them.
 //!
-//! A state machine that cannot handle a message yet stashes it, and unstashes all when its state
-//! has changed: they are then handled in the order in which they had come, before anything that
-//! waits in the mailbox. What is stashed lies with the address and not in the instance, so that its
-//! fate at a restart can be chosen. The mailbox does not count it; the stash has a bound of its
-//! own.
+//! A state machine stashes a message that it cannot handle yet, and unstashes all messages when its
+//! state changes. They are then handled in their original order, before any message in the mailbox.
+//! The stash belongs to the address and not to the instance, so it can be kept or discarded at a
+//! restart. It has its own capacity and does not count against the mailbox's.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -20,7 +19,7 @@ use crate::mailbox::MessageHeader;
 use crate::reference::AddressState;
 use crate::scope;
 
-/// How many messages a stash holds, unless said otherwise.
+/// The default capacity of a stash, in messages.
 const CAPACITY: usize = 1024;
 
 /// The configuration of a stash; see [`Context::set_stash`].
@@ -95,8 +94,8 @@ impl<A: Actor> Context<A> {
         }
     }
 
-    /// Sets the message that is being handled aside. Its context (deadline, receipt) waits with it:
-    /// it can expire, and it counts as handled when it has been handled.
+    /// Defers the current message. Its context (deadline, receipt) stays with it, so it can expire
+    /// in the stash, and its receipt is settled only when it is finally handled.
     ///
     /// ```
     /// use treewarden_runtime::{Actor, Context, Failure};
@@ -131,7 +130,7 @@ impl<A: Actor> Context<A> {
     ///
     /// # Errors
     ///
-    /// [`StashFull`] hands it back.
+    /// Returns the message in [`StashFull`] if the stash is full.
     pub fn stash(&mut self, message: A::Msg) -> Result<(), StashFull<A::Msg>> {
         if scope::is_given_up() {
             let header = MessageHeader::context(self.message.take());
@@ -153,8 +152,8 @@ impl<A: Actor> Context<A> {
         })
     }
 
-    /// Handles everything that is in the stash, in order, after this message and before any other.
-    /// One that is stashed again comes after those.
+    /// Schedules all stashed messages to be handled in order, after the current message and before
+    /// any other. A message that is stashed again comes after them.
     pub fn unstash(&mut self) {
         if self.stashed() > 0 && !scope::is_given_up() {
             self.cell.with_stash(|stashed| {
@@ -175,7 +174,7 @@ impl<A: Actor> Context<A> {
     }
 }
 
-/// What an address has stashed.
+/// The stash of an address.
 struct Stashed<M> {
     config: Stash,
     waiting: VecDeque<Envelope<M>>,
@@ -203,7 +202,7 @@ fn is_task_result<M>(envelope: &Envelope<M>) -> bool {
     context.is_some_and(|context| context.reservation.is_some())
 }
 
-/// Whichever incarnation comes may handle it.
+/// Detaches a task result from its incarnation, so that the next incarnation handles it.
 fn give_to_the_next<M>(envelope: &mut Envelope<M>) {
     if is_task_result(envelope) {
         let context = envelope.header.take();
@@ -229,13 +228,14 @@ impl<M: Send + 'static> Cell<M> {
         with(stashed.expect("an address has messages of one type"))
     }
 
-    /// Has a message handled after those that were unstashed, and before the mailbox. From any
+    /// Schedules a message after the unstashed ones and before the mailbox. Callable from any
     /// thread.
     pub(crate) fn replay(&self, envelope: Envelope<M>) {
         self.with_stash(|stashed| stashed.replay.push_back(envelope));
         self.core.give_order(order::REPLAY);
         self.queue.signal().wake();
-        // Whoever ends an address sets its state before it looks here.
+        // An ending address sets its state before it discards the stash, so one side discards this
+        // message.
         if self.core.state() == AddressState::Gone {
             self.discard_stash(DeadLetterReason::Gone);
         }
@@ -244,7 +244,8 @@ impl<M: Send + 'static> Cell<M> {
     /// The next message that was unstashed.
     #[cold]
     pub(crate) fn next_replayed(&self) -> Option<Envelope<M>> {
-        // Before the look: another thread gives the order after it has added one.
+        // Clear the request before the check, because another thread sets it after adding a
+        // message.
         self.core.take_orders(order::REPLAY);
         let (next, is_last) = self.with_stash(|stashed| {
             let next = stashed.replay.pop_front();
@@ -276,15 +277,15 @@ impl<M: Send + 'static> Cell<M> {
         is_due && !self.queue.is_empty()
     }
 
-    /// The incarnation has ended: what becomes of the stash.
+    /// Keeps or discards the stash after an incarnation has ended.
     pub(crate) fn settle_stash(&self, reason: &ExitReason) {
         if !self.core.has_stash() {
             return;
         }
-        // Then nothing is to be lost, the results of its tasks neither.
+        // A renewal must lose no messages, including task results.
         let is_renewed = reason.is_orderly() && self.core.is_renewing();
         let is_kept = self.with_stash(|stashed| {
-            // What was stashed again had come before what is still to be replayed.
+            // Messages that were stashed again are older than those not yet replayed.
             let mut all = std::mem::take(&mut stashed.waiting);
             all.append(&mut stashed.replay);
             if is_renewed {
@@ -299,7 +300,7 @@ impl<M: Send + 'static> Cell<M> {
         }
     }
 
-    /// Makes dead letters of all that is stashed.
+    /// Turns all stashed messages into dead letters.
     pub(crate) fn discard_stash(&self, reason: DeadLetterReason) {
         if !self.core.has_stash() {
             return;

@@ -1,9 +1,8 @@
 //! Streams into actors, and actors as sinks.
 //!
-//! [`Context::attach`] lets a [`Stream`] flow into the mailbox of an actor: each item becomes a
-//! message, the next one is taken when that has found room. [`ActorSink`] is the other direction.
-//! What these are made of: one task for each attached stream, and the wait line of the mailbox;
-//! nothing is queued anywhere else.
+//! [`Context::attach`] forwards a [`Stream`] into an actor's mailbox. Each item becomes a message,
+//! and the next item is read once that message is queued. [`ActorSink`] exposes an actor as a sink.
+//! They use only one task per attached stream and the mailbox's wait list, with no other buffer.
 
 use std::fmt;
 use std::future::{Future, poll_fn};
@@ -135,7 +134,7 @@ async fn flow<M, S>(
             }
         })
         .await;
-        // Neither a stream nor a mailbox has to be one that ever makes this wait.
+        // Yield cooperatively, because the stream and the mailbox may both always be ready.
         consume_budget().await;
         let is_end = item.is_none();
         let mut context = MessageContext::new();
@@ -151,7 +150,7 @@ async fn flow<M, S>(
             }
         };
         let told = to.tell_with(message, context).await;
-        // There is nobody to hand it back to.
+        // A rejected message has no sender to return to, so it becomes a dead letter.
         let (unsent, reason) = match told {
             Ok(()) if is_end => return,
             Ok(()) => continue,

@@ -1,21 +1,20 @@
-//! [`TaskScheduler`]: who decides when the tasks of a system run. For test kits.
+//! [`TaskScheduler`]: lets a test kit decide when the tasks of a system run.
 //!
-//! A tokio runtime polls its tasks in the order in which they were woken, more or less, so that
-//! tests see few of the orders that a service will see. A system that is built with a task
-//! scheduler hands it each of its tasks before tokio gets them: the scheduler wraps the task, and
-//! lets it be polled when it chooses.
+//! A tokio runtime polls tasks roughly in the order in which they were woken, so tests cover few of
+//! the schedules that occur in production. A system with a task scheduler passes each task to the
+//! scheduler before spawning it. The scheduler wraps the task and decides when it is polled.
 
 use std::{fmt, future::Future, pin::Pin};
 
-/// A task, whatever it does.
+/// A type-erased task.
 pub type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// Decides when the tasks of a [`System`](crate::System) are polled. See
 /// [`SystemBuilder::task_scheduler`](crate::SystemBuilder::task_scheduler).
 ///
-/// The actors of such a system handle one message in each poll, so that there is a choice after
-/// each message.
+/// The actors of such a system handle one message per poll, so that the scheduler can switch tasks
+/// after each message.
 pub trait TaskScheduler: fmt::Debug + Send + Sync + 'static {
-    /// The task as it is to be given to tokio.
+    /// Wraps a task before it is spawned on tokio.
     fn pass(&self, task: Task) -> Task;
 }

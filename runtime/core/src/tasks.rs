@@ -1,17 +1,17 @@
-//! Tasks of an actor: work that goes on while it handles other messages, and whose result comes
-//! back as a message.
+//! Tasks of an actor: work that runs while the actor handles other messages, and whose result is
+//! delivered as a message.
 //!
-//! [`Context::pipe`] and its siblings start them. The rules:
+//! [`Context::pipe`] and related methods start them. These rules apply:
 //!
-//! - An actor has at most [so many](Context::set_tasks_max) at a time. Whoever starts one more
-//!   waits in the handler, so that the mailbox fills and senders feel it.
-//! - A result is handled before what waits in the mailbox, and needs no room there: a full mailbox
-//!   holds no result up, and none is lost.
-//! - They end with their incarnation. One that ends in order waits for them first; of one that
-//!   failed they are dropped, and the next begins when they are gone.
-//! - What their asks inherit is what those of the handler do.
+//! - An actor has a [limit](Context::set_tasks_max) on concurrent tasks. A handler that starts one
+//!   more waits, so the mailbox fills and senders get backpressure.
+//! - A result is handled before queued messages and needs no mailbox capacity. A full mailbox
+//!   therefore neither delays nor loses a result.
+//! - Tasks end with their incarnation. An orderly exit waits for them. After a failure they are
+//!   dropped, and the next incarnation starts when they are gone.
+//! - Their asks inherit the same context as the handler's asks.
 //!
-//! Results take the way of [unstashed](crate::stash) messages.
+//! Results are delivered through the same queue as [unstashed](crate::stash) messages.
 
 use std::{
     future::Future,
@@ -39,7 +39,7 @@ use crate::{
     panics, scope,
 };
 
-/// How many tasks an actor has at a time, unless said otherwise.
+/// The default limit on an actor's concurrent tasks.
 const TASKS_MAX: usize = 64;
 
 impl<A: Actor> Context<A> {
@@ -51,9 +51,9 @@ impl<A: Actor> Context<A> {
     /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless the exit
     /// is orderly: then it is waited for, within the child's `shutdown` time.
     ///
-    /// This waits only when the actor has its [maximum number](Self::set_tasks_max) of tasks
-    /// already, until one of them has ended. So a task must not wait for an answer of its own
-    /// actor: with all the others doing the same, none would end.
+    /// This waits only if the actor already has its [maximum number](Self::set_tasks_max) of tasks,
+    /// until one of them ends. A task must therefore not wait for a reply from its own actor: if
+    /// all tasks did that, none could end.
     ///
     /// Cancel safe: `work` is dropped if it was not started.
     ///
@@ -119,7 +119,7 @@ impl<A: Actor> Context<A> {
         message: impl FnOnce(T) -> A::Msg + Send + 'static,
     ) {
         let place = self.free_place().await;
-        // For as long as it blocks, also when nobody waits for it any more.
+        // Hold the slot while the work blocks, even if its task has been dropped.
         let taken = place.clone();
         let blocking = move || {
             let _taken = taken;
@@ -131,7 +131,7 @@ impl<A: Actor> Context<A> {
         });
     }
 
-    /// Starts work without a result. For the rest see [`pipe`](Self::pipe).
+    /// Runs work without a result in a task. Otherwise it behaves like [`pipe`](Self::pipe).
     pub async fn spawn(&mut self, work: impl Future<Output = ()> + Send + 'static) {
         let place = self.free_place().await;
         self.start(place, work, |output| output.map(|()| None));
@@ -144,7 +144,7 @@ impl<A: Actor> Context<A> {
         tasks.max.store(tasks_max.max(1), Ordering::Relaxed);
     }
 
-    /// Waits until one more may run.
+    /// Waits until the task limit allows another task, and takes its slot.
     async fn free_place(&mut self) -> Arc<Entered> {
         let tasks = self.cell.core.tasks();
         tasks.wait(|running| running < tasks.max()).await;
@@ -171,7 +171,7 @@ impl<A: Actor> Context<A> {
                 context: context.clone(),
             };
             let output = output.await;
-            // What is made of the output is the user's as well.
+            // Converting the output also runs user code.
             let result = catch_unwind(AssertUnwindSafe(|| done(output)));
             match result.unwrap_or_else(|payload| Err(panics::describe(payload))) {
                 Ok(None) => {}
@@ -206,12 +206,12 @@ impl Tasks {
         self.running.load(Ordering::SeqCst)
     }
 
-    /// How many run at most.
+    /// Returns the maximum number of concurrent tasks.
     pub(crate) fn max(&self) -> usize {
         self.max.load(Ordering::Relaxed)
     }
 
-    /// Waits until the number of those that run is as wanted.
+    /// Waits until the number of running tasks satisfies `is_wanted`.
     pub(crate) async fn wait(&self, is_wanted: impl Fn(usize) -> bool) {
         let mut ended = pin!(self.ended.notified());
         loop {
@@ -230,7 +230,7 @@ impl Tasks {
     }
 }
 
-/// One of those that run.
+/// A guard that counts as one running task.
 struct Entered(Arc<Tasks>);
 
 impl Drop for Entered {
@@ -240,8 +240,7 @@ impl Drop for Entered {
     }
 }
 
-/// Held by a task. A run loop that drains is woken at its end, because the last one is what it
-/// waits for.
+/// A guard that a task holds. Dropping it wakes a draining run loop, which waits for the last task.
 struct Running<M: Send + 'static> {
     entered: Option<Arc<Entered>>,
     cell: Arc<Cell<M>>,
@@ -264,9 +263,10 @@ impl<M: Send + 'static> Cell<M> {
         self.queue.signal().wake();
     }
 
-    /// Has the result of a task handled next.
+    /// Schedules the result of a task ahead of the mailbox.
     fn give_result(&self, message: M, context: Option<Arc<MessageContext>>, task: Arc<OwnedTask>) {
-        // The deadline was for the work. Whoever counts what is under way has to hear of its end.
+        // The deadline applied to the work. An actor that tracks pending work must receive the
+        // result even if it is late.
         let mut context =
             context.map_or_else(MessageContext::new, |context| context.without_deadline());
         context.reservation = Some(ReservationGuard(task));
@@ -275,7 +275,7 @@ impl<M: Send + 'static> Cell<M> {
 }
 
 pin_project! {
-    /// Work that inherits a context, and whose panic is an output.
+    /// A future that inherits a context, and returns a panic as its output.
     struct Caught<F> {
         #[pin]
         work: Option<F>,
@@ -295,7 +295,7 @@ impl<F: Future> Future for Caught<F> {
             let work = this.work.as_mut().as_pin_mut();
             let polled = work.expect("it is not polled after its end").poll(cx);
             if polled.is_ready() {
-                // Here, because a destructor may panic, too.
+                // Drop it inside `catch_unwind`, because its destructor may also panic.
                 this.work.set(None);
             }
             polled
@@ -310,7 +310,7 @@ impl<F: Future> Future for Caught<F> {
     }
 }
 
-/// Work on another thread. Dropped before it began, it does not begin.
+/// Work on the blocking pool. Dropping this cancels the work if it has not started.
 struct Blocking<T>(JoinHandle<T>);
 
 impl<T> Future for Blocking<T> {
@@ -321,7 +321,7 @@ impl<T> Future for Blocking<T> {
             Ok(output) => Poll::Ready(output),
             Err(error) => match error.try_into_panic() {
                 Ok(payload) => resume_unwind(payload),
-                // The runtime is going away, and this task with it.
+                // The runtime is shutting down, and will drop this task.
                 Err(_) => Poll::Pending,
             },
         }

@@ -1,8 +1,8 @@
 //! The future of [`ActorRef::tell`](crate::ActorRef::tell), and its errors.
 //!
-//! Most tells find room, so the code is optimised for that case: the message goes from the caller's
-//! registers into its slot, and the future that remains is two words that say "done". Everything
-//! else is boxed and behind cold calls.
+//! Most tells find capacity, so the code is optimized for that case. The message moves from the
+//! caller's registers into its slot, and the remaining future is two words that mean "done". All
+//! other states are boxed and handled by cold functions.
 
 use std::{
     collections::VecDeque,
@@ -25,14 +25,14 @@ use crate::{
 /// Why a message was not accepted. The message is handed back.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum TellError<M> {
-    /// The mailbox is full, or it sheds load and expects not to get to a message of this class in
-    /// time.
+    /// The mailbox is full, or it sheds load and does not expect to reach a message of this class
+    /// in time.
     ///
-    /// [`try_tell`](crate::ActorRef::try_tell) returns this under every policy that does not drop,
-    /// [`tell`](crate::ActorRef::tell) only if the policy is to refuse, or if it would wait for
-    /// ever: if an actor tells itself in its own handler, or if actors wait in their handlers for
-    /// capacity in each other's mailboxes. Such a deadlock is detected after some seconds and
-    /// logged, and one of them gets its message back.
+    /// [`try_tell`](crate::ActorRef::try_tell) returns this under every policy that does not drop
+    /// messages. [`tell`](crate::ActorRef::tell) returns it only if the policy is to refuse, or if
+    /// it would wait forever. That happens if an actor tells itself in its own handler, or if
+    /// actors wait in their handlers for capacity in each other's mailboxes. Such a deadlock is
+    /// detected after some seconds and logged, and one of the actors gets its message back.
     Full(M),
     /// The message alone weighs more than the mailbox may hold, so it can never be accepted.
     TooHeavy(M),
@@ -115,8 +115,7 @@ where
         if coop::spend(wanted - chunk.len()) && coop::must_yield() {
             tokio::task::yield_now().await;
         }
-        // The first for which there was no room is told alone: it waits, or learns why it is not
-        // accepted.
+        // Send the first message that did not fit individually, so that it waits or gets an error.
         if let Some(envelope) = chunk.pop_front()
             && let Err(error) = Tell::new(cell, envelope).await
         {
@@ -171,14 +170,14 @@ impl<M, I: Iterator<Item = M>> Iterator for Unsent<M, I> {
 #[must_use = "a full mailbox makes the sender wait: await it"]
 pub struct Tell<'a, M> {
     cell: &'a Arc<Cell<M>>,
-    /// `None`: queued, or taken back. Dropped by hand, so that the drop of one that was queued is
-    /// no more than a look.
+    /// `None` once the message is queued or withdrawn. Dropped manually, so that dropping a
+    /// completed tell costs only a check.
     stage: ManuallyDrop<Option<Box<Stage<M>>>>,
 }
 
 enum Stage<M> {
     Rejected(TellError<M>),
-    /// There was no room, and the future has not been polled since.
+    /// The mailbox was full, and the future has not been polled yet.
     Full(Envelope<M>),
     Waiting(WaitKey),
 }
@@ -217,7 +216,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         scope::current() == self.cell.address()
     }
 
-    /// It was queued, and is the last of a row.
+    /// Completes a queued tell that has spent the cooperative budget, yielding first if necessary.
     #[cold]
     #[inline(never)]
     fn end_row(cx: &mut Context<'_>) -> Poll<Result<(), TellError<M>>> {
@@ -236,7 +235,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), TellError<M>>> {
         let key = match *stage {
-            // Somebody may try again until it is accepted.
+            // Count rejections against the budget, because the caller may retry in a loop.
             Stage::Rejected(_) if coop::spend(1) && coop::must_yield() => {
                 *self.stage = Some(stage);
                 cx.waker().wake_by_ref();
@@ -247,7 +246,8 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                 Ok(Joined::Queued) => return Poll::Ready(Ok(())),
                 Ok(Joined::Waiting(key)) => {
                     if self.is_to_myself() {
-                        // Whoever is served when the handler is suspended has room; see below.
+                        // Suspending the handler publishes free capacity, which may serve this
+                        // sender. Poll again to check.
                         cx.waker().wake_by_ref();
                     }
                     key
@@ -260,7 +260,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                     let rejected = Rejected::Closed(envelope);
                     return Poll::Ready(Err(self.cell.tell_error(rejected)));
                 }
-                // There will be no room before this handler has ended.
+                // No capacity can become free before this handler ends.
                 Poll::Pending if self.is_to_myself() || deadlock::waits_on(self.cell, &key) => {
                     return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
                         Some(envelope) => Err(TellError::Full(envelope.message)),

@@ -1,8 +1,8 @@
 //! Topics: publish and subscribe within a system.
 //!
-//! Whoever publishes does not know who listens. Each subscriber says what is to happen when it has
-//! no room: it is waited for, it misses the message, or it is unsubscribed. What a subscriber
-//! misses is counted, as a dead letter too. Nothing is queued but in the mailboxes.
+//! A publisher does not know the subscribers. Each subscriber chooses what happens when its mailbox
+//! is full: the publisher waits, the subscriber misses the message, or it is unsubscribed. Missed
+//! messages are counted, and also become dead letters. A topic has no queue of its own.
 
 use std::any::{Any, TypeId, type_name};
 use std::collections::BTreeMap;
@@ -68,11 +68,11 @@ struct Subscribers<T> {
     /// By number, and so in the order in which they subscribed.
     all: BTreeMap<u64, Arc<Subscriber<T>>>,
     subscribed: u64,
-    /// How many there may be before somebody looks for those that are gone.
+    /// The number of subscribers at which ended ones are next removed.
     looked_through_at: usize,
 }
 
-/// So many are never looked through.
+/// With fewer subscribers than this, `add` does not check for ended ones.
 const FEW: usize = 4;
 
 struct Subscriber<T> {
@@ -185,8 +185,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
 }
 
 impl<T: Send + 'static> Inner<T> {
-    /// Adds a subscriber. Whenever there are twice as many as the last look left, those that are
-    /// gone make room: it may be long until something is published.
+    /// Adds a subscriber. Removes ended subscribers whenever the count has doubled since the last
+    /// sweep, because the next publish may be a long time away.
     fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Arc<Subscriber<T>> {
         let mut subscribers = self.subscribers.locked();
         let mut gone = Vec::new();

@@ -1,15 +1,15 @@
-//! Figures by group: of all children of a supervisor together, and of all supervisors that were
-//! started alike.
+//! Metrics by group, which combines the children of a supervisor and of all supervisors with the
+//! same path pattern.
 
 use std::{borrow::Cow, sync::Arc};
 
 use super::{Inspect, Reader, Totals};
 
-/// How many groups are told apart of those that have left. Only children with ever new names need
-/// more.
+/// The maximum number of named groups for removed children. Only children with unbounded names
+/// exceed it.
 const GROUPS_MAX: usize = 64;
 
-/// The group of those that are told apart no more.
+/// The group that collects all groups beyond the limit.
 const OTHER: &str = "other";
 
 /// Returns the group name for the children of the supervisor at this path. Each dynamic child in
@@ -32,7 +32,7 @@ pub fn group_of(path: &str) -> Cow<'_, str> {
     segments.collect::<Vec<_>>().join("/").into()
 }
 
-/// Whether a dynamic supervisor has made this name: it ends with a number.
+/// Returns whether a dynamic supervisor generated this name, which then ends with `#` and a number.
 fn is_dynamic(segment: &str) -> bool {
     let number = segment.rsplit_once('#').map(|(_, number)| number);
     number.is_some_and(|number| {

@@ -1,4 +1,5 @@
-//! A picture of the living tree, as data and as text; and [its figures](reading), slice by slice.
+//! Snapshots of a running tree, as data and as text, and an incremental reader of [its
+//! metrics](reading).
 
 mod group;
 mod reading;
@@ -95,7 +96,7 @@ impl Snapshot {
 }
 
 impl TreeSnapshot {
-    /// A node without a mailbox, of which nothing else is known.
+    /// Creates a node without a mailbox, exits or children.
     pub fn new(
         path: impl Into<Arc<str>>,
         kind: impl Into<Cow<'static, str>>,

@@ -1,13 +1,13 @@
-//! Figures of the living tree, slice by slice: for metrics, pages and lists that are looked at
-//! again and again.
+//! Incremental reading of a running tree's metrics, for exporters, dashboards and lists that poll
+//! repeatedly.
 //!
-//! A [`Snapshot`](super::Snapshot) holds everything of everybody. Whoever wants sums, the top of a
-//! tree or the busiest of many reads it with a [`Reader`] instead: a supervisor is held up for the
-//! time of one slice, and what was read can be dropped before the next one is.
+//! A [`Snapshot`](super::Snapshot) holds every detail of every node. For sums, the top levels of a
+//! tree or the busiest nodes, use a [`Reader`] instead. It delays a supervisor only for one slice,
+//! and each slice can be dropped before the next is read.
 //!
-//! Counts must not fall when a child leaves, or whoever watches them takes it for a restart of the
-//! program. So each slice has the [`Totals`] of those who have left it as well, and both are read
-//! together.
+//! Counters must not decrease when a child is removed, because a monitoring system would interpret
+//! that as a process restart. Each slice therefore includes the [`Totals`] of its removed children,
+//! read together with the current ones.
 
 use std::{borrow::Cow, cmp::Reverse, fmt, ops::AddAssign, sync::Arc, time::Duration};
 
@@ -22,17 +22,17 @@ use crate::{
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Exits {
-    /// They returned an error.
+    /// Exits caused by a returned error.
     pub failed: u64,
-    /// They panicked.
+    /// Exits caused by a panic.
     pub panicked: u64,
-    /// They were killed.
+    /// Exits caused by a kill.
     pub killed: u64,
-    /// A handler blocked its thread, and was abandoned.
+    /// Exits caused by a handler that blocked its thread and was abandoned.
     pub hung: u64,
-    /// They were supervisors that gave up.
+    /// Exits of supervisors that exceeded their restart intensity.
     pub escalated: u64,
-    /// They ran on another node, which is down or cannot be reached.
+    /// Exits of children on another node that is down or unreachable.
     pub lost: u64,
 }
 
@@ -74,12 +74,13 @@ pub struct Totals {
     /// Messages that a mailbox refused on arrival or shed later, by class; none unless it sheds or
     /// is fair.
     pub shed: ByClass,
-    /// Ends of children. Counted by their supervisor, so they are in [`Slice::left`] and not with
-    /// the children.
+    /// Exits of children. Their supervisor counts them, so they are in [`Slice::left`] and not in
+    /// the children's totals.
     pub exits: Exits,
-    /// How often a supervisor gave up, because its children failed too often. Counted as exits are.
+    /// How often a supervisor escalated because its children failed too often. Counted by the
+    /// supervisor, like exits.
     pub escalations: u64,
-    /// How often a handler took longer than its budget. Counted as exits are.
+    /// How often a handler exceeded its budget. Counted by the supervisor, like exits.
     pub overruns: u64,
 }
 
@@ -109,7 +110,7 @@ pub struct NodeReading {
     pub kind: Cow<'static, str>,
     /// `running`, `restarting`, `stopped`, ...
     pub state: Cow<'static, str>,
-    /// How many messages wait, for those who have a mailbox.
+    /// The number of queued messages, if the node has a mailbox.
     pub queued: Option<usize>,
     /// The capacity of the node's mailbox, if it has a bounded one.
     pub capacity: Option<usize>,
@@ -120,7 +121,7 @@ pub struct NodeReading {
 }
 
 impl NodeReading {
-    /// A node without a mailbox that has counted nothing.
+    /// Creates a reading without a mailbox, whose counters are zero.
     pub fn new(
         path: impl Into<Arc<str>>,
         kind: impl Into<Cow<'static, str>>,
@@ -165,8 +166,8 @@ impl NodeReading {
 pub struct Slice {
     /// The path of the supervisor; `/` for trees, and for actors outside any tree.
     pub path: Arc<str>,
-    /// How many supervisors are between these nodes and what is read: 0 for those directly below
-    /// it.
+    /// The depth of these nodes below the reader's starting node, which is 0 for its direct
+    /// children.
     pub depth: usize,
     /// The nodes, in no particular order.
     pub nodes: Vec<NodeReading>,
@@ -175,7 +176,7 @@ pub struct Slice {
     pub left: Totals,
     /// The counters of the descendants of removed children.
     pub left_below: TotalsByGroup,
-    /// Those among the nodes that have nodes below them.
+    /// The nodes of this slice that have children.
     parents: Vec<Arc<dyn Inspect>>,
     next: Option<usize>,
 }
@@ -222,7 +223,7 @@ impl Slice {
         totals
     }
 
-    /// All that a snapshot shows below its node.
+    /// Returns a slice with all descendants of a snapshot node.
     pub(super) fn below(node: &TreeSnapshot) -> Self {
         fn collect(children: &[TreeSnapshot], nodes: &mut Vec<NodeReading>) {
             for child in children {
@@ -257,7 +258,7 @@ impl fmt::Debug for Slice {
 /// between slices if there may be many.
 #[must_use = "nothing is read before a slice is asked for"]
 pub struct Reader {
-    /// Whose children are to be read; the next one is the last.
+    /// A stack of the nodes whose children have yet to be read.
     parents: Vec<Parent>,
     depth_max: usize,
 }
@@ -269,7 +270,7 @@ struct Parent {
 }
 
 impl Reader {
-    /// Reads what is below this node.
+    /// Creates a reader for the descendants of this node.
     pub fn below(node: Arc<dyn Inspect>) -> Self {
         let from = 0;
         Self {

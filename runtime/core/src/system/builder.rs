@@ -1,4 +1,4 @@
-//! How a system is made that is not all defaults.
+//! The builder for a system with a custom configuration.
 
 use std::{
     collections::HashMap,
@@ -15,7 +15,7 @@ use crate::{
     task_scheduler::TaskScheduler, timer::Wheels, topic::Topics, watchdog::Watchdog,
 };
 
-/// How many handlers may be given up at a time, unless said otherwise.
+/// The default limit on abandoned handlers that are still running.
 const HUNG_MAX: usize = 8;
 
 /// A builder for a [`System`] with a custom configuration.
@@ -67,11 +67,11 @@ impl SystemBuilder {
         self
     }
 
-    /// Lets `scheduler` decide when the tasks of the system are polled: actors, supervisors and
-    /// children that are tasks, all but those with a thread of their own. For tests.
+    /// Lets `scheduler` decide when the system's tasks are polled, for tests. This covers actors,
+    /// supervisors and task children, except those on a dedicated thread.
     #[doc(hidden)]
     pub fn task_scheduler(mut self, scheduler: Arc<dyn TaskScheduler>) -> Self {
-        // What was told on this thread before is not to matter to a schedule that is replayed.
+        // Earlier tells on this thread must not affect a replayed schedule.
         coop::reset_budget();
         self.task_scheduler = Some(scheduler);
         self

@@ -1,27 +1,28 @@
-//! The end of a poll: whom an actor or a supervisor has woken is run next by the same worker, and
-//! no other worker is woken for that.
+//! Ends a poll so that the task woken by an actor or supervisor runs next on the same worker,
+//! without waking another worker.
 //!
-//! A worker of tokio runs the task that was woken last before all others, but only three of them in
-//! a row. What the third one wakes goes into the worker's queue, and a worker that sleeps is called
-//! to help with the queue. Among actors that talk to each other, and with askers, there is nothing
-//! to help with: the call costs more than some messages do, on a virtual machine many times as
-//! much, and the other worker finds nothing, or takes the only task away from where its data is.
+//! A tokio worker runs the most recently woken task first, but only three times in succession,
+//! which this module calls a *row*. A task that the third one wakes goes into the worker's queue,
+//! and a sleeping worker is woken to help. When actors exchange messages with each other and with
+//! askers, there is no work to share. The wake-up costs more than several messages, and many times
+//! that on a virtual machine. The other worker then finds nothing, or moves the only task away from
+//! its cached data.
 //!
-//! A task that has used up its [budget](tokio::task::coop) ends the row as well, and then the next
-//! one goes into the queue quietly. So while another worker sleeps, a poll uses up what is left,
-//! and for a while after that: a worker that was called in vain soon sleeps again, and whoever
-//! stopped at once would call it in the next row. While all are awake nobody would be called, and
-//! whom the actor has woken keeps its place before the others.
+//! A task that has exhausted its [budget](tokio::task::coop) also ends the row, and the next task
+//! is then queued without waking a worker. A poll therefore spends its remaining budget while
+//! another worker sleeps. It keeps doing so for a while afterwards, because a needlessly woken
+//! worker soon sleeps again and the next row would wake it once more. While all workers are awake,
+//! none can be woken, so the woken task keeps its priority.
 //!
-//! Between two rows the worker looks after its queue, and now and then after timers and sockets,
-//! which is a good part of what a message from actor to actor costs. So where an actor has woken
-//! another one, whose poll ends here as well, the row may have its full length. Whoever else was
-//! woken, such as an asker, has a poll that nobody ends, so the row ends before it.
+//! Between rows, the worker checks its queue and occasionally its timers and sockets. That is a
+//! large part of the cost of a message between actors. If an actor has woken another actor, whose
+//! poll also ends in this module, the row may therefore reach its full length. This module does not
+//! see the polls of other tasks, such as askers, so it ends the row before them.
 //!
-//! Only how long a message takes depends on this.
+//! This affects only message latency, not correctness.
 //!
-//! To run the woken actor inside of the poll of the one that woke it would need unsafe access to a
-//! foreign task.
+//! Running the woken actor inside the poll of the actor that woke it would require unsafe access to
+//! a foreign task.
 
 use std::{
     cell::{Cell, RefCell},
@@ -41,34 +42,35 @@ use crate::mailbox::take_has_woken;
 
 /// For how many polls a worker that was asleep counts as asleep after it was woken.
 const POLLS_AS_ASLEEP_MAX: u16 = 256;
-/// How many polls a row may have so that the last one does not call a worker.
+/// The maximum length of a row whose last poll does not wake another worker.
 const POLLS_IN_A_ROW_MAX: u8 = 3;
-/// The place of an actor that was not woken by another one: whoever has woken it had the first.
+/// The assumed position of an actor that was not woken by another actor. The task that woke it was
+/// the first in the row.
 const UNKNOWN: u8 = 2;
 /// More than any budget.
 const UNITS_MAX: usize = 1 << 12;
 
 thread_local! {
     static IS_ALONE: Cell<bool> = const { Cell::new(false) };
-    /// The place in its row of the next poll that ends here, as far as is known; the first is 1.
+    /// The estimated position in its row of the next poll that ends here, starting at 1.
     static PLACE: Cell<u8> = const { Cell::new(UNKNOWN) };
     static WORKER: RefCell<Option<Worker>> = const { RefCell::new(None) };
 }
 
-/// A thread that runs tasks beside others.
+/// A worker thread of a multi-threaded runtime.
 struct Worker {
-    /// Of its runtime.
+    /// The metrics of the worker's runtime.
     metrics: RuntimeMetrics,
-    /// Who was asleep at the last look, or whom to look at next.
+    /// The worker that was asleep at the last check, or the next one to check.
     sleeper: usize,
     /// For how many polls the sleeper still counts as asleep, though it is awake.
     polls_as_asleep: u16,
-    /// When it is dropped there is one unit of budget.
+    /// Dropping this restores the budget to one unit.
     last_unit: Option<RestoreOnPending>,
 }
 
 pin_project! {
-    /// A task of its own that hands its worker over when it waits.
+    /// Wraps a task, and calls `end_poll` whenever it returns `Pending`.
     pub(super) struct SpendsCoopBudget<F> {
         #[pin]
         pub(super) task: F,
@@ -80,7 +82,7 @@ impl<F: Future> Future for SpendsCoopBudget<F> {
 
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        // Whoever was woken before this poll was not woken by it.
+        // Clear wake-ups from before this poll.
         take_has_woken();
         let polled = self.project().task.poll(cx);
         if polled.is_pending() {
@@ -90,7 +92,7 @@ impl<F: Future> Future for SpendsCoopBudget<F> {
     }
 }
 
-/// Nothing else is polled in this poll of the task.
+/// Ends the row if necessary. This must be the last step of the task's poll.
 #[inline]
 fn end_poll() {
     if IS_ALONE.load() {
@@ -105,9 +107,9 @@ fn end_poll() {
     end_row();
 }
 
-/// Whoever was woken is to begin the next row.
+/// Makes the woken task start a new row.
 fn end_row() {
-    // While the thread's locals are torn down it runs nobody.
+    // A thread runs no tasks while its locals are being destroyed.
     let _ = WORKER.try_with(|worker| {
         let mut worker = worker.borrow_mut();
         match worker.as_mut() {
@@ -139,7 +141,7 @@ impl Worker {
         }
     }
 
-    /// Looks at one of them, so that it costs the same among many.
+    /// Checks only one worker, so that the cost does not grow with their number.
     fn somebody_sleeps(&mut self) -> bool {
         if self.metrics.worker_park_unpark_count(self.sleeper) % 2 == 1 {
             self.polls_as_asleep = POLLS_AS_ASLEEP_MAX;
@@ -157,15 +159,15 @@ impl Worker {
     }
 
     fn spend_budget(&mut self) {
-        // Takes it back to one unit, however many there are.
+        // Resets the budget to one unit, regardless of how many remain.
         drop(self.last_unit.take());
         let mut cx = Context::from_waker(Waker::noop());
         for _ in 0..UNITS_MAX {
             let Poll::Ready(unit) = poll_proceed(&mut cx) else {
                 return;
             };
-            // At once: by way of the stack it is written in two parts and read as one, which
-            // processors are slow at.
+            // Store it immediately. Via the stack, it would be written in two parts and read as
+            // one, which is slow on processors.
             let unit = self.last_unit.insert(unit);
             if !has_budget_remaining() {
                 return;
@@ -187,10 +189,10 @@ mod tests {
 
     use super::*;
 
-    /// Whether budget is left after a poll that ends now, in a task of its own.
+    /// Returns whether a newly spawned task still has budget after `end_poll`.
     async fn is_left_after_a_poll() -> bool {
         let polled = tokio::spawn(async {
-            end_poll(); // the first time it only finds out where it is
+            end_poll(); // the first call only detects the runtime
             (0..8).all(|_| {
                 end_poll();
                 has_budget_remaining()
@@ -200,7 +202,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn while_another_worker_sleeps_a_poll_uses_up_its_budget_again_and_again() {
+    async fn poll_spends_its_budget_while_another_worker_sleeps() {
         for _ in 0..10 {
             while is_left_after_a_poll().await {
                 tokio::time::sleep(Duration::from_millis(1)).await;
@@ -209,7 +211,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn once_all_are_awake_for_long_it_does_not() {
+    async fn poll_keeps_its_budget_while_all_workers_are_awake() {
         let (begun, over) = (Arc::<AtomicBool>::default(), Arc::<AtomicBool>::default());
         let (begins, ends) = (begun.clone(), over.clone());
         let busy = tokio::spawn(async move {
@@ -227,7 +229,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn where_actors_wake_actors_the_third_poll_ends_the_row() {
+    async fn third_poll_in_a_chain_of_actors_spends_its_budget() {
         let actor = crate::System::new("test").spawn(Idle);
         for _ in 0..10 {
             loop {
@@ -264,7 +266,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_thread_without_others_never_does() {
+    async fn poll_keeps_its_budget_on_a_single_thread() {
         assert!(is_left_after_a_poll().await);
     }
 }

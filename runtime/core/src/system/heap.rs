@@ -1,17 +1,17 @@
-//! Has the heap grow in fewer steps while many actors are started.
+//! Makes the heap grow in fewer steps while many actors are spawned.
 //!
-//! glibc extends the heap of each thread but the first by just what is asked for: a system call for
-//! each page, or for every ninth actor, which is a fifth of a spawn on a worker. What was asked for
-//! once stays there, so now and then a block is taken and given back untouched. No page of it is
-//! resident before it is used.
+//! On every thread except the main one, glibc extends the heap by only the requested amount. That
+//! costs a system call for each page, or every ninth actor, which is a fifth of the time of a spawn
+//! on a worker. The heap keeps its size after a free, so this module periodically allocates a block
+//! and frees it untouched. Its pages do not become resident until they are used.
 
-/// After so many addresses room is made for as many more.
+/// The heap is extended once per this many addresses.
 const ADDRESSES: u64 = 64;
-/// Enough for so many supervised children, and less than the 64 KiB from which glibc tries to
-/// shrink a heap.
+/// Enough for `ADDRESSES` supervised children, and below the 64 KiB at which glibc tries to shrink
+/// a heap.
 const BYTES: usize = 60 * 1024;
 
-/// The address with this number is about to be made.
+/// Called before the address with this number is created.
 #[inline]
 pub(super) fn grow_ahead(number: u64) {
     if cfg!(all(target_os = "linux", target_env = "gnu")) && number % ADDRESSES == ADDRESSES - 1 {
@@ -21,7 +21,7 @@ pub(super) fn grow_ahead(number: u64) {
 
 #[cold]
 fn grow() {
-    // That heap grows in large steps anyway.
+    // The main thread's heap already grows in large steps.
     if std::thread::current().name() != Some("main") {
         drop(std::hint::black_box(Vec::<u8>::with_capacity(BYTES)));
     }

@@ -1,11 +1,11 @@
-//! The [`System`]: everything that actors share, and nothing that is global.
+//! The [`System`], which owns all state that actors share. None of that state is global.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `builder` | how it is made |
-//! | `spawn` | how actors come into it |
-//! | `coop_budget` | who runs after a poll of theirs |
-//! | `root` | what it pictures and shuts down |
+//! | `builder` | configuration and creation |
+//! | `spawn` | spawning actors |
+//! | `coop_budget` | which task runs after an actor's poll |
+//! | `root` | the roots that snapshots and the shutdown cover |
 
 mod builder;
 mod coop_budget;
@@ -51,7 +51,7 @@ pub use builder::SystemBuilder;
 pub use root::{Root, RootAttachment};
 pub use spawn::{Dispatcher, SpawnError, SpawnOptions};
 
-/// The home of a set of actors: it owns their names, dead letters, dispatchers and trees.
+/// A set of actors, together with their names, dead letters, dispatchers and trees.
 ///
 /// Cloning is cheap. A process can have several independent systems. Dropping the last handle stops
 /// nothing, because actors hold their system; call [`shutdown`](Self::shutdown).
@@ -85,8 +85,8 @@ pub(crate) struct Inner {
     closed: AtomicBool,
 }
 
-/// Numbers addresses and roots. On a cache line of its own: each spawn writes it, while other
-/// workers read what would lie beside it.
+/// The ID counter for addresses and roots. It has its own cache line, because each spawn writes it
+/// while other workers read the neighboring fields.
 #[repr(align(64))]
 struct Ids(AtomicU64);
 
@@ -107,7 +107,7 @@ impl System {
         Self::builder(name).build()
     }
 
-    /// Creates a system with other settings than the defaults.
+    /// Returns a builder for a system with a custom configuration.
     pub fn builder(name: impl Into<Arc<str>>) -> SystemBuilder {
         SystemBuilder::new(name.into())
     }
@@ -204,8 +204,8 @@ impl System {
         }
     }
 
-    /// Whatever its tree says is at this path, and what it is: an [`ActorRef`], or what the tree
-    /// itself defines.
+    /// Returns the object at this path and the name of its type. The object is an [`ActorRef`], or
+    /// a type that its tree defines.
     #[doc(hidden)]
     pub fn find(&self, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
         let roots = self.inner.roots.that_may_have(path);
@@ -248,7 +248,7 @@ impl System {
         if roots.is_empty() {
             return;
         }
-        // In a task of its own: whoever calls this may be an actor, which ends on the way.
+        // Use a separate task, because the caller may be an actor that this shutdown stops.
         let ending = tokio::spawn(async move {
             for root in roots.into_iter().rev() {
                 root.shutdown().await;
@@ -263,17 +263,17 @@ impl System {
         self.inner.closed.load(Ordering::SeqCst)
     }
 
-    /// Where timers wait.
+    /// Returns the timer wheels.
     pub(crate) fn wheels(&self) -> &Wheels {
         &self.inner.wheels
     }
 
-    /// Who looks after those that wait for room.
+    /// Returns the detector that watches senders waiting for capacity.
     pub(crate) fn deadlock_detector(&self) -> &Arc<DeadlockDetector> {
         &self.inner.deadlock_detector
     }
 
-    /// Those who may have memory to give back.
+    /// Returns the list of holders that may have memory to free.
     pub(crate) fn idle_list(&self) -> &Arc<IdleList> {
         &self.inner.idle
     }

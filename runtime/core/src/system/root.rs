@@ -1,4 +1,4 @@
-//! What a system pictures and shuts down: trees, and actors outside any tree.
+//! Roots: the trees and standalone actors that a system includes in snapshots and shuts down.
 
 use std::{
     any::Any,
@@ -19,56 +19,57 @@ use crate::{
     snapshot::{Inspect, Reader, Slice, Totals, TotalsByGroup, TreeSnapshot},
 };
 
-/// How long [`System::shutdown`] lets a single actor come to its end before it is killed.
+/// How long [`System::shutdown`] waits for a standalone actor to stop before killing it.
 const ACTOR_SHUTDOWN_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// How many roots are read in one slice.
 const ROOTS_AT_ONCE: usize = 256;
 
-/// A tree, or an actor outside any tree: what a system pictures and shuts down.
+/// A tree or a standalone actor, which a system includes in snapshots and shuts down.
 pub trait Root: Inspect {
-    /// Ends it in order, and resolves when it has ended.
+    /// Stops the root in an orderly way, and resolves when it has ended.
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
-    /// The actor at this path, which may be anywhere: an [`ActorRef`], and the name of its type of
-    /// messages.
+    /// Returns the [`ActorRef`] at this path and the name of its message type. The path may be
+    /// outside this root.
     fn find(self: Arc<Self>, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
         let _ = path;
         None
     }
 
-    /// What people can do to what is at this path. Not asked for what [others
-    /// offer](System::actions).
+    /// Returns the operator actions for the child at this path, excluding [registered
+    /// ones](System::actions).
     fn actions(self: Arc<Self>, path: &str) -> Vec<Action> {
         let _ = path;
         Vec::new()
     }
 
-    /// How it and all below it are set up. What was started alike is told once.
+    /// Returns the configuration of the root and its descendants. Children with the same
+    /// configuration are listed once.
     fn setups(self: Arc<Self>) -> Vec<Setup> {
         Vec::new()
     }
 
-    /// The orders of the actor at this path.
+    /// Returns the handle that controls the actor at this path.
     fn host(self: Arc<Self>, path: &str) -> Option<HostHandle> {
         let _ = path;
         None
     }
 
-    /// Ends what runs at this path as a crash would. False: there is nothing.
+    /// Kills the child at this path as if it had crashed. Returns `false` if there is none.
     fn kill(self: Arc<Self>, path: &str) -> bool {
         let _ = path;
         false
     }
 
-    /// What it has counted, with all that is below it: asked when it is detached, so that sums do
-    /// not fall.
+    /// Returns the counters of the root and its descendants. They are read when the root is
+    /// detached, so that sums do not decrease.
     fn totals(self: Arc<Self>) -> TotalsByGroup {
         TotalsByGroup::default()
     }
 
-    /// Where it is: [`find`](Self::find) is asked for this path and for what is below it, and for
-    /// nothing else. It never changes. `None`: `find` is asked whatever is looked for.
+    /// Returns the root's path, which must never change. [`find`](Self::find) is called only for
+    /// this path and its descendants. With `None`, it is called for every path.
     fn found_at(&self) -> Option<Arc<str>> {
         None
     }
@@ -91,7 +92,7 @@ impl System {
     /// Makes a tree part of this system's snapshots and of its shutdown, for as long as the
     /// attachment lives.
     ///
-    /// For those who build supervisors.
+    /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn attach_root(&self, root: Weak<dyn Root>) -> RootAttachment {
         let number = self.inner.ids.next();
@@ -109,7 +110,7 @@ impl System {
         let key = self.inner.roots.insert(cell.core.id.get(), weak, path);
         cell.core.set_root_key(key);
         if self.is_closed() {
-            // Spawned after the shutdown: its first order is to stop before its first message.
+            // The system has been shut down, so the actor stops before its first message.
             cell.core.give_order(order::SHUTDOWN);
         }
         ActorRef { cell: cell.clone() }
@@ -129,7 +130,7 @@ impl System {
         }
     }
 
-    /// An address of this system has ended.
+    /// Removes an ended address from the roots, the registry and its groups.
     pub(crate) fn forget<M: Send + 'static>(&self, cell: &Cell<M>) {
         let core = &cell.core;
         if let Some(key) = core.root_key() {
@@ -146,10 +147,10 @@ impl System {
     }
 }
 
-/// What a system reads: its roots.
+/// The top node for a reader of the system, whose children are the roots.
 struct Top {
     roots: Vec<Arc<dyn Root>>,
-    /// What single actors have counted that have ended.
+    /// The totals of standalone actors that have ended.
     ended: Totals,
     ended_trees: TotalsByGroup,
 }

@@ -1,4 +1,4 @@
-//! How actors come into a system: where they run, with which mailbox, under which name.
+//! Spawning actors, with their dispatcher, mailbox and name.
 
 use std::{fmt, future::Future, sync::Arc};
 
@@ -188,12 +188,12 @@ impl System {
         Ok(reference)
     }
 
-    /// Makes an address whose incarnations are started by the owner of the handle. See
-    /// [`crate::host`].
+    /// Creates an address whose incarnations the owner of the handle starts. See [`crate::host`].
     ///
     /// # Errors
     ///
-    /// See [`SpawnError`]; a hosted address has no name in the registry, so none can be taken.
+    /// See [`SpawnError`]. A hosted address is not registered by name, so it cannot have a name
+    /// conflict.
     ///
     /// # Panics
     ///
@@ -276,7 +276,7 @@ impl System {
     /// Spawns a task that belongs to this system on `runtime`, through the task scheduler if there
     /// is one.
     ///
-    /// For those who build supervisors.
+    /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn spawn_task(&self, runtime: &Handle, task: impl Future<Output = ()> + Send + 'static) {
         match &self.inner.task_scheduler {
@@ -285,8 +285,8 @@ impl System {
         }
     }
 
-    /// The same on the runtime of the caller, without a handle: all workers count those in one
-    /// place.
+    /// Like `spawn_task`, on the caller's runtime. It avoids a `Handle`, whose reference count all
+    /// workers share.
     pub(crate) fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),
@@ -319,7 +319,7 @@ impl System {
         ActorId(self.inner.ids.next())
     }
 
-    /// Creates a cell with the default mailbox and no orders.
+    /// Creates a cell with the default mailbox and no pending control requests.
     pub(crate) fn default_cell<M: Send + 'static>(
         &self,
         id: ActorId,
@@ -367,7 +367,7 @@ fn message_of<M>(envelope: &Envelope<M>) -> &M {
     &envelope.message
 }
 
-/// How a mailbox that chooses reads and marks envelopes.
+/// Returns the functions with which a shedding or fair mailbox reads and marks envelopes.
 fn accessors<M>() -> Accessors<Envelope<M>> {
     Accessors {
         now: || tokio::time::Instant::now().into_std(),

@@ -1,20 +1,21 @@
-//! Timers of actors: messages to oneself, later.
+//! Actor timers, which send a message to their own actor at a later time.
 //!
-//! A timer belongs to the incarnation that made it. It is cancelled when that ends, and what it had
-//! put into the mailbox by then is not handled by the next one. Its message takes a slot of its own
-//! beyond the capacity of the mailbox, one at a time, so that it neither waits nor is refused, and
-//! nothing here is unbounded.
+//! A timer belongs to the incarnation that created it. It is cancelled when that incarnation ends,
+//! and the next incarnation does not handle its queued message. Each timer has one reserved slot
+//! beyond the mailbox's capacity. Its message therefore never waits and is never refused, and
+//! memory stays bounded.
 //!
-//! Time is tokio's, to the millisecond, rounded up; with a paused clock nothing waits for real.
-//! Setting, cancelling and firing are O(1).
+//! Timers use tokio's clock, rounded up to the millisecond, so they follow a paused clock. Setting,
+//! cancelling and firing are O(1).
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | what becomes of a timer when it is due |
-//! | `wheel` | where timers wait |
+//! | `mod` | what a timer does when it is due |
+//! | `wheel` | the timer wheel that stores pending timers |
 //!
-//! Timers lie in a wheel of the runtime and not in a heap of the actor, because a run loop would
-//! have to poll that: a branch at each park, and bytes in every actor, for what few use.
+//! Timers are stored in a wheel per runtime and not in a heap per actor. A run loop would have to
+//! poll such a heap, which would cost a branch at each park and memory in every actor, for a
+//! feature that few actors use.
 
 mod wheel;
 
@@ -34,8 +35,8 @@ use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext, Reservation, ReservationGuard};
 
-/// No timer looks again sooner than this: the wheel has nothing finer, and one that is always due
-/// would never let anybody else run.
+/// The minimum delay before a timer is checked again. It is the wheel's resolution, and keeps a
+/// timer that is always due from starving other tasks.
 const STEP: Duration = Duration::from_millis(1);
 
 /// What happens to further ticks of an interval while an earlier one is still in the mailbox.
@@ -127,9 +128,9 @@ impl<A: Actor> Context<A> {
         self.set(at, Plan::Once(Some(message)))
     }
 
-    /// Sends a message to this actor every `period`, for the first time when one has passed, until
-    /// it is cancelled. `message` makes it and must not block; if it panics, the timer ends. A
-    /// period below a millisecond is read as a millisecond.
+    /// Sends a message to this actor every `period`, starting one period from now, until the timer
+    /// is cancelled. `message` creates each message and must not block. If it panics, the timer
+    /// ends. A period below one millisecond is treated as one millisecond.
     ///
     /// # Panics
     ///
@@ -195,7 +196,7 @@ impl<A: Actor> Context<A> {
             }),
             is_in_wheel: AtomicBool::new(false),
         });
-        // What a handler does that was given up has no effect.
+        // An abandoned handler must have no effect.
         if crate::scope::is_given_up() {
             timer.state.locked().is_active = false;
             return Timer { target: timer };
@@ -215,7 +216,7 @@ enum Plan<M> {
         period: Duration,
         missed: MissedTicks,
         make: Option<Make<M>>,
-        /// Ticks that are still to be made up for.
+        /// The number of missed ticks that must still be sent.
         owed: u64,
     },
     Idle {
@@ -224,14 +225,14 @@ enum Plan<M> {
     },
     Receive {
         after: Duration,
-        /// How many messages had been taken when it was set.
+        /// The actor's count of handled messages when the timer was set.
         handled: u64,
         message: Option<M>,
     },
 }
 
-/// Makes a message. It is the user's, and may cancel its timer, so it is taken out of the plan and
-/// called without a lock.
+/// The user's function that creates a message. It may cancel its own timer, so it is taken out of
+/// the plan and called without the lock.
 type Make<M> = Box<dyn FnMut() -> M + Send>;
 
 /// A timer, and the slot in the mailbox that is reserved for it.
@@ -247,19 +248,19 @@ struct State<M> {
     plan: Plan<M>,
     due: Instant,
     is_active: bool,
-    /// A message of it lies in the mailbox, or is being made.
+    /// Whether a message of this timer is queued or being created.
     is_queued: bool,
     wheel_key: Option<WheelKey>,
-    /// Its key among what belongs to the incarnation.
+    /// The timer's key among the incarnation's resources.
     resource_key: Option<usize>,
 }
 
-/// What to do when its time has come.
+/// The action for a timer that is due.
 enum Next<M> {
     Deliver(M),
     Make(Make<M>),
     WaitUntil(Instant),
-    /// It goes on when its message has been taken out.
+    /// Resume when the timer's message has been dequeued.
     WaitForRelease,
     End,
 }
@@ -270,7 +271,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
         state.wheel_key = Some(self.wheel.insert(self.clone(), due));
     }
 
-    /// It has no more to do. The caller drops what is returned when it has unlocked the state.
+    /// Deactivates the timer. The caller must drop the result after unlocking the state.
     #[must_use]
     fn end(&self, state: &mut State<M>) -> Option<Arc<dyn Resource>> {
         state.is_active = false;
@@ -323,7 +324,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
         }
     }
 
-    /// When it is due again, once its message is on its way.
+    /// Returns the next due time after a message has been sent, if the timer repeats.
     fn again(state: &State<M>, now: Instant) -> Option<Instant> {
         match &state.plan {
             Plan::Once(_) | Plan::Receive { .. } => None,
@@ -336,7 +337,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
         }
     }
 
-    /// Makes a message and puts it into the mailbox, whose slot is taken already.
+    /// Creates a message and queues it. The caller has already set `is_queued`.
     fn make(self: &Arc<Self>, cell: &Cell<M>, mut make: Make<M>) {
         let made = catch_unwind(AssertUnwindSafe(&mut make));
         let mut state = self.state.locked();
@@ -358,7 +359,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
         }
     }
 
-    /// Puts a message into the mailbox. False: nobody is there to handle it.
+    /// Queues a message. Returns `false` if the mailbox is closed.
     fn deliver(self: &Arc<Self>, cell: &Cell<M>, message: M) -> bool {
         let mut context = MessageContext::new();
         context.reservation = Some(ReservationGuard(self.clone()));
@@ -372,7 +373,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
     }
 }
 
-/// That long from now. What lies past the end of time is as good as never.
+/// Returns the instant `delay` from now. The delay is capped at a century to avoid overflow.
 fn later(delay: Duration) -> Instant {
     const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
     Instant::now() + delay.min(CENTURY)
@@ -406,7 +407,7 @@ impl<M: Send + 'static> Due for ArmedTimer<M> {
         match self.next(&mut state, &cell, now) {
             Next::Deliver(message) => {
                 state.is_queued = true;
-                // Otherwise it stays active until its message is taken out.
+                // A timer that does not repeat stays active until its message is dequeued.
                 if let Some(due) = Self::again(&state, now) {
                     self.arm(&mut state, due);
                 }
@@ -479,7 +480,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
     }
 }
 
-/// A [`ArmedTimer`] without the type of its messages.
+/// An [`ArmedTimer`] with its message type erased.
 trait Cancel: Send + Sync {
     fn cancel(&self) -> bool;
     fn is_active(&self) -> bool;
@@ -507,7 +508,7 @@ impl<M: Send + 'static> Resource for ArmedTimer<M> {
 
     fn end(&self) {
         let mut state = self.state.locked();
-        // It is off the list already.
+        // The timer has already been removed from the incarnation's resources.
         state.resource_key = None;
         state.is_active = false;
         if let Some(wheel_key) = state.wheel_key.take() {

@@ -1,9 +1,9 @@
-//! Where timers wait: one wheel for each tokio runtime on which actors of a system have timers.
+//! Timer wheels. A system has one for each tokio runtime on which its actors set timers.
 //!
-//! It is tokio-util's `DelayQueue`, a hashed hierarchical wheel (Varghese and Lauck, 1987):
-//! setting, cancelling and firing are O(1). A task turns it while there is anything in it. A wheel
-//! belongs to one runtime, because its clock does: when that is dropped, so are the actors that
-//! wait for it.
+//! A wheel is tokio-util's `DelayQueue`, a hashed hierarchical wheel (Varghese and Lauck, 1987), so
+//! setting, cancelling and firing are O(1). A task drives it while it is not empty. A wheel belongs
+//! to one runtime because it uses that runtime's clock. Dropping the runtime also drops the actors
+//! that wait for the wheel.
 
 use std::collections::HashMap;
 use std::future::poll_fn;
@@ -21,16 +21,17 @@ use tokio::time::Instant;
 use tokio_util::time::{DelayQueue, delay_queue};
 use treewarden_base::sync::MutexExt;
 
-/// The wheel's own limit is about two years; what is due later fires early, and is put in again.
+/// The wheel's own limit is about two years. A timer that is due after `WAIT_MAX` fires early and
+/// is reinserted.
 const WAIT_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// Something that becomes due.
+/// An entry of a wheel.
 pub(super) trait Due: Send + Sync {
-    /// Its time may have come. It puts itself in again if it is to be due once more.
+    /// Called when the entry may be due. The entry reinserts itself if it must fire again.
     fn fire(self: Arc<Self>, now: Instant);
 
-    /// Whether it is in a wheel. Changed with the wheel locked, and by the wheel alone: a key that
-    /// was left is given to others, and must not be emptied by who had it before.
+    /// Whether the entry is in a wheel. Only the wheel changes this, under its lock. Keys are
+    /// reused, so an entry that has left must not remove the new owner of its old key.
     fn is_in(&self) -> &AtomicBool;
 }
 
@@ -41,11 +42,11 @@ pub(crate) struct Wheels {
 }
 
 impl Wheels {
-    /// That of the runtime that the caller runs on.
+    /// Returns the wheel of the caller's runtime.
     pub(super) fn here(&self) -> Arc<Wheel> {
         let runtime = Handle::current().id();
         let mut wheels = self.of_runtimes.locked();
-        // Those of runtimes that are gone.
+        // Remove the wheels that no task drives, which include those of dropped runtimes.
         if !wheels.contains_key(&runtime) {
             wheels.retain(|_, wheel| wheel.state.locked().is_turned);
         }
@@ -67,7 +68,7 @@ struct State {
     emptied: u64,
 }
 
-/// Names something in a wheel.
+/// Identifies an entry in a wheel.
 pub(super) struct WheelKey {
     key: delay_queue::Key,
     emptied: u64,
@@ -95,7 +96,7 @@ impl Wheel {
     pub(super) fn remove(&self, what: &dyn Due, wheel_key: &WheelKey) {
         let mut state = self.state.locked();
         let is_there = what.is_in().swap(false, Ordering::Relaxed);
-        // Dropped after the lock: the message of a timer is the user's.
+        // Dropped after the lock is released, because a timer's message has a user destructor.
         let _removed = match is_there && wheel_key.emptied == state.emptied {
             true => state.queue.try_remove(&wheel_key.key),
             false => None,
@@ -104,12 +105,12 @@ impl Wheel {
     }
 }
 
-/// Held by the task that turns a wheel, until there is nothing left in it.
+/// A guard that the task driving a wheel holds until the wheel is empty.
 struct Turned(Option<Arc<Wheel>>);
 
 impl Drop for Turned {
     fn drop(&mut self) {
-        // With its runtime. Who waited for a timer is dropped as well.
+        // If the wheel is still set, the runtime is being dropped, along with the timers' actors.
         let Some(wheel) = self.0.take() else { return };
         let mut state = wheel.state.locked();
         state.is_turned = false;
@@ -140,7 +141,7 @@ async fn turn(mut turned: Turned) {
         .await;
         if is_empty {
             let mut state = wheel.state.locked();
-            // Somebody may have put something in since.
+            // Another thread may have inserted an entry in the meantime.
             if state.queue.is_empty() {
                 state.is_turned = false;
                 drop(state);
@@ -152,7 +153,7 @@ async fn turn(mut turned: Turned) {
         for what in due.drain(..) {
             // Thousands may be due at once.
             consume_budget().await;
-            // The drop of its message is the user's code, and the others still wait.
+            // Dropping a message runs user code, whose panic must not affect the other timers.
             if catch_unwind(AssertUnwindSafe(|| what.fire(now))).is_err() {
                 tracing::error!("the drop of a timer's message panicked");
             }
@@ -164,7 +165,7 @@ async fn turn(mut turned: Turned) {
 mod tests {
     use super::*;
 
-    /// Says when it is due.
+    /// Records that it has fired.
     #[derive(Default)]
     struct Bell {
         is_in: AtomicBool,
@@ -182,14 +183,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_left_the_wheel_cannot_take_another_out_of_the_same_place() {
+    async fn stale_key_does_not_remove_another_timer() {
         let wheel = Wheels::default().here();
         let (first, second) = (Arc::new(Bell::default()), Arc::new(Bell::default()));
         let soon = Instant::now() + Duration::from_millis(1);
         let wheel_key = wheel.insert(first.clone(), soon);
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert!(first.rang.load(Ordering::Relaxed));
-        // The queue gives free keys to the next.
+        // The queue reuses free keys.
         let later = Instant::now() + Duration::from_secs(1);
         let key_of_second = wheel.insert(second.clone(), later);
         assert_eq!(

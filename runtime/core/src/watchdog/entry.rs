@@ -1,14 +1,14 @@
-//! What the run loop of one address and the watchdog know of each other.
+//! The state that the run loop of one address shares with the watchdog.
 //!
 //! # Rules
 //!
-//! * All is under one lock, held for a few instructions.
-//! * The run loop of the current generation enters before each poll of a handler and leaves after
-//!   it. Between the two it does not touch the queue.
-//! * Only between the two can the watchdog give it up, by moving the generation on. From then on
-//!   the address belongs to the next generation, and a run loop that leaves learns that it has to
-//!   end without touching anything.
-//! * The watchdog cancels a handler by a flag that is read at the next enter.
+//! * One lock protects the state, and is held for only a few instructions.
+//! * The run loop of the current generation calls `enter` before each poll of a handler and `leave`
+//!   after it. It does not access the queue between the two calls.
+//! * The watchdog can abandon the run loop only between those calls, by incrementing the
+//!   generation. The address then belongs to the next generation, and `leave` tells the old run
+//!   loop to exit without accessing it.
+//! * The watchdog cancels a handler by setting a flag that the next `enter` reads.
 
 use std::panic::Location;
 use std::sync::{
@@ -34,7 +34,7 @@ pub(crate) struct WatchEntry {
 #[derive(Default)]
 struct HandlerState {
     generation: u32,
-    /// How many handlers and polls there have been, to tell one from the next.
+    /// Counters of handlers and polls, which distinguish consecutive ones.
     handlers: u64,
     polls: u64,
     /// The label of the message that is being handled.
@@ -43,7 +43,7 @@ struct HandlerState {
     is_cancelled: bool,
 }
 
-/// What the watchdog sees of a handler at work.
+/// A snapshot of a running handler.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct HandlerView {
     pub(super) handler: u64,
@@ -67,7 +67,7 @@ impl WatchEntry {
         }
     }
 
-    /// The run loop that serves the address from now on.
+    /// Returns the watch for the run loop of the current generation.
     pub(crate) fn take(self: &Arc<Self>) -> Watched {
         Watched {
             generation: self.generation(),
@@ -94,7 +94,7 @@ impl WatchEntry {
         })
     }
 
-    /// Cancels the handler at its next poll; false if it has ended.
+    /// Cancels the handler at its next poll. Returns `false` if it has already ended.
     pub(super) fn cancel(&self, view: HandlerView) -> bool {
         let mut state = self.state.locked();
         let is_at_work = state.handling.is_some() && state.handlers == view.handler;
@@ -102,7 +102,7 @@ impl WatchEntry {
         is_at_work
     }
 
-    /// Takes the address from its run loop; false if the poll has ended.
+    /// Takes the address from its run loop. Returns `false` if the poll has already ended.
     pub(super) fn give_up(&self, view: HandlerView) -> bool {
         let mut state = self.state.locked();
         let is_stuck = state.in_poll && state.polls == view.poll;
@@ -116,30 +116,31 @@ impl WatchEntry {
     }
 }
 
-/// What the run loop of a watched address holds.
+/// The run loop's side of a watched address.
 pub(crate) struct Watched {
     entry: Arc<WatchEntry>,
     generation: u32,
-    /// Of the message whose handler is next, or is at work.
+    /// The label of the current or next message.
     label: &'static str,
 }
 
-/// Whether a run loop may go on.
+/// Whether a run loop may continue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HandlerControl {
     Continue,
     /// This handler is to be cancelled.
     Cancel,
-    /// The address belongs to another.
+    /// The watchdog has given the address to another run loop.
     GivenUp,
 }
 
-/// What a run loop says about its handlers, and learns. [`Unwatched`] says nothing, at no cost.
+/// The run loop's interface to the watchdog. [`Unwatched`] implements it at no cost by doing
+/// nothing.
 pub(crate) trait Watch: Send {
-    /// Whether it says anything.
+    /// Whether this implementation reports to a watchdog.
     const IS_WATCHED: bool = true;
 
-    /// Whether it is to let go of the queue while a handler is polled.
+    /// Returns whether the run loop must release the queue while it polls a handler.
     fn lets_go(&self) -> bool;
     /// Before a handler.
     fn begin(&mut self, label: Option<&'static str>);
@@ -149,11 +150,11 @@ pub(crate) trait Watch: Send {
     fn leave(&self, has_ended: bool) -> HandlerControl;
     /// The error of a handler that was cancelled.
     fn overran(&self) -> HandlerOverran;
-    /// Whether the address still belongs to this run loop, after a poll that was left by a panic.
+    /// Returns whether the address still belongs to this run loop, after a poll that panicked.
     fn remains(&self) -> bool;
-    /// This run loop was given up, and is about to end.
+    /// Reports that this abandoned run loop is about to exit.
     fn returned(&self);
-    /// The address has ended.
+    /// Reports that the address has ended.
     fn retire(&self);
 }
 

@@ -1,28 +1,29 @@
-//! The watchdog: handlers that exceed their budget are reported, cancelled, or given up.
+//! The watchdog, which reports, cancels or abandons handlers that exceed their budget.
 //!
-//! An address with a [`HandlerBudget`] has a [`WatchEntry`]: its run loop notes there when it
-//! enters and leaves a handler. One thread for each [`System`](crate::System), started by the first
-//! such address and ended with the last, looks at all posts in real time; so it sees a stuck
-//! handler also when all workers of the runtime are blocked. Addresses without a budget pay
-//! nothing.
+//! An address with a [`HandlerBudget`] has a [`WatchEntry`], in which its run loop records entering
+//! and leaving a handler. Each [`System`](crate::System) has one watchdog thread, which starts with
+//! the first such address and exits with the last. It checks all entries in real time, so it
+//! detects a stuck handler even if all workers of the runtime are blocked. Addresses without a
+//! budget pay nothing.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | what users say and hear |
-//! | `entry` | what a run loop and the watchdog know of each other: generations |
-//! | `thread` | the thread, and what it does about an overrun |
+//! | `mod` | the public configuration and reports |
+//! | `entry` | the state that a run loop shares with the watchdog, including generations |
+//! | `thread` | the thread and its response to an overrun |
 //!
-//! # Giving up
+//! # Abandoning a handler
 //!
-//! Rust cannot end a handler that blocks its thread. With [`OnOverrun::GiveUp`] the address is
-//! taken from it: the generation of the entry moves on, the incarnation counts as ended
-//! ([`ExitReason::Hung`](crate::ExitReason::Hung)), and a thread of its own serves the address from
-//! then on, with the same queue. A run loop gives its place as the consumer of the queue back
-//! before each poll of a handler, and takes it again only if the generation is still its own. So
-//! when the stuck handler comes back, all that happens is that its state is dropped. Until then it
-//! keeps its state, its thread, and whatever it has locked; that is why this has to be asked for,
-//! and why a system has no more than [`hung_max`](crate::SystemBuilder::hung_max) of them at a
-//! time.
+//! Rust cannot interrupt a handler that blocks its thread. With [`OnOverrun::GiveUp`], the watchdog
+//! takes the address from it. The entry's generation is incremented, the incarnation counts as
+//! ended ([`ExitReason::Hung`](crate::ExitReason::Hung)), and a dedicated thread serves the address
+//! from then on, with the same queue.
+//!
+//! A run loop releases the queue before each poll of a handler, and reclaims it only if its
+//! generation is still current. When the stuck handler returns, its state is therefore only
+//! dropped. Until then, it holds its state, its thread and any locks. That is why this mode is
+//! opt-in, and why a system has at most [`hung_max`](crate::SystemBuilder::hung_max) abandoned
+//! handlers at a time.
 
 mod entry;
 mod thread;
@@ -43,7 +44,7 @@ pub struct HandlerBudget {
     pub(crate) on_overrun: OnOverrun,
 }
 
-/// What is done about a handler that exceeds its budget.
+/// The response to a handler that exceeds its budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OnOverrun {
     Report,
@@ -121,7 +122,7 @@ pub enum OverrunLocation {
 pub enum Measure {
     /// The handler was only reported.
     Reported,
-    /// It is cancelled.
+    /// The handler is cancelled.
     Cancelled,
     /// The handler was abandoned.
     GivenUp,

@@ -1,9 +1,10 @@
 //! The thread of the watchdog.
 //!
-//! It looks at each entry several times within its budget, and takes the time itself: run loops
-//! only count. So what it says about a duration is too short by at most the time between two looks.
+//! The thread checks each entry several times per budget and measures the time itself, while run
+//! loops only increment counters. A reported duration is therefore too short by at most one check
+//! interval.
 //!
-//! A clock costs 25 ns for each look, a counter one or two.
+//! Reading a clock costs 25 ns, and incrementing a counter costs 1 to 2 ns.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{
@@ -18,38 +19,38 @@ use treewarden_base::sync::MutexExt;
 use super::entry::{HandlerView, WatchEntry};
 use super::{Measure, OnOverrun, Overrun, OverrunLocation};
 
-/// Looks within one budget.
+/// The number of checks per budget.
 const LOOKS: u32 = 4;
 const PAUSE_MIN: Duration = Duration::from_millis(1);
-/// Also how long an address that has ended may stay on the list.
+/// The longest pause, which also bounds how long an ended address stays on the list.
 const PAUSE_MAX: Duration = Duration::from_millis(250);
 
-/// An address that the watchdog can act upon, whatever its messages.
+/// A type-erased address that the watchdog can act on.
 pub(crate) trait WatchTarget: Send + Sync {
     fn path(&self) -> Arc<str>;
-    /// Tells its supervisor. Never blocks.
+    /// Reports an overrun to the supervisor. Never blocks.
     fn report(&self, overrun: Overrun);
-    /// Polls its run loop.
+    /// Wakes the run loop.
     fn wake(&self);
-    /// Starts a thread that serves the address if `take` says that it may, reports `overrun` and
-    /// then the end of the incarnation. False: it may not, or there is no thread; nothing was
-    /// reported.
+    /// Starts a thread that serves the address if `take` returns `true`, and then reports `overrun`
+    /// and the exit of the incarnation. Returns `false`, and reports nothing, if `take` refuses or
+    /// no thread can be started.
     fn rescue(self: Arc<Self>, overrun: &Overrun, take: &dyn Fn() -> bool) -> bool;
 }
 
 struct Tracked {
     entry: Arc<WatchEntry>,
-    /// Belongs to its run loops, and so does what the user put there.
+    /// A weak reference, because the run loops own the address and the user values in it.
     address: Weak<dyn WatchTarget>,
     seen: Option<Observation>,
 }
 
-/// A handler at work, and since when.
+/// A running handler, with the times at which it and its current poll were first seen.
 struct Observation {
     view: HandlerView,
     handler_since: Instant,
     poll_since: Instant,
-    /// What was told about it.
+    /// The last report about this handler.
     told: Option<(OverrunLocation, Measure)>,
 }
 
@@ -98,12 +99,12 @@ impl Watchdog {
         Ok(())
     }
 
-    /// How many handlers were given up and have not come back.
+    /// Returns the number of abandoned handlers that have not returned.
     pub(crate) fn hung(&self) -> usize {
         self.hung.load(Ordering::Relaxed)
     }
 
-    /// A handler that was given up has come back.
+    /// Records that an abandoned handler has returned.
     pub(crate) fn returned(&self) {
         self.hung.fetch_sub(1, Ordering::Relaxed);
     }
@@ -137,8 +138,8 @@ impl Watchdog {
             }
             let now = env::now();
             for tracked in &mut all {
-                // An address may end just now, and what its user gave it be dropped here. The
-                // others are still to be watched.
+                // An address may end concurrently, so that its user values are dropped here. Their
+                // panic must not stop the watch of the others.
                 if catch_unwind(AssertUnwindSafe(|| self.look(tracked, now))).is_err() {
                     tracing::error!("a panic while the watchdog checked an address");
                 }
@@ -190,7 +191,7 @@ impl Watchdog {
                     &address,
                     &overrun(OverrunLocation::Blocking, Measure::GivenUp),
                 );
-                tracked.seen = None; // its successor begins anew
+                tracked.seen = None; // the next run loop is timed from the start
             }
             Some((whereabouts, measure)) => {
                 let overrun = overrun(whereabouts, measure);
@@ -207,7 +208,7 @@ impl Watchdog {
         }
     }
 
-    /// What is done, if there is anything to do that was not done before.
+    /// Responds to an overrun and returns the response, or `None` if there is nothing new to do.
     fn act(
         &self,
         tracked: &Tracked,
@@ -223,7 +224,7 @@ impl Watchdog {
             (OnOverrun::Report, false, None) => {
                 Some((OverrunLocation::Awaiting, Measure::Reported))
             }
-            // One that is to be cancelled at its next await may never come to it.
+            // A handler that is to be cancelled at its next await may never reach one.
             (OnOverrun::Cancel, _, Some((_, Measure::Cancelled)))
             | (OnOverrun::GiveUp, false, Some((_, Measure::Cancelled))) => None,
             (OnOverrun::Cancel | OnOverrun::GiveUp, false, _) => {
@@ -237,7 +238,7 @@ impl Watchdog {
             (OnOverrun::GiveUp, true, told) => {
                 match self.give_up(&tracked.entry, address, view, overrun) {
                     true => Some((OverrunLocation::Blocking, Measure::GivenUp)),
-                    // It may have come back in this moment; then there is nothing to tell.
+                    // If the poll has just ended, there is nothing to report.
                     false if tracked.entry.look() != Some(view) => None,
                     false if told == Some((OverrunLocation::Blocking, Measure::NotGivenUp)) => None,
                     false => Some((OverrunLocation::Blocking, Measure::NotGivenUp)),
@@ -253,7 +254,7 @@ impl Watchdog {
         view: HandlerView,
         overrun: &dyn Fn(OverrunLocation, Measure) -> Overrun,
     ) -> bool {
-        // This thread alone adds to the number.
+        // Only this thread increments the count, so the check cannot race.
         if self.hung() >= self.hung_max {
             return false;
         }
@@ -269,7 +270,7 @@ impl Watchdog {
     }
 }
 
-/// Also when nobody else can: the workers of the runtime may all be blocked.
+/// Logs on the watchdog's thread, which works even if all workers of the runtime are blocked.
 fn log(address: &Arc<dyn WatchTarget>, overrun: &Overrun) {
     tracing::warn!(path = %address.path(), "{overrun}");
 }

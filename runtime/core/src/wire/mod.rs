@@ -1,13 +1,13 @@
 //! Replies that cross the network (feature `wire`), so that one type of message serves local and
 //! remote asks.
 //!
-//! A [`Reply`] inside a message is serialized as a number. Which number, and what it stands for, is
-//! known to the two ends of the link: the asking side [exports](Export) the reply, which means that
-//! it will be answered with bytes; the answering side [imports](Import) the number as a reply that
-//! ships bytes back. Answers are encoded with postcard, through [`codec`].
+//! A [`Reply`] inside a message is serialized as a number that only the two ends of the link can
+//! interpret. The asking side [exports](Export) the reply, and later completes it with the received
+//! bytes. The replying side [imports](Import) the number as a `Reply` that sends bytes back. Reply
+//! values are encoded with postcard, through [`codec`].
 //!
-//! Serializing a reply anywhere else than in [`ship`], or deserializing one anywhere else than in
-//! [`receive`], is an error of the serializer.
+//! Serializing a reply outside [`ship`], or deserializing one outside [`receive`], fails with a
+//! serde error.
 
 pub mod codec;
 
@@ -25,31 +25,31 @@ use treewarden_base::local::LocalExt;
 
 use crate::{ask::AskError, reply::Reply};
 
-/// Takes the encoded answer, or the reason why there is none, on the asking node.
+/// Receives the encoded reply or the ask's error on the asking node.
 pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 
-/// Takes the encoded answer, or the reason why there is none, on the answering node, to ship it
-/// back.
+/// Receives the encoded reply or the ask's error on the replying node, and sends it back.
 pub type ReplySource = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 
-/// A reply leaves this node; the sink is to be called once. The number goes over the wire. A
-/// function and not an object: each message that leaves is encoded under one, and few have a reply.
+/// Registers the sink of an outgoing reply, and returns the number that is sent in its place. The
+/// sink must be called once. This is a function pointer and not an object, because every outgoing
+/// message needs one and few messages contain a reply.
 pub type Export = fn(ReplySink) -> u64;
 
 /// Wraps the function that ships an imported reply's answer. See [`intercept`].
 pub type Interceptor = fn(ReplySource) -> ReplySource;
 
-/// The answering end of a link, as far as replies are concerned.
+/// The replying end of a link, which imports replies.
 pub trait Import: Send + Sync + 'static {
-    /// A reply with this number arrived; the returned function will be called once.
+    /// Imports the reply with this number. The returned function will be called once.
     fn import(&self, number: u64) -> ReplySource;
 }
 
 thread_local! {
-    /// How replies leave that are serialized just now on this thread. Needs no destructor, because
-    /// each message that is sent sets it.
+    /// The exporter for replies that this thread is serializing. It has no destructor, because
+    /// every outgoing message sets it.
     static EXPORT: Cell<Option<Export>> = const { Cell::new(None) };
-    /// How replies go back that are deserialized just now on this thread.
+    /// The importer for replies that this thread is deserializing.
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
     /// Applied to the replies that this thread is deserializing.
     static INTERCEPTOR: Cell<Option<Interceptor>> = const { Cell::new(None) };
@@ -61,8 +61,8 @@ thread_local! {
     static WAS_UNDECODABLE: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Encodes something whose replies leave through `export`. Should `encode` fail, the replies that
-/// had been exported by then belong to `export` all the same.
+/// Runs `encode`, and passes the replies that it serializes to `export`. If `encode` fails,
+/// `export` still owns the replies that were already exported.
 #[inline]
 pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
     struct Restore(Option<Export>);
@@ -76,7 +76,7 @@ pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
     encode()
 }
 
-/// Decodes something, or several things, whose replies go back through `port`.
+/// Runs `decode`, and imports the replies that it deserializes through `port`.
 pub fn receive<R>(port: Arc<dyn Import>, decode: impl FnOnce() -> R) -> R {
     struct Restore(Option<Arc<dyn Import>>);
     impl Drop for Restore {
@@ -102,7 +102,7 @@ pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
     decode()
 }
 
-/// Decodes something, and says whether there was a reply in it.
+/// Runs `decode`, and also returns whether it deserialized a reply.
 pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
     HAS_IMPORTED.set(false);
     let decoded = decode();
@@ -193,7 +193,8 @@ mod tests {
     }
 
     thread_local! {
-        /// Both ends of a link in one thread: what was exported and not imported yet.
+        /// The replies that were exported and not yet imported. One thread plays both ends of the
+        /// link.
         static SINKS: RefCell<Vec<Option<ReplySink>>> = const { RefCell::new(Vec::new()) };
     }
 

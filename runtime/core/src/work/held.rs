@@ -1,7 +1,7 @@
-//! One item in the hands of a worker.
+//! An item that a worker holds.
 //!
-//! Its drop says what became of it, so that a panic, a kill, an error and a message that never
-//! reached its handler are all seen, and nobody has to watch the worker.
+//! Its destructor reports the outcome. That covers a panic, a kill, an error and a message that
+//! never reached its handler, without monitoring the worker.
 
 use std::{
     fmt,
@@ -21,7 +21,7 @@ use super::{Inner, Item, pull::WorkerId};
 /// and nothing is counted.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
-    /// `None`: it is settled.
+    /// `None` once the item is settled.
     item: Option<Item<T>>,
     queue: Arc<Inner<T>>,
     worker: Option<WorkerId>,
@@ -43,7 +43,7 @@ impl<T: Send + 'static> Work<T> {
         drop(self.take());
     }
 
-    /// Takes the item out. For the queue, it is done.
+    /// Takes the item out and marks it as done.
     #[must_use]
     pub fn take(mut self) -> T {
         let item = self.item.take().expect(SETTLED);
@@ -58,14 +58,14 @@ impl<T: Send + 'static> Work<T> {
         self.queue.settle(|state| state.items.push_front(item));
     }
 
-    /// How often the item was given out, including now. Above 1, a worker has crashed with it
-    /// before, and may have done part of it.
+    /// Returns the attempt number, starting at 1. Above 1, a worker has crashed with the item
+    /// before, and may have partly processed it.
     pub fn attempt(&self) -> u32 {
         self.item.as_ref().expect(SETTLED).attempt
     }
 }
 
-/// What settles it takes it.
+/// The item is always present, because every method that settles it consumes the `Work`.
 const SETTLED: &str = "work is settled once";
 
 impl<T: Send + 'static> Deref for Work<T> {

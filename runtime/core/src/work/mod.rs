@@ -1,16 +1,16 @@
-//! Work pulling: a queue that workers take from when they are free, instead of a router that
-//! guesses who is.
+//! Work pulling: workers take items from a queue when they are free, so no router has to estimate
+//! their load.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod` | [`WorkQueue`]: what waits, and who waits for it |
-//! | `held` | [`Work`]: one item in the hands of a worker, and what becomes of it |
-//! | `pull` | how an actor asks for work: a message to itself |
+//! | `mod` | [`WorkQueue`]: the queued items and the waiting workers |
+//! | `held` | [`Work`]: an item that a worker holds, and its outcome |
+//! | `pull` | how an actor requests an item, which arrives as a message |
 //!
-//! Rules. Nothing of the user's runs while the state is locked. An item is in one place: it waits,
-//! or a worker has it, or it is done or lost; each way it goes is counted. An item that comes back
-//! from a worker needs no room, so that giving it back never waits: there are at most as many items
-//! as the capacity and those that workers have.
+//! No user code runs while the state is locked. Each item is in exactly one state (queued, held by
+//! a worker, done or lost), and each state is counted. An item that a worker returns needs no
+//! capacity, so returning it never waits. The number of items is therefore bounded by the capacity
+//! plus the items that workers hold.
 
 mod held;
 mod pull;
@@ -91,14 +91,14 @@ pub struct WorkQueue<T> {
 }
 
 struct Inner<T> {
-    /// How often an item may be given out.
+    /// The maximum number of attempts for an item.
     attempts: u32,
     on_lost: Option<LostFn<T>>,
     /// One permit for each item that may still be pushed.
     room: Semaphore,
     /// Tasks that wait for an item.
     available: Notify,
-    /// Those who wait for the end.
+    /// Tasks that wait for the queue to finish.
     over: Notify,
     state: Mutex<State<T>>,
 }
@@ -107,7 +107,7 @@ type LostFn<T> = Box<dyn Fn(T) + Send + Sync>;
 
 struct State<T> {
     items: VecDeque<Item<T>>,
-    /// Actors that wait for an item, the longest first.
+    /// Actors that wait for an item, longest-waiting first.
     pulls: InsertionMap<WorkerId, Arc<dyn Pull<T>>>,
     held: usize,
     is_closed: bool,
@@ -123,18 +123,18 @@ impl<T> State<T> {
     }
 }
 
-/// One piece of work, and what is known of it.
+/// An item and its delivery state.
 struct Item<T> {
     value: T,
-    /// Which time it is given out; the first is 1.
+    /// The attempt number, starting at 1.
     attempt: u32,
-    /// Whether it takes up room: it was pushed and has not been given out yet.
+    /// Whether the item uses capacity, which it does until it is first given out.
     has_room: bool,
-    /// The worker that crashed with it last: others come first.
+    /// The worker that last crashed with the item. Other workers are preferred for it.
     crashed_with: Option<WorkerId>,
 }
 
-/// Builds a [`WorkQueue`] with other settings than the defaults.
+/// Builds a [`WorkQueue`] with a custom configuration.
 #[must_use = "a builder does nothing until `build` is called"]
 pub struct WorkQueueBuilder<T> {
     capacity: usize,
@@ -321,7 +321,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         }
     }
 
-    /// Accepts no more items. Those that wait are still given out.
+    /// Closes the queue to new items. Queued items are still given out.
     pub fn close(&self) {
         self.inner.room.close();
         let mut state = self.inner.state.locked();
@@ -358,7 +358,7 @@ impl<T: Send + 'static> WorkQueue<T> {
 }
 
 impl<T: Send + 'static> Inner<T> {
-    /// Adds an item for which there is room.
+    /// Adds an item whose capacity permit the caller has taken.
     fn add(self: &Arc<Self>, value: T) -> Result<(), PushError<T>> {
         let mut state = self.state.locked();
         if state.is_closed {
@@ -375,7 +375,7 @@ impl<T: Send + 'static> Inner<T> {
         Ok(())
     }
 
-    /// Takes the first item, and gives its room to the next producer.
+    /// Takes the first item, and releases its capacity to the next producer.
     fn take(&self, state: &mut State<T>) -> Option<Item<T>> {
         let mut item = state.items.pop_front()?;
         if std::mem::take(&mut item.has_room) {
@@ -385,7 +385,7 @@ impl<T: Send + 'static> Inner<T> {
         Some(item)
     }
 
-    /// Gives what waits to the actors that wait, and wakes a task for what is left.
+    /// Delivers queued items to waiting actors, and wakes a task if items remain.
     fn give_out(self: &Arc<Self>) {
         loop {
             let mut state = self.state.locked();
@@ -406,7 +406,7 @@ impl<T: Send + 'static> Inner<T> {
         }
     }
 
-    /// A worker is through with an item.
+    /// Records that a worker has released an item.
     fn settle(self: &Arc<Self>, settle: impl FnOnce(&mut State<T>)) {
         let mut state = self.state.locked();
         state.held -= 1;
@@ -421,7 +421,7 @@ impl<T: Send + 'static> Inner<T> {
         let mut lost = None;
         self.settle(|state| {
             if !was_begun {
-                // Nobody looked at it: it is where it was.
+                // The item was never accessed, so it returns to the front.
                 return state.items.push_front(item);
             }
             state.crashed += 1;
@@ -436,7 +436,7 @@ impl<T: Send + 'static> Inner<T> {
             }
         });
         if let Some(lost) = lost {
-            // This can happen while a panic unwinds; a second one must not get out.
+            // This can run during unwinding, so a second panic must not escape.
             let told = catch_unwind(AssertUnwindSafe(|| match &self.on_lost {
                 Some(on_lost) => on_lost(lost),
                 None => drop(lost),
@@ -455,8 +455,7 @@ impl<T: Send + 'static> Inner<T> {
     }
 }
 
-/// Who gets the next item: the one that has waited longest, unless it is the one that crashed with
-/// it and there is another.
+/// Selects the longest-waiting worker, but avoids `crashed_with` if another worker is waiting.
 fn choose<P>(
     pulls: &InsertionMap<WorkerId, P>,
     crashed_with: Option<WorkerId>,

@@ -1,9 +1,9 @@
-//! How an actor asks for work: the next item comes as a message to itself.
+//! Pulling work into an actor, which receives the next item as a message.
 //!
-//! The message lies in a slot of its own beyond the capacity of the mailbox, as those of monitors
-//! and timers do, so that it is neither refused nor shed. A pull belongs to the incarnation that
-//! made it: when that ends, the pull is withdrawn, and an item that is in the mailbox by then goes
-//! back.
+//! Like monitor and timer messages, this message has a reserved slot beyond the mailbox's capacity,
+//! so it is never refused or shed. A pull belongs to the incarnation that made it. When that
+//! incarnation ends, the pull is withdrawn, and an item that is already in the mailbox returns to
+//! the queue.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -24,25 +24,25 @@ use crate::{
 /// An incarnation of an actor: its address, and its number.
 pub(super) type WorkerId = (usize, u64);
 
-/// Somebody who waits for an item.
+/// A worker's pending request for an item.
 pub(super) trait Pull<T: Send + 'static>: Send + Sync {
-    /// Puts the item on its way. If it cannot be, it is dropped, and so goes back.
+    /// Delivers the item. If that fails, the item is dropped, which returns it to the queue.
     fn deliver(self: Arc<Self>, work: Work<T>);
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
-    /// Asks for one item, for a worker that is an actor: it comes as the message that `message`
-    /// makes. To be called when the worker starts, and again whenever it is free.
+    /// Requests one item for an actor. The item arrives as the message that `message` creates. Call
+    /// this when the worker starts, and again whenever it is free.
     ///
-    /// An actor has at most one pull open at a time; to pull again before it has been answered does
-    /// nothing. It ends with the incarnation. `message` must not block.
+    /// An actor has at most one pending pull, and pulling again before the item arrives has no
+    /// effect. The pull ends with the incarnation. `message` must not block.
     pub fn pull<A: Actor>(
         &self,
         cx: &Context<A>,
         message: impl FnOnce(Work<T>) -> A::Msg + Send + 'static,
     ) {
         let worker = (cx.cell.address(), cx.incarnation());
-        // What a handler does that was given up has no effect.
+        // An abandoned handler must have no effect.
         if scope::is_given_up() {
             return;
         }
@@ -78,7 +78,7 @@ struct ActorPull<M, T: Send + 'static> {
 struct State<M, T: Send + 'static> {
     /// Makes the message, once.
     make: Option<Make<M, T>>,
-    /// Its key among what belongs to the incarnation.
+    /// The pull's key among the incarnation's resources.
     resource_key: Option<usize>,
 }
 

@@ -74,9 +74,9 @@
 //!
 //! **Served senders wake each other in a chain.** The consumer wakes only the first. Each sender
 //! that sees its message queued, or that cancels, wakes the next. This is cheap on one worker
-//! thread. Waking all at once would start another worker, and both would contend for the tail.
-//! Until all are woken, one more sender has been woken than has resumed, so the chain breaks only
-//! if a woken sender is never polled. To cover that case, the consumer wakes all remaining senders
+//! thread. Waking all at once would wake another worker, and both would contend for the tail. Until
+//! all are woken, one more sender has been woken than has resumed, so the chain breaks only if a
+//! woken sender is never polled. To cover that case, the consumer wakes all remaining senders
 //! whenever it pauses or serves again. A fast consumer soon does one or the other, and a slow one
 //! pauses after each message.
 //!

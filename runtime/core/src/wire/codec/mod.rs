@@ -24,7 +24,8 @@ pub const DEPTH_MAX: usize = 512;
 /// large recursive types reach this before [`DEPTH_MAX`].
 const STACK_BYTES_MAX: usize = 1 << 20;
 
-/// The first levels are only counted, which the compiler does for a type that is not recursive.
+/// The first levels are counted but not checked, which the compiler can optimize away for a
+/// non-recursive type.
 const UNCHECKED_LEVELS: usize = 8;
 
 /// Why a value was not encoded or decoded.
