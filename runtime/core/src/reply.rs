@@ -14,11 +14,11 @@ use crate::{
 /// The receiving end of a reply channel.
 pub(crate) type Answer<T> = answer::Answer<Result<T, AskError>>;
 
-/// The right to answer one ask: call [`send`](Self::send).
+/// The reply channel of one ask. Call [`send`](Self::send) to reply.
 ///
 /// You can keep it, move it to another task or thread, or put it into another message, to answer
-/// later. If you drop it without answering, the asker gets an [`AskError`] that says what happened,
-/// or [`NoReply`](AskError::NoReply) if nothing else did.
+/// later. If you drop it without answering, the asker gets an [`AskError`] with the cause, or
+/// [`NoReply`](AskError::NoReply) if there is no other cause.
 #[must_use = "dropping a reply tells the asker that there is none"]
 pub struct Reply<T: Send + 'static> {
     right: Right<Result<T, AskError>>,

@@ -207,6 +207,7 @@ impl<T> Fifo<T> {
         }
     }
 
+    /// Returns the number of queued messages, which may be stale under concurrent use.
     pub(super) fn len(&self) -> usize {
         let head = number(self.head.load(SeqCst));
         let tail = number(position(self.tail.load(SeqCst)));
