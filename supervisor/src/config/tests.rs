@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
-use treewarden_runtime::{Actor, Context, Failure, Mailbox, Overflow, Reply, System, TellError};
+use treewarden_runtime::{
+    Actor, ActorRef, Context, Failure, Mailbox, Overflow, Reply, System, TellError,
+};
 
 use super::{Config, ConfigError, Origin, Sources, TreeOnly};
 use crate::{Child, Pool, Shutdown, Supervisor, Tree};
@@ -387,6 +389,19 @@ async fn settings_apply_to_dynamically_added_children() {
     let full = (0..3).find_map(|_| session.try_tell(Reply::from_fn(|_| {})).err());
     assert!(matches!(full, Some(TellError::Full(_))));
     tree.shutdown().await;
+}
+
+#[tokio::test]
+async fn mailbox_setting_applies_to_an_actor_with_dependencies() {
+    let config = read("[tree.\"/shop/api\"]\nmailbox = 3", &[]).expect("it is valid");
+    let api = Child::using("store").actor("api", |_, _: ActorRef<Reply<()>>| async { Ok(Busy) });
+    let tree = Supervisor::one_for_one("shop")
+        .child(Child::actor("store", |_| async { Ok(Busy) }))
+        .child(api)
+        .configured(&config);
+    let tree = tree.start(&System::new("test")).await.expect("it starts");
+    let api = tree.actor::<Reply<()>>("api").expect("it is an actor");
+    assert_eq!(api.mailbox_load().capacity, 3);
 }
 
 #[tokio::test]

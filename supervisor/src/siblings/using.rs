@@ -53,7 +53,7 @@ impl<S> Using<S> {
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let factory = Arc::new(Mutex::new(factory));
-        Child::placed(id, move |context, place| {
+        let mut child = Child::placed(id, move |context, place| {
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let factory = factory.clone();
             Child::host_actor::<A, _, _>(context, move |init| {
@@ -73,7 +73,9 @@ impl<S> Using<S> {
                     }
                 }
             })
-        })
+        });
+        child.options.has_mailbox = true;
+        child
     }
 
     /// Like [`Child::task`], but the factory receives the dependencies.
