@@ -1,14 +1,16 @@
 //! The faults of a simulated [`TestCluster`], scripted or chosen by the seed.
 
+use std::ops::Range;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 
 use super::cluster::{TestCluster, VOTERS};
 use super::database::TestDatabase;
-use super::simulation::{Condition, Simulation};
+use super::simulation::{Condition, Simulation, World};
 
 /// Random faults add no node to a cluster of this size.
 const NODES_MAX: usize = 5;
@@ -53,8 +55,14 @@ pub enum NodeFault {
     ClockJump(i64),
 }
 
+/// Draws a number in a non-empty range from the stream that only the faults use.
+fn random(range: Range<u64>) -> u64 {
+    let world = World::expect();
+    range.start + world.faults.locked().up_to(range.end - range.start - 1)
+}
+
 fn below(end: usize) -> usize {
-    Simulation::random(0..end as u64) as usize
+    random(0..end as u64) as usize
 }
 
 fn pick<T: Copy>(items: &[T]) -> T {
@@ -63,11 +71,11 @@ fn pick<T: Copy>(items: &[T]) -> T {
 
 /// Returns a duration that is about as often too short to be noticed as long enough for a failover.
 fn random_span() -> Duration {
-    Duration::from_millis(Simulation::random(1..pick(&[500, 4_000, 10_000, 25_000])))
+    Duration::from_millis(random(1..pick(&[500, 4_000, 10_000, 25_000])))
 }
 
 fn random_fault(peers: &[usize]) -> NodeFault {
-    let millis = |range| Duration::from_millis(Simulation::random(range));
+    let millis = |range| Duration::from_millis(random(range));
     let mut faults = vec![
         NodeFault::Kill,
         NodeFault::PowerLoss,

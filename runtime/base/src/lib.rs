@@ -34,6 +34,8 @@ pub mod local;
 #[doc(hidden)]
 pub mod random;
 #[doc(hidden)]
+pub mod seeds;
+#[doc(hidden)]
 pub mod sync;
 #[doc(hidden)]
 pub mod text;

@@ -1,12 +1,11 @@
-//! Runs with many seeds.
-//!
-//! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many instead of those that a test asks for.
+//! Randomized tests. [`selected`] describes the variables that choose their seeds.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use treewarden_base::random;
+pub use treewarden_base::seeds::selected;
 
-/// Numbers from a seed, as `u64`.
+/// A seeded generator of `u64` values.
 #[derive(Clone, Debug)]
 pub struct Random(random::Random);
 
@@ -16,7 +15,7 @@ impl Random {
         Self(random::Random::new(seed))
     }
 
-    /// From 0 to below `end`.
+    /// Returns a number below `end`.
     pub fn below(&mut self, end: u64) -> u64 {
         self.0.up_to(end - 1)
     }
@@ -29,11 +28,7 @@ impl Random {
 
 /// Returns the seeds to run: those below `count`, unless the environment selects others.
 pub fn seeds(count: u64) -> std::ops::Range<u64> {
-    match (number("TREEWARDEN_SEED"), number("TREEWARDEN_SEEDS")) {
-        (Some(seed), _) => seed..seed + 1,
-        (None, Some(count)) => 0..count,
-        (None, None) => 0..count,
-    }
+    selected(0..count)
 }
 
 /// Runs `property` with each of the [`seeds`], on all processors, and prints the seed that fails.
@@ -53,12 +48,4 @@ pub fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
             });
         }
     });
-}
-
-fn number(variable: &str) -> Option<u64> {
-    let value = std::env::var(variable).ok()?;
-    match value.parse() {
-        Ok(number) => Some(number),
-        Err(_) => panic!("{variable}={value}: it has to be a number"),
-    }
 }

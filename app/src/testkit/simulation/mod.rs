@@ -64,13 +64,16 @@ pub fn simulate(test: impl AsyncFn() + Sync) {
 /// simulated machines. Time is virtual: a sleep costs only the work that the nodes do during it.
 /// Call [`run`](Self::run) from a plain `#[test]`.
 ///
-/// A seed repeats its run exactly if the test is built with `--cfg tokio_unstable`. Everything else
-/// works without that flag. `docs/guides/simulation.md` has examples.
+/// A seed repeats its run exactly if the test is built with `--cfg tokio_unstable`. Without that
+/// flag, a seed repeats its sequence of faults, but the order of tasks and the timing can differ.
+/// `docs/guides/simulation.md` has examples.
 ///
 /// | Variable | Effect |
 /// |---|---|
 /// | `TREEWARDEN_SEED=7` | Runs only this seed |
 /// | `TREEWARDEN_SEEDS=100` | Runs this many seeds |
+/// | `TREEWARDEN_SEEDS=100..200` | Runs the seeds from 100 to 199 |
+/// | `TREEWARDEN_TEST_COMMAND` | Replaces `cargo test` and its options in the command that replays a failure |
 /// | `TREEWARDEN_SIMULATION_LOG=info` | Prints the nodes' logs; `trace` adds packets and writes |
 #[derive(Clone, Debug)]
 #[must_use = "call `run`"]
@@ -114,8 +117,13 @@ impl Simulation {
     }
 
     /// Runs the seeds below `count`, unless an environment variable selects others.
-    pub fn seeds(mut self, count: u64) -> Self {
-        (self.seeds, self.is_fixed) = (0..count, false);
+    pub fn seeds(self, count: u64) -> Self {
+        self.seed_range(0..count)
+    }
+
+    /// Runs these seeds, unless an environment variable selects others.
+    pub fn seed_range(mut self, seeds: Range<u64>) -> Self {
+        (self.seeds, self.is_fixed) = (seeds, false);
         self
     }
 
@@ -188,15 +196,14 @@ impl Simulation {
     }
 
     fn selected_seeds(&self) -> Vec<u64> {
-        match (variable("TREEWARDEN_SEED"), variable("TREEWARDEN_SEEDS")) {
-            _ if self.is_fixed => vec![self.seeds.start],
-            (Some(seed), _) => vec![seed],
-            (None, Some(count)) => (0..count).collect(),
-            (None, None) => self.seeds.clone().collect(),
+        match self.is_fixed {
+            true => vec![self.seeds.start],
+            false => treewarden_base::seeds::selected(self.seeds.clone()).collect(),
         }
     }
 
-    /// Returns a number in this range that follows from the seed.
+    /// Returns a number in this range that follows from the seed. These numbers have no influence on
+    /// the choice of random faults.
     ///
     /// # Panics
     ///
@@ -228,10 +235,13 @@ fn replay_hint(seed: u64, thread: &str) -> String {
         true => "RUSTFLAGS='--cfg tokio_unstable' ",
         false => "",
     };
-    let mut hint = format!("replay it with:\n  {flags}TREEWARDEN_SEED={seed} cargo test");
-    if let Ok(package) = std::env::var("CARGO_PKG_NAME") {
-        hint += &format!(" -p {package} --all-features");
-    }
+    let command = variable("TREEWARDEN_TEST_COMMAND").unwrap_or_else(|| {
+        match variable::<String>("CARGO_PKG_NAME") {
+            Some(package) => format!("cargo test -p {package} --all-features"),
+            None => "cargo test".to_owned(),
+        }
+    });
+    let mut hint = format!("replay it with:\n  {flags}TREEWARDEN_SEED={seed} {command}");
     if !matches!(thread, "" | "main") {
         hint += &format!(" -- --exact {thread}");
     }

@@ -35,7 +35,11 @@ thread_local! {
 }
 
 pub(crate) struct World {
-    pub(crate) random: Mutex<Random>,
+    /// The numbers for the test and the seeds of the machines.
+    pub(super) random: Mutex<Random>,
+    /// The numbers that choose faults. Without `--cfg tokio_unstable`, the order in which tasks draw
+    /// from `random` varies between runs, so the faults need their own stream.
+    pub(crate) faults: Mutex<Random>,
     pub(crate) network: Arc<Network>,
     pub(crate) database: Mutex<Database>,
     pub(super) trace: Arc<Trace>,
@@ -88,6 +92,7 @@ impl World {
             network: Arc::new(Network::new(random.next_u64(), trace.clone())),
             tick: Duration::from_millis(1 + random.up_to(3)),
             random: Mutex::new(random),
+            faults: Mutex::new(Random::new(mix(!seed))),
             database: Mutex::default(),
             trace: trace.clone(),
             processes: Mutex::default(),

@@ -24,8 +24,8 @@ where
 
 /// The seeds that a test runs with, and the limits of each run.
 ///
-/// Environment variables override the seeds: `TREEWARDEN_SEED=17` runs only that seed, and
-/// `TREEWARDEN_SEEDS=10000` runs that many.
+/// Environment variables override the seeds: `TREEWARDEN_SEED=17` runs only that seed,
+/// `TREEWARDEN_SEEDS=10000` runs that many, and `TREEWARDEN_SEEDS=100..200` runs a range.
 #[derive(Clone, Debug)]
 #[must_use = "seeds do nothing until something is run with them"]
 pub struct Seeds {
@@ -74,7 +74,7 @@ impl Seeds {
         F: Fn(Env) -> Fut,
         Fut: Future<Output = ()> + Send + 'static,
     {
-        let seeds = Self::range(seeds_to_run(self.seeds));
+        let seeds = Self::range(treewarden_base::seeds::selected(self.seeds));
         let seeds = Self {
             limits: self.limits,
             ..seeds
@@ -104,25 +104,6 @@ impl Seeds {
         self.seeds
             .clone()
             .map(move |seed| run_once(seed, limits, &body))
-    }
-}
-
-fn seeds_to_run(asked_for: Range<u64>) -> Range<u64> {
-    match (number("TREEWARDEN_SEED"), number("TREEWARDEN_SEEDS")) {
-        (Some(seed), _) => seed..seed.saturating_add(1),
-        (None, Some(count)) => asked_for.start..asked_for.start.saturating_add(count),
-        (None, None) => asked_for,
-    }
-}
-
-/// # Panics
-///
-/// Panics if the variable is not a number, because silently running other seeds would mislead.
-fn number(variable: &str) -> Option<u64> {
-    let value = std::env::var(variable).ok()?;
-    match value.parse() {
-        Ok(number) => Some(number),
-        Err(_) => panic!("{variable}={value}: it has to be a number"),
     }
 }
 

@@ -75,9 +75,10 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
         }
         return;
     }
-    let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let range = treewarden_test_support::seeds::seeds(SEEDS);
+    let seeds = range.end - range.start;
     let (mut grants, mut writes, mut replacements) = (0, 0, 0);
-    for seed in 0..seeds {
+    for seed in range {
         if seeds > SEEDS {
             println!("seed {seed}");
         }
@@ -98,7 +99,7 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
 
 #[test]
 fn the_same_seed_gives_the_same_history() {
-    let lasts = number("TREEWARDEN_SEEDS").map_or(LASTS / 6, |_| LASTS);
+    let lasts = env::var("TREEWARDEN_SEEDS").map_or(LASTS / 6, |_| LASTS);
     let print = |seed| run(seed, lasts, false).map(|(history, _)| history.to_string());
     let first = print(3);
     assert_eq!(first, print(3));
@@ -108,7 +109,7 @@ fn the_same_seed_gives_the_same_history() {
 #[test]
 fn dead_leader_is_replaced_within_one_election() {
     let mut took = Vec::new();
-    for seed in 0..number("TREEWARDEN_SEEDS").map_or(5, |seeds| seeds.min(20)) {
+    for seed in treewarden_test_support::seeds::seeds(5).take(20) {
         let mut runtime = SimRuntime::with_seed(seed);
         took.push(runtime.block_on(async move {
             let world = World::new(seed, false);

@@ -568,11 +568,12 @@ fn acknowledged_writes_are_on_every_replica_once_and_in_order() {
         println!("{} records", run(seed, true)[0]);
         return;
     }
-    let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let range = treewarden_test_support::seeds::seeds(SEEDS);
+    let seeds = range.end - range.start;
     let (mut told, mut repaired, mut set_aside) = (0, 0, 0);
     // Not every seed damages both a file and a log, so a few more run until both have happened.
-    for seed in 0..seeds + 8 {
-        if seed >= seeds && repaired > 0 && set_aside > 0 {
+    for seed in range.start..range.end + 8 {
+        if seed >= range.end && repaired > 0 && set_aside > 0 {
             break;
         }
         println!("seed {seed}");

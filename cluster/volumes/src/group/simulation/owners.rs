@@ -205,7 +205,7 @@ fn no_event_is_lost_or_stale_while_owners_and_replicas_fail() {
         println!("{:?}", run(seed, true));
         return;
     }
-    let seeds = 0..number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let seeds = treewarden_test_support::seeds::seeds(SEEDS);
     let all = seeds.map(|seed| {
         println!("seed {seed}");
         run(seed, false)

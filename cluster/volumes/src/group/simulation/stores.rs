@@ -163,9 +163,10 @@ fn each_new_writer_finds_all_acknowledged_events_under_faults() {
         println!("{} events", run(seed, true).0);
         return;
     }
-    let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let range = treewarden_test_support::seeds::seeds(SEEDS);
+    let seeds = range.end - range.start;
     let (mut events, mut cuts) = (0, 0);
-    for seed in 0..seeds {
+    for seed in range {
         println!("seed {seed}");
         let counted = run(seed, false);
         (events, cuts) = (events + counted.0, cuts + counted.1);
