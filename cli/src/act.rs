@@ -6,7 +6,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
-use treewarden_chaos::client::{self, encoded, plain, redacted};
+use treewarden_operate::api_client::{self as client, encoded, plain, redacted};
 
 use crate::escape;
 

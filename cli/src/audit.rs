@@ -10,7 +10,7 @@ mod report;
 use std::{io, path::PathBuf, time::Duration};
 
 use serde_json::Value;
-use treewarden_chaos::client::{self, redacted};
+use treewarden_operate::api_client::{self as client, redacted};
 
 pub use self::{
     accepted::{Accepted, AcceptedError},

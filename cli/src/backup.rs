@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use serde_json::json;
-use treewarden_chaos::client::{self, ADDR};
+use treewarden_operate::api_client::{self as client, ADDR};
 use treewarden_persistence::backup::Utc;
 use treewarden_persistence::backup::service::{Archive, ServiceBackup, ServiceBackupError};
 

@@ -27,7 +27,7 @@ impl Query {
     /// Creates a query for all entity types at the default address.
     pub fn new() -> Self {
         Self {
-            addr: treewarden_chaos::client::ADDR.into(),
+            addr: treewarden_operate::api_client::ADDR.into(),
             kind: None,
             key: None,
         }

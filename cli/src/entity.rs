@@ -3,7 +3,7 @@
 use std::{fmt::Write as _, time::Duration};
 
 use serde_json::{Value, json};
-use treewarden_chaos::client::{self, encoded, redacted};
+use treewarden_operate::api_client::{self as client, encoded, redacted};
 
 use crate::{
     act::{self, ActError},

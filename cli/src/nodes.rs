@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, Write};
 
-use treewarden_chaos::client::ADDR;
+use treewarden_operate::api_client::ADDR;
 
 use crate::act::{self, Act, ActError};
 use crate::command::{ADDRESS_HELP, address};

@@ -14,7 +14,7 @@ use std::{
 };
 
 use serde_json::Value;
-use treewarden_chaos::client::{self, encoded, redacted};
+use treewarden_operate::api_client::{self as client, encoded, redacted};
 
 use crate::escape;
 

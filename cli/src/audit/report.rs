@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use serde_json::{Value, json};
 use time::Date;
-use treewarden_chaos::client::plain;
+use treewarden_operate::api_client::plain;
 
 use super::Accepted;
 

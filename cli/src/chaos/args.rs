@@ -3,7 +3,8 @@
 use std::{path::PathBuf, time::Duration};
 
 use treewarden_base::duration;
-use treewarden_chaos::{Window, client::AddressError};
+use treewarden_chaos::Window;
+use treewarden_operate::api_client::AddressError;
 
 use super::HELP;
 use crate::{

@@ -3,7 +3,7 @@
 use std::{io, path::PathBuf};
 
 use clap::Args;
-use treewarden_chaos::client::{ADDR, Address, AddressError};
+use treewarden_operate::api_client::{ADDR, Address, AddressError};
 
 use super::{FAILED, Failure, print};
 use crate::{act, audit, entities, entity, top};

@@ -51,8 +51,6 @@
 #![forbid(unsafe_code)]
 
 mod attached;
-#[doc(hidden)]
-pub mod client;
 mod effect;
 pub mod experiment;
 mod fields;
@@ -78,6 +76,8 @@ pub use lease::FaultId;
 pub use monkey::{Monkey, MonkeyError};
 pub use order::Order;
 pub use settings::{Settings, SettingsError};
+#[doc(hidden)]
+pub use treewarden_operate::api_client as client;
 pub use window::{Window, WindowError};
 
 /// Parses a duration of at most a year.

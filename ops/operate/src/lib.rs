@@ -33,12 +33,16 @@
 //! - `otlp` exports [traces] and [metrics] to an OpenTelemetry collector.
 //! - `tls` serves the dashboard over TLS; see [`Listen::tls`].
 //! - `webhook` sends [alerts] to a URL.
+//! - `api-client` is internal. It adds the HTTP client of the `treewarden` command.
 
 #![forbid(unsafe_code)]
 
 mod abort;
 mod actions;
 pub mod alerts;
+#[cfg(feature = "api-client")]
+#[doc(hidden)]
+pub mod api_client;
 mod attached;
 pub mod audit;
 #[cfg(any(feature = "otlp", feature = "webhook"))]
