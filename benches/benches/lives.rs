@@ -1,6 +1,7 @@
-//! What an actor's beginning and end cost, piece by piece, on a current_thread runtime.
+//! Microbenchmarks of starting, restarting and stopping actors, on a current_thread runtime.
 //!
-//! `cargo bench -p treewarden-benches --bench lives`. The comparison with other systems is the program `peers`.
+//! Run them with `cargo bench -p treewarden-benches --bench lives`. The `peers` program compares
+//! Treewarden with other systems.
 
 #![allow(
     missing_docs,
@@ -66,7 +67,7 @@ fn stop_all(runtime: &Runtime, actors: Vec<ActorRef<FragileMsg>>) {
     });
 }
 
-/// The least of a supervisor: the next incarnation after every exit.
+/// A minimal supervisor that restarts its child after every exit.
 #[derive(Default)]
 struct Restarter {
     child: OnceLock<HostHandle>,
@@ -82,7 +83,7 @@ impl Observer for Restarter {
 }
 
 fn lives(criterion: &mut Criterion) {
-    // A report on standard error for each panic would be most of the time.
+    // Printing each panic to standard error would dominate the measurement.
     std::panic::set_hook(Box::new(|_| {}));
     let runtime = Builder::new_current_thread()
         .enable_time()
@@ -138,7 +139,8 @@ fn lives(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Actors whose end is not part of the measurement: criterion drops what a measured function returns after the clock.
+/// Stops its actors on drop. The stop is not measured, because criterion drops a function's return
+/// value after it has stopped the timer.
 struct Stopped<'a>(&'a Runtime, Vec<ActorRef<FragileMsg>>);
 
 impl Drop for Stopped<'_> {

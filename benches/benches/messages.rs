@@ -1,6 +1,8 @@
-//! What a message costs, piece by piece, on a current_thread runtime: no other core, no parked worker, no peer.
+//! Microbenchmarks of each step of message delivery. They use a current_thread runtime, which
+//! excludes the costs of other cores and parked workers.
 //!
-//! `cargo bench -p treewarden-benches --bench messages`. The comparison with other systems is the program `peers`.
+//! Run them with `cargo bench -p treewarden-benches --bench messages`. The `peers` program compares
+//! Treewarden with other systems.
 
 #![allow(
     missing_docs,
@@ -47,7 +49,7 @@ fn runtime() -> Runtime {
         .expect("one thread")
 }
 
-/// Runs `work` on `runtime` where an actor lives.
+/// Spawns a counter actor on `runtime`, and runs `work` with its reference.
 fn with_counter<F: Future>(
     runtime: &Runtime,
     mailbox: Mailbox,
@@ -65,7 +67,7 @@ fn with_counter<F: Future>(
     })
 }
 
-/// Returns when the actor has handled everything before.
+/// Waits until the actor has handled all earlier messages.
 async fn drained(counter: &ActorRef<CounterMsg>) -> u64 {
     counter
         .ask(CounterMsg::Total)
@@ -85,7 +87,7 @@ fn messages(criterion: &mut Criterion) {
     );
     let mut group = criterion.benchmark_group("mailbox");
     group.throughput(Throughput::Elements(BATCH));
-    // Nothing polls the actor while the batch is pushed: the queue's side of the sender alone.
+    // The actor is not polled while the batch is pushed, so this measures only the sending side.
     group.bench_function("push", |bench| {
         bench.iter_batched(
             || runtime.block_on(drained(&counter)),
@@ -99,7 +101,7 @@ fn messages(criterion: &mut Criterion) {
             BatchSize::PerIteration,
         );
     });
-    // A full mailbox, then the run loop takes everything out.
+    // Measures the run loop as it drains a mailbox that was filled beforehand.
     group.bench_function("pop", |bench| {
         bench.iter_batched(
             || {
@@ -137,7 +139,7 @@ fn messages(criterion: &mut Criterion) {
     }
     group.finish();
 
-    // What travels with a message: nothing, or a deadline and a class; and what a mailbox that chooses costs.
+    // Measures messages with and without a deadline and criticality, under each mailbox policy.
     let mut group = criterion.benchmark_group("context");
     group.throughput(Throughput::Elements(BATCH));
     let mailboxes = [
@@ -180,7 +182,7 @@ fn messages(criterion: &mut Criterion) {
     }
     group.finish();
 
-    // Entering the runtime costs more than an ask, so it is done once for many.
+    // Entering the runtime costs more than an ask, so all iterations share one `block_on`.
     criterion.bench_function("ask", |bench| {
         bench.iter_custom(|count| {
             runtime.block_on(async {

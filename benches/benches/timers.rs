@@ -1,6 +1,8 @@
-//! What a timer of an actor costs, beside few and beside a million others, on a current_thread runtime.
+//! The cost of an actor timer with few and with a million other timers, on a current_thread
+//! runtime.
 //!
-//! `cargo bench -p treewarden-benches --bench timers`. The clock of the runtime is paused, so that nothing waits: what is measured is work.
+//! Run it with `cargo bench -p treewarden-benches --bench timers`. The runtime's clock is paused,
+//! so the results include no waiting time.
 
 #![allow(
     missing_docs,
@@ -22,11 +24,12 @@ struct Clock {
 }
 
 enum Msg {
-    /// Sets so many timers, due one after the other within a minute or never, and says how long that took.
+    /// Sets this many timers, and replies with the elapsed time. If the flag is set, they fire in
+    /// sequence within a minute. Otherwise they never fire.
     Set(u64, bool, Reply<Duration>),
-    /// Sets and cancels so many, one after the other, and says how long that took.
+    /// Sets and cancels this many timers in sequence, and replies with the elapsed time.
     SetAndCancel(u64, Reply<Duration>),
-    /// Answers when so many have fired.
+    /// Replies when this many timers have fired.
     Await(u64, Reply<()>),
     Tick,
 }

@@ -1,4 +1,4 @@
-//! A certificate that both ends trust and show: mutual TLS, as Treewarden's links have it.
+//! A certificate that both ends trust and present, for mutual TLS as on Treewarden's links.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObj
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
-/// For whom it speaks.
+/// The certificate's subject name.
 pub(crate) const NAME: &str = "localhost";
 
 /// A certificate and its key, in PEM encoding.
@@ -26,7 +26,7 @@ impl Certificate {
         })
     }
 
-    /// On one line, as a process tells it to another.
+    /// Encodes the certificate and key as one line, to pass them to another process.
     pub(crate) fn to_line(&self) -> String {
         format!("{}|{}", self.certificate, self.key).replace('\n', "\\")
     }

@@ -1,5 +1,6 @@
-//! tonic: a stream of messages for tells, a unary call for asks, a connection of its own for what is large. What is written here by hand is
-//! what its generator would write.
+//! The tonic peer. It uses a client stream for tells, unary calls for asks, and a separate
+//! connection for large messages. The handwritten service code matches what tonic's generator would
+//! produce.
 
 use std::convert::Infallible;
 use std::error::Error;
@@ -27,11 +28,11 @@ use crate::load::{Client, Fut};
 const TELL: &str = "/bench.Sink/Tell";
 const ECHO: &str = "/bench.Sink/Echo";
 
-/// What may be on its way: as much as Treewarden's window, and more for the connection.
+/// The stream's flow control window equals Treewarden's. The connection's window is larger.
 const STREAM_WINDOW_BYTES: u32 = 1024 * 1024;
 const CONNECTION_WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 const MESSAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
-/// As many as Treewarden's window has.
+/// The queue holds as many messages as Treewarden's window.
 const QUEUED_MAX: usize = 1024;
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -188,7 +189,7 @@ async fn echo(channel: &Channel, bytes: usize) {
     assert_eq!(answer.get_ref().bytes.len(), bytes);
 }
 
-/// Each message is handed over by a call of its own, as a tell is: through a queue, from which the stream takes them.
+/// Sends each message with a separate call, like a tell, into a queue that feeds the stream.
 async fn tell(channel: &Channel, bytes: usize, count: u64) {
     let (queue, messages) = mpsc::channel(QUEUED_MAX);
     let mut grpc = tonic::client::Grpc::new(channel.clone());

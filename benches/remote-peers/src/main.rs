@@ -1,7 +1,9 @@
-//! tonic and ractor_cluster under the workloads of the `remote` benchmark, which builds and runs this program.
+//! Runs the `remote` benchmark's workloads on tonic and ractor_cluster. That benchmark builds and
+//! runs this program.
 //!
-//! `remote-peers measure SYSTEM WORKLOAD BYTES MILLIS` starts `remote-peers serve SYSTEM` as its other process and prints a line for each
-//! figure. SYSTEM is `tonic`, `tonic-tls`, `ractor` or `ractor-tls`.
+//! `remote-peers measure SYSTEM WORKLOAD BYTES MILLIS` starts `remote-peers serve SYSTEM` as its
+//! server process, and prints one line per result. SYSTEM is `tonic`, `tonic-tls`, `ractor` or
+//! `ractor-tls`.
 
 mod certificate;
 mod grpc;

@@ -1,4 +1,5 @@
-//! ractor_cluster: an actor in a group, found by the other node, `cast` and `call`. It has one connection for everything between two nodes.
+//! The ractor_cluster peer. The client finds the remote actor through its group, and uses `cast`
+//! and `call`. All traffic between two nodes shares one connection.
 
 use std::error::Error;
 use std::net::{Ipv4Addr, TcpListener};
@@ -132,7 +133,7 @@ impl Client for Connected {
             let before = call!(self.sink, Msg::Count).expect(FAILED);
             for sent in 0..count {
                 self.sink.cast(Msg::Take(vec![7; bytes])).expect(FAILED);
-                // Nothing here ever waits: without this its own tasks would get no turn.
+                // This loop never waits, so it must yield to let ractor's own tasks run.
                 if sent % 256 == 255 {
                     tokio::task::yield_now().await;
                 }

@@ -1,4 +1,4 @@
-//! fjall, as it comes, but with a sync for each batch.
+//! fjall with its default settings, except that each batch is synced.
 
 use ::fjall::{Database as Fjall, Keyspace, KeyspaceCreateOptions, PersistMode};
 
@@ -23,7 +23,7 @@ impl Database for Store {
             .batch()
             .durability(Some(PersistMode::SyncData));
         for event in group {
-            // In the order of numbers.
+            // Big-endian keys sort in numeric order.
             let mut key = [0; 12];
             key[..4].copy_from_slice(&event.journal.to_be_bytes());
             key[4..].copy_from_slice(&event.sequence.to_be_bytes());

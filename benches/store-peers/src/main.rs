@@ -1,7 +1,8 @@
-//! redb, fjall, SQLite and PostgreSQL under the workloads of the benchmark `durable`, which builds and runs this program.
+//! Runs the `durable` benchmark's workloads on redb, fjall, SQLite and PostgreSQL. That benchmark
+//! builds and runs this program.
 //!
-//! `store-peers --job SYSTEM TASK COUNT BYTES MILLIS DIRECTORY` prints a line for each figure. For PostgreSQL the directory is that of the server's
-//! socket.
+//! `store-peers --job SYSTEM TASK COUNT BYTES MILLIS DIRECTORY` prints one line per result. For
+//! PostgreSQL, DIRECTORY contains the server's socket.
 
 mod fjall;
 mod postgres;

@@ -1,4 +1,4 @@
-//! PostgreSQL over its socket: one statement inserts a group.
+//! PostgreSQL over its Unix socket. One statement inserts a batch of events.
 
 use ::postgres::fallible_iterator::FallibleIterator;
 use ::postgres::{Client, Config, NoTls, Statement};
@@ -10,7 +10,7 @@ pub(crate) struct Store {
     client: Client,
     insert: Statement,
     table: &'static str,
-    /// The process of the server that works for this connection.
+    /// The server's backend process for this connection.
     process: String,
 }
 
@@ -65,7 +65,7 @@ impl Database for Store {
         Ok(())
     }
 
-    /// Leaves nothing for the server to do while others are measured.
+    /// Finishes the server's background work, so that it does not disturb other measurements.
     fn close(mut self, job: &Job) -> Outcome<u64> {
         let table = self.table;
         if job.task == Task::Append {

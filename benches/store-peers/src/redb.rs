@@ -1,4 +1,4 @@
-//! redb, as it comes: a sync for each transaction.
+//! redb with its default settings, which sync each transaction.
 
 use std::fs;
 

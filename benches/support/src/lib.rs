@@ -8,4 +8,4 @@ pub mod stats;
 
 pub use args::{Args, Usage};
 pub use json::JsonFile;
-pub use program::Program;
+pub use program::{Program, warn_about_ractor};

@@ -42,3 +42,16 @@ impl Program {
         })
     }
 }
+
+/// Prints a warning if this build cannot compare with ractor, or cannot do so fairly.
+///
+/// ractor enables tokio's feature `tracing`. Together with the workspace's `--cfg tokio_unstable`,
+/// that feature instruments every task, lock and timer of every system.
+pub fn warn_about_ractor(is_enabled: bool) {
+    let problem = match (is_enabled, cfg!(tokio_unstable)) {
+        (true, false) => return,
+        (true, true) => "this build instruments tokio, which distorts all results",
+        (false, _) => "this build leaves out ractor",
+    };
+    eprintln!("warning: {problem}; use `cargo benchmark NAME -- ARGUMENTS`");
+}

@@ -21,7 +21,7 @@ Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 
 const CHILDREN_MAX: usize = 10_000_000;
 
-/// What is to be done.
+/// The parsed options.
 pub(crate) struct Plan {
     pub(crate) children: usize,
     pub(crate) json: JsonFile,

@@ -1,4 +1,4 @@
-//! Many dynamic children: started, all failing at once and restarted, stopped.
+//! Measures starting many dynamic children, restarting all of them at once, and stopping them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,18 +9,18 @@ use treewarden_bench_support::memory::{peak_resident_bytes, resident_bytes};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor};
 
-/// What one number of children cost.
+/// The results for one number of children.
 pub(crate) struct Cost {
     pub(crate) start_ns: f64,
     pub(crate) restart_ns: f64,
     pub(crate) stop_ns: f64,
-    /// Of each child at rest.
+    /// Memory per idle child.
     pub(crate) bytes: f64,
-    /// The largest resident size of the process, in all of its life so far.
+    /// The peak resident size of the process since it started.
     pub(crate) peak_mb: f64,
 }
 
-/// Counts starts, and wakes whoever waits for a number of them.
+/// Counts starts, and wakes the waiter when the count reaches its goal.
 #[derive(Default)]
 struct Starts {
     count: AtomicUsize,
@@ -70,7 +70,7 @@ pub(crate) async fn measure(count: usize) -> Cost {
         .start(&system)
         .await
         .expect("an empty supervisor starts");
-    // Written to before the memory is measured: what holds the references is not the children's.
+    // Touch this vector before the baseline, so that it does not count as the children's memory.
     let mut members: Vec<Option<ActorRef<()>>> = (0..count).map(|_| None).collect();
 
     let before = resident_bytes();

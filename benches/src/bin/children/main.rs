@@ -1,8 +1,10 @@
-//! `children`: what the children of one supervisor cost, and what one of them costs the others.
+//! `children`: the cost of a supervisor's children, and the effect of one child on its siblings.
+//!
+//! The modules are:
 //!
 //! - `cli`: the command line
-//! - `lives`: many dynamic children, started, all failing at once and restarted, stopped; time and memory for each
-//! - `storm`: a sibling's answers while one child is restarted all the time
+//! - `lives`: the time and memory per child to start, restart and stop many dynamic children
+//! - `storm`: a sibling's latency while one child restarts continuously
 
 use std::io;
 use std::process::ExitCode;

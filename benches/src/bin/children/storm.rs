@@ -1,4 +1,4 @@
-//! One child that fails as fast as it is restarted, beside a sibling that answers asks.
+//! Measures a sibling's ask latency while one child fails as fast as it is restarted.
 
 use std::time::{Duration, Instant};
 
@@ -6,10 +6,10 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor};
 
 const ASKS: usize = 20_000;
-/// Between asks, so that they are spread over the storm.
+/// The delay between asks, which spreads them over the restart storm.
 const PAUSE: Duration = Duration::from_micros(50);
 
-/// What the sibling's askers felt.
+/// The sibling's latency with and without the restart storm.
 pub(crate) struct Felt {
     pub(crate) quiet_p99_us: f64,
     pub(crate) storm_p99_us: f64,
@@ -35,7 +35,7 @@ impl Actor for Doomed {
     type Error = Failure;
 
     async fn handle(&mut self, (): (), cx: &mut Context<Self>) -> Result<(), Failure> {
-        // For the next incarnation: its queue outlives this one.
+        // The mailbox survives the restart, so this message makes the next incarnation fail.
         cx.myself().try_tell(())?;
         Err(Failure::msg("told to fail"))
     }

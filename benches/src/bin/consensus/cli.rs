@@ -21,7 +21,7 @@ consensus: writes and leases in the Raft store, compared with etcd
 Voters and members write to the directory for temporary files: TMPDIR=DIR chooses the disk.";
 
 pub(crate) enum Request {
-    /// A voter, as a process of its own.
+    /// Run as a voter process.
     Node(String),
     Measure(Plan),
 }

@@ -1,4 +1,4 @@
-//! Three members of etcd, and their clients.
+//! A three-member etcd cluster and its clients.
 
 use std::fs::File;
 use std::net::{SocketAddr, TcpListener};
@@ -12,7 +12,7 @@ use crate::load::{Client, Kind, Outcome, timed};
 
 const CONNECTIONS: usize = 8;
 const READY_WITHIN: Duration = Duration::from_secs(30);
-/// A client that fails over asks another member after this.
+/// The timeout after which a client tries another member during a failover.
 const PATIENCE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Etcd {
@@ -87,7 +87,7 @@ impl Etcd {
         Ok(etcd)
     }
 
-    /// Waits until there is a leader that all see.
+    /// Waits until all members agree on a leader.
     async fn leader(&self) -> Outcome<usize> {
         let deadline = Instant::now() + READY_WITHIN;
         loop {
@@ -124,7 +124,7 @@ impl Etcd {
         Ok((0..count).map(client).collect())
     }
 
-    /// Kills the leader, and returns how long no client could write. It's back afterwards.
+    /// Kills the leader, and returns how long writes were unavailable. Restarts it afterwards.
     pub(crate) async fn failover(&mut self) -> Outcome<Duration> {
         let leader = self.leader().await?;
         let survivors = (0..3).filter(|member| *member != leader);
@@ -132,7 +132,7 @@ impl Etcd {
         let mut put = Vec::new();
         bytes(&mut put, 1, b"failover");
         bytes(&mut put, 2, &[7; 64]);
-        // Connections are there already, as a client with a pool has them.
+        // Connect beforehand, like a client with a connection pool.
         let mut connections = Vec::new();
         for addr in &survivors {
             connections.push(Connection::open(*addr).await?);
@@ -165,7 +165,7 @@ impl Etcd {
     }
 }
 
-/// The id of a member, and of the leader that it follows.
+/// Returns a member's ID and the ID of its leader.
 async fn status(addr: SocketAddr) -> Outcome<Option<(u64, u64)>> {
     let connection = Connection::open(addr).await?;
     let answer = connection
@@ -185,11 +185,11 @@ async fn status(addr: SocketAddr) -> Outcome<Option<(u64, u64)>> {
 pub(crate) struct EtcdClient {
     connection: Connection,
     key: String,
-    /// That which it keeps, to renew it.
+    /// The lease that this client holds and renews.
     lease: u64,
 }
 
-/// Ids of leases, which a client may choose.
+/// The next lease ID. etcd lets clients choose their lease IDs.
 static LEASES: AtomicU64 = AtomicU64::new(1);
 const TTL_S: u64 = 60;
 

@@ -1,4 +1,4 @@
-//! Unary gRPC calls over HTTP/2, and as much of protobuf as etcd's requests need.
+//! Unary gRPC calls over HTTP/2, with just enough protobuf for etcd's requests.
 
 use std::net::SocketAddr;
 
@@ -24,12 +24,12 @@ impl Connection {
             .initial_connection_window_size(4 << 20)
             .handshake(stream)
             .await?;
-        // It ends with the server, or with the last clone; calls say so.
+        // The task ends when the server closes or the last clone is dropped. Calls report errors.
         tokio::spawn(async move { drop(connection.await) });
         Ok(Self { send, addr })
     }
 
-    /// The message that answers `message`.
+    /// Sends `message`, and returns the response message.
     pub(crate) async fn call(&self, path: &str, message: &[u8]) -> Outcome<Vec<u8>> {
         let request = http::Request::post(format!("http://{}{path}", self.addr))
             .header("content-type", "application/grpc")
@@ -71,13 +71,13 @@ fn check(headers: &http::HeaderMap) -> Outcome {
     }
 }
 
-/// A field with a number.
+/// Encodes a varint field.
 pub(crate) fn number(out: &mut Vec<u8>, field: u8, value: u64) {
     out.push(field << 3);
     varint(out, value);
 }
 
-/// A field with bytes.
+/// Encodes a length-delimited field.
 pub(crate) fn bytes(out: &mut Vec<u8>, field: u8, value: &[u8]) {
     out.push(field << 3 | 2);
     varint(out, value.len() as u64);
@@ -92,13 +92,13 @@ fn varint(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
-/// A field of a message: its number, and what it holds.
+/// The value of a protobuf field.
 pub(crate) enum Field<'m> {
     Number(u64),
     Bytes(&'m [u8]),
 }
 
-/// Looks for a field.
+/// Returns the field with the number `wanted`.
 pub(crate) fn find(mut message: &[u8], wanted: u64) -> Option<Field<'_>> {
     while !message.is_empty() {
         let tag = read_varint(&mut message)?;

@@ -1,4 +1,4 @@
-//! Clients that ask as fast as they are answered, whatever system they ask.
+//! Closed-loop load for either system: each client sends its next request after each response.
 
 use std::error::Error;
 use std::future::Future;
@@ -54,7 +54,7 @@ impl Kind {
     }
 }
 
-/// What was found in one round.
+/// The results of one round.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Figures {
     pub(crate) per_second: f64,
@@ -62,15 +62,15 @@ pub(crate) struct Figures {
     pub(crate) p99_ms: f64,
 }
 
-/// One client: asks once, and says how long what is timed took.
+/// A client. `ask` performs one operation, and returns the duration of its timed part.
 pub(crate) trait Client: Send + 'static {
     fn ask(&mut self, kind: Kind) -> impl Future<Output = Outcome<Duration>> + Send;
 }
 
-/// Connections, caches and files are warm then.
+/// The time allowed for connections, caches and files to warm up.
 const WARM_UP: Duration = Duration::from_millis(300);
 
-/// All clients ask for so long.
+/// Runs all clients for `time`, after the warm-up.
 pub(crate) async fn drive<C: Client>(
     clients: Vec<C>,
     kind: Kind,
@@ -110,7 +110,7 @@ pub(crate) async fn drive<C: Client>(
     })
 }
 
-/// The time that a future takes, with what comes of it.
+/// Returns a future's output and its elapsed time.
 pub(crate) async fn timed<T>(future: impl Future<Output = T>) -> (T, Duration) {
     let begun = Instant::now();
     let result = future.await;

@@ -1,20 +1,23 @@
-//! What a majority has agreed on: leases and entries of three voters, beside etcd with three members.
+//! `consensus`: leases and writes in a Raft store with three voters, compared with a three-member
+//! etcd cluster.
 //!
-//! `cargo run --release -p treewarden-benches --bin consensus -- [--quick] [--rounds N] [--only WORKLOAD] [--system NAME] [--json FILE]`
+//! `cargo run --release -p treewarden-benches --bin consensus -- [--quick] [--rounds N] [--only
+//! WORKLOAD] [--system NAME] [--json FILE]`
 //!
-//! | workload | what |
-//! |---|---|
-//! | `put-N` | N clients write entries of 64 bytes, each its own, and wait for each answer |
-//! | `lease-N` | N clients take a lease and give it back; what is timed is the taking |
-//! | `renew-64` | 64 clients ask for a lease that they have |
-//! | `failover` | SIGKILL for the leader, until the next write of a client that keeps trying |
-//! | `idle` | processor time of a voter that nobody asks anything |
+//! The workloads are:
 //!
-//! All voters and members are processes of their own with their files in the directory for temporary files (`TMPDIR`). Treewarden's clients are tasks of one more node of
-//! the cluster, over links with TLS; etcd's are tasks with 8 connections to the leader, by gRPC without TLS. Both systems run all the time, and take turns; the
-//! figures are medians of the rounds. Both have an election timeout of 1 to 2 s.
+//! - `put-N`: each of N clients writes its own 64-byte entry, and waits for each response.
+//! - `lease-N`: N clients acquire and release a lease. Only the acquisition is timed.
+//! - `renew-64`: 64 clients renew a lease that they hold.
+//! - `failover`: the time from killing the leader with SIGKILL until a retrying client can write.
+//! - `idle`: the CPU time of a voter that receives no requests.
 //!
-//! etcd is used if it is in the `PATH` (Debian: `etcd-server`), and left out if not.
+//! Each voter and etcd member is a separate process, with its files in `TMPDIR`. Treewarden's
+//! clients are tasks on a fourth node, and use TLS links. etcd's clients are tasks that share 8
+//! gRPC connections to the leader, without TLS. Both systems keep running and are measured in turn.
+//! The results are medians over the rounds. Both use an election timeout of 1 to 2 s.
+//!
+//! etcd is skipped unless it is in the `PATH` (Debian package: `etcd-server`).
 
 mod cli;
 mod etcd;

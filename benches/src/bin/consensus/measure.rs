@@ -1,4 +1,4 @@
-//! Rounds: the systems take turns.
+//! Runs the rounds, alternating between the systems.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use crate::treewarden::Treewarden;
 const CLIENTS: [usize; 3] = [1, 64, 256];
 const RENEWING: usize = 64;
 
-/// A row, in the order of the report: workload, clients, unit, system.
+/// The key of a row, which sorts in report order: workload, clients, unit, system.
 pub(crate) type Key = (Kind, usize, Unit, System);
 
 pub(crate) fn run(plan: &Plan) -> Outcome<Vec<Row>> {
@@ -68,7 +68,7 @@ async fn measure(plan: &Plan) -> Outcome<Vec<Row>> {
             let processes: Vec<_> = processes
                 .chain(etcd.iter().map(|it| (System::Etcd, it.processes())))
                 .collect();
-            // What was asked for before is over by then.
+            // Let the work from earlier requests finish.
             tokio::time::sleep(Duration::from_millis(500)).await;
             let before: Vec<f64> = processes.iter().map(|(_, all)| busy_ms(all)).collect();
             let begun = Instant::now();
@@ -109,7 +109,7 @@ fn units(figures: Figures) -> [(Unit, f64); 3] {
     ]
 }
 
-/// Time that all threads of these processes have spent on a processor.
+/// Returns the total CPU time of all threads of these processes.
 fn busy_ms(processes: &[u32]) -> f64 {
     let of_one = |process: &u32| -> f64 {
         let Ok(threads) = std::fs::read_dir(format!("/proc/{process}/task")) else {

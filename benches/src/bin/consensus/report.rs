@@ -1,4 +1,4 @@
-//! The figures: a table for people, JSON for programs.
+//! Prints the results as a table, and writes them as JSON.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use crate::cli::Plan;
 use crate::load::{Kind, Outcome};
 use crate::measure::Key;
 
-/// What a figure is.
+/// The quantity that a result measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Unit {
     PerSecond,
@@ -26,7 +26,7 @@ impl Unit {
     }
 }
 
-/// One figure of one system.
+/// One result of one system.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
     /// `put-64`, `lease-1`, `failover` and so on.
@@ -34,7 +34,7 @@ pub(crate) struct Row {
     pub(crate) system: &'static str,
     pub(crate) unit: &'static str,
     pub(crate) median: f64,
-    /// Beside etcd.
+    /// The ratio to etcd's result.
     pub(crate) ratio: Option<f64>,
 }
 

@@ -1,4 +1,4 @@
-//! Three voters, and a node with their clients.
+//! Three Treewarden voters, and a fourth node that runs the clients.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -59,7 +59,7 @@ impl Treewarden {
         place.ok_or_else(|| "the leader is none of the voters".into())
     }
 
-    /// Kills the leader, and returns how long no client could write. It's back afterwards.
+    /// Kills the leader, and returns how long writes were unavailable. Restarts it afterwards.
     pub(crate) async fn failover(&mut self) -> Outcome<Duration> {
         let leader = self.leader().await?;
         let begun = Instant::now();
@@ -78,7 +78,8 @@ impl Treewarden {
         let took = begun.elapsed();
         self.cluster.start(leader)?;
         let begun = Instant::now();
-        // With all that the others have: it could not be elected otherwise, and the next time would be that of two voters.
+        // Wait until the restarted voter has caught up. Otherwise it could not be elected, and the
+        // next failover would measure a cluster of two voters.
         let is_late = |voter: &VoterReport| match voter.state {
             VoterState::Follows { behind } => behind > 0,
             _ => false,

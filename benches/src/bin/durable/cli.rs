@@ -24,7 +24,7 @@ durable: acknowledged appends and recovery
   --json FILE        also writes the results to FILE";
 
 pub(crate) enum Request {
-    /// One measurement, as a process of its own.
+    /// Run one measurement in this process.
     Job(System, Job),
     Measure(Plan),
 }
@@ -36,9 +36,9 @@ pub(crate) struct Plan {
     pub(crate) only: Option<Workload>,
     /// How many events are read back.
     pub(crate) events: usize,
-    /// None: all.
+    /// The systems to measure. If empty, all are measured.
     pub(crate) systems: Vec<System>,
-    /// None: beside this program.
+    /// Where to create the stores. The default is this program's directory.
     pub(crate) directory: Option<PathBuf>,
     pub(crate) json: JsonFile,
 }

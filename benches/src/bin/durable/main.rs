@@ -1,22 +1,29 @@
-//! Answered appends: how many events a second are durable before their writers are answered. Treewarden on files beside redb, fjall, SQLite and
-//! PostgreSQL.
+//! `durable`: events per second that are acknowledged only once they are durable. Compares
+//! Treewarden's file store with redb, fjall, SQLite and PostgreSQL.
 //!
-//! `cargo run --release -p treewarden-benches --bin durable -- [--quick] [--rounds N] [--only WORKLOAD] [--system NAME]... [--dir DIR] [--json FILE]
-//! [--events N]`
+//! `cargo run --release -p treewarden-benches --bin durable -- [--quick] [--rounds N] [--only
+//! WORKLOAD] [--system NAME]... [--dir DIR] [--json FILE] [--events N]`
 //!
-//! | workload | what |
-//! |---|---|
-//! | `append` | 1, 64 and 1000 writers, each with a journal of its own, each waiting for every answer |
-//! | `actor` | 64 and 1000 callers ask one persistent actor, which writes an event for each. Treewarden alone; beside what as many writers get |
-//! | `recovery` | a new process opens a store with a million events in one journal, and reads and compares all of them; and the bytes that they take on disk |
+//! The workloads are:
 //!
-//! `file` is the limit: a file whose blocks are there already, written and synced (`fdatasync`) in the same groups. The other stores get what
-//! Treewarden has inside: one thread that writes all that waits in one transaction. Keys are journal and sequence. Each is as durable as it can be:
-//! SQLite with a WAL and `synchronous=FULL`, fjall and redb with a sync for each transaction, PostgreSQL as it comes, over its socket.
+//! - `append`: 1, 64 and 1000 writers. Each has its own journal, and waits for every
+//!   acknowledgement.
+//! - `actor`: 64 and 1000 callers ask one persistent actor, which writes an event per request. It
+//!   runs only on Treewarden, and is compared with the same number of writers.
+//! - `recovery`: a new process opens a store with a million events in one journal, and reads and
+//!   verifies all of them. It also reports their size on disk.
 //!
-//! Each measurement is a process of its own, and begins with an empty store; the systems take turns. redb, fjall, SQLite and PostgreSQL's client are a
-//! package of their own (`benches/store-peers`) that is built when the benchmark starts. What is not there (PostgreSQL, or cargo) is named and left out.
-//! A run that is interrupted leaves its directory behind, `durable-` and a number.
+//! `file` is the baseline: a preallocated file that is written and synced (`fdatasync`) in the same
+//! batches. The other stores get the group commit that Treewarden has built in: one thread writes
+//! all pending events in one transaction. The key is the journal and the sequence number. Each
+//! store is fully durable. SQLite uses a WAL and `synchronous=FULL`, fjall and redb sync each
+//! transaction, and PostgreSQL uses its default settings over its Unix socket.
+//!
+//! Each measurement runs in its own process and starts with an empty store. The systems are
+//! measured in turn. redb, fjall, SQLite and the PostgreSQL client are in a separate package,
+//! `benches/store-peers`, which is built when the benchmark starts. If PostgreSQL or cargo is
+//! missing, the affected systems are reported and skipped. An interrupted run leaves behind its
+//! directory, whose name starts with `durable-`.
 
 mod cli;
 mod measure;

@@ -1,4 +1,4 @@
-//! Rounds: each system in turn, each measurement with a process of its own.
+//! Runs the rounds: each system in turn, with one process per measurement.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -18,15 +18,15 @@ const BYTES: [usize; 2] = [100, 1024];
 const WRITERS: [usize; 3] = [1, 64, 1000];
 const CALLERS: [usize; 2] = [64, 1000];
 
-/// No disk that keeps what it has when the power fails is faster than this.
+/// No disk that preserves its data through a power failure syncs faster than this.
 const SYNC_MIN: Duration = Duration::from_micros(50);
 
-/// Which row a figure belongs to, in the order of the report.
+/// The key of a result's row, which sorts in report order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Key {
     pub(crate) is_recovery: bool,
     pub(crate) bytes: usize,
-    /// Writers, callers, or events.
+    /// The number of writers, callers or events.
     pub(crate) count: usize,
     pub(crate) unit: Unit,
     pub(crate) is_actor: bool,
@@ -132,7 +132,7 @@ fn rows(Found(found): Found) -> Vec<Row> {
         .map(|(key, values)| (key, median(values).expect("each key has a value")))
         .collect();
     let row = |(&key, &median): (&Key, &f64)| {
-        // An actor is compared with as many writers.
+        // An actor is compared with the same number of writers.
         let system = match key.is_actor {
             true => System::Treewarden,
             false => System::File,
@@ -151,7 +151,7 @@ fn rows(Found(found): Found) -> Vec<Row> {
     medians.iter().map(row).collect()
 }
 
-/// The median of some syncs, each after a small write to blocks that are there already.
+/// Returns the median time of a sync after a small write to preallocated blocks.
 fn sync_time(directory: &Path) -> io::Result<Duration> {
     let file = File::create_new(directory.join("sync"))?;
     file.write_all_at(&[0; 4096], 0)?;

@@ -1,4 +1,4 @@
-//! The figures: a table for people, JSON for programs.
+//! Prints the results as a table, and writes them as JSON.
 
 use serde::Serialize;
 
@@ -15,7 +15,7 @@ pub(crate) struct Row {
     pub(crate) size_bytes: usize,
     pub(crate) unit: &'static str,
     pub(crate) median: f64,
-    /// Beside the plain file; of an actor: beside as many writers.
+    /// The ratio to the plain file or, for an actor, to the same number of writers.
     pub(crate) ratio: Option<f64>,
     #[serde(skip)]
     key: Key,

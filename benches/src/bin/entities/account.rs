@@ -1,14 +1,14 @@
-//! What the actors do: an account of eight bytes, which is the same for all systems.
+//! The actors' shared logic: an account with eight bytes of state, identical for all systems.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::Notify;
 
-/// What an account is told.
+/// A message to an account.
 #[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) enum Msg {
     Pay(u64),
-    /// The same, and says that it is done.
+    /// Like `Pay`, and also counts towards `all_done`.
     PayAndTell(u64),
 }
 
@@ -36,13 +36,13 @@ impl Account {
     }
 }
 
-/// So many messages that tell are going to be sent, from here on.
+/// Announces that `count` `PayAndTell` messages will be sent.
 pub(crate) fn expect(count: u64) {
     DONE.store(0, Ordering::Release);
     EXPECTED.store(count, Ordering::Release);
 }
 
-/// They have been handled.
+/// Waits until all announced messages have been handled.
 pub(crate) async fn all_done() {
     ALL_DONE.notified().await;
 }

@@ -45,19 +45,19 @@ TREEWARDEN__DATABASE_URL to an empty database, and omit restore and rebuild.
 Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 the flags make no sense
 ";
 
-/// What the command line asks for.
+/// A parsed command line.
 pub(crate) enum Command {
-    /// In a process of its own.
+    /// Run one measurement in this process.
     Measure(System, Workload, u64),
     Compare(Plan),
     Live(Sizes),
     Growth(Vec<String>),
 }
 
-/// What is to be compared.
+/// The options of a comparison.
 pub(crate) struct Plan {
     pub(crate) rounds: usize,
-    /// How many keys there are, and ten times as many messages.
+    /// The number of keys. The tell workload sends ten times as many messages.
     pub(crate) keys: u64,
     pub(crate) alive: u64,
     pub(crate) systems: Vec<System>,
@@ -90,6 +90,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
             _ => return Err(args.unexpected()),
         }
     }
+    treewarden_bench_support::warn_about_ractor(cfg!(feature = "ractor"));
     if plan.systems.is_empty() {
         plan.systems = System::ALL.into();
     }

@@ -40,7 +40,7 @@ pub(crate) fn settings(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
         .seeds(seed)
 }
 
-/// Each caller calls so often, one after the other, with its own number.
+/// Runs `CALLERS` concurrent callers. Each makes `each` sequential calls with its own number.
 pub(crate) async fn callers<F>(
     each: u64,
     call: impl Fn(u64) -> F + Clone + Send + 'static,
@@ -68,7 +68,7 @@ struct Member<M> {
     _tree: Tree,
 }
 
-/// Nodes that all have their share of the ranges.
+/// Starts the nodes, and waits until each owns its share of the ranges.
 async fn start<E: Entity<Key = u64, Msg: RemoteMessage>>(
     names: &[&str],
     folder: &tempfile::TempDir,
@@ -138,7 +138,7 @@ impl Accounts for RemoteRef<Msg> {
     }
 }
 
-/// Nanoseconds for a tell to the other one of two nodes.
+/// Measures the nanoseconds per tell from one node to the other in a two-node cluster.
 pub(crate) async fn remote(system: systems::System, keys: u64) -> Result<f64, Failure> {
     let folder = data_directory()?;
     let members = start(&["a", "b"], &folder, |_| Account::default()).await?;
@@ -185,7 +185,7 @@ impl Entity for Writer {
     }
 }
 
-/// Commands a second, with their events in volumes.
+/// Measures the commands per second when their events are stored in volumes.
 pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
     let folder = data_directory()?;
     let members = start(&["a", "b", "c"], &folder, |stores| Writer(stores.clone())).await?;
@@ -200,7 +200,8 @@ pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
     Ok((each * CALLERS) as f64 / begun.elapsed().as_secs_f64())
 }
 
-/// Events a second, if those of all callers are written over the same blocks with one sync, and nothing else is done.
+/// Measures the baseline in events per second. Each batch has one event per caller, overwrites the
+/// same blocks, and is synced once.
 pub(crate) fn file(keys: u64) -> Result<f64, Failure> {
     let folder = data_directory()?;
     let (file, group) = (

@@ -1,13 +1,17 @@
-//! `entities`: small actors found by a key, beside plain actors with a map in front, on the same machine, in one run.
+//! `entities`: compares small actors that are addressed by key with plain actors behind a map, in
+//! one run on the same machine.
 //!
-//! Each measurement runs in a process of its own, which this program starts by executing itself. The systems take turns, so that a machine that grows
-//! slower does so for all of them. The map of the others is a `HashMap` of the task that sends, which is the fastest there is.
+//! Each measurement runs in its own process, which this program starts by executing itself. The
+//! systems are measured in turn, so that changes in machine speed affect all of them. The plain
+//! actors use the fastest possible map: a `HashMap` owned by the sending task.
+//!
+//! The modules are:
 //!
 //! - `cli`: the command line
-//! - `account`: what the actors do, and when all have done it
-//! - `measure`: the workloads, once for every system
+//! - `account`: the actors' shared logic, and completion tracking
+//! - `measure`: the workloads, shared by all systems
 //! - `systems`, `persistent`: the systems
-//! - `cluster`, `regions`: the workloads with several nodes, which share one process and its two workers
+//! - `cluster`, `regions`: the multi-node workloads, whose nodes share one process with two workers
 //! - `live`: the gates of subscriptions and indexed views
 //! - `growth`: an app with many inactive keys
 //! - `report`: the processes, the table and the gates

@@ -1,4 +1,4 @@
-//! The workloads, once for every system.
+//! The workloads, shared by all systems.
 
 use std::future::Future;
 use std::time::Instant;
@@ -7,9 +7,9 @@ use treewarden_bench_support::memory::resident_bytes;
 
 use crate::account::{Msg, all_done, expect};
 
-/// So many actors are told by turns.
+/// The number of actors that receive tells in turn.
 const RUNNING: u64 = 10_000;
-/// What an account has in it.
+/// The size of an account's state.
 const STATE_BYTES: f64 = 8.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ impl Workload {
     }
 }
 
-/// Accounts that are found by a number, and made when it comes up first.
+/// Accounts that are addressed by a number, and created on first use.
 pub(crate) trait Accounts: Send + 'static {
     /// The number of accounts that may be starting at once.
     const STARTS_MAX: u64 = u64::MAX;
@@ -66,9 +66,9 @@ pub(crate) trait Accounts: Send + 'static {
     fn tell(&mut self, key: u64, msg: Msg) -> impl Future<Output = ()> + Send;
 }
 
-/// The figure of one workload.
+/// Runs one workload, and returns its result.
 pub(crate) async fn measure(mut accounts: impl Accounts, workload: Workload, keys: u64) -> f64 {
-    // What belongs to the system and not to an account is there before.
+    // Warm up, so that the system's one-time costs are not attributed to the accounts.
     start(&mut accounts, u64::MAX - 100..u64::MAX).await;
     match workload {
         Workload::Bytes | Workload::Alive => {
@@ -102,7 +102,7 @@ pub(crate) async fn measure(mut accounts: impl Accounts, workload: Workload, key
     }
 }
 
-/// Each gets its first message, and has handled it.
+/// Sends each account its first message, and waits until all are handled.
 async fn start<A: Accounts>(accounts: &mut A, mut keys: std::ops::Range<u64>) {
     while !keys.is_empty() {
         let count = (keys.end - keys.start).min(A::STARTS_MAX);

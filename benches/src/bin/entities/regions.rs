@@ -1,4 +1,4 @@
-//! Counters in two regions, each with a store in files.
+//! Counters in two regions, each with a file store.
 
 use std::time::{Duration, Instant};
 
@@ -38,7 +38,7 @@ impl Replicated for Likes {
     }
 }
 
-/// Changes a second.
+/// Measures the changes per second.
 pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
     const NAMES: [&str; 2] = ["eu", "us"];
     let folder = data_directory()?;
@@ -68,7 +68,7 @@ pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
     Ok((each * CALLERS) as f64 / begun.elapsed().as_secs_f64())
 }
 
-/// Returns when all of them are `there`.
+/// Makes changes on `here`, and waits until all of them are replicated to `there`.
 async fn change(
     here: &ReplicatedEntities<Likes>,
     there: &ReplicatedEntities<Likes>,

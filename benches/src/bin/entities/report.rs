@@ -1,4 +1,4 @@
-//! The processes, and what is made of their figures.
+//! Runs the measurement processes, prints their results, and checks the gates.
 
 use std::io;
 use std::process::Command;
@@ -9,12 +9,12 @@ use crate::cli::Plan;
 use crate::measure::Workload;
 use crate::systems::System;
 
-/// Entities are so many times lighter, and faster to start, than the actors of the best peer.
+/// The factor by which entities must be smaller, and faster to start, than the best peer's actors.
 const GATE: f64 = 4.0;
 /// The most bytes that an idle persistent entity may take beyond its state.
 const PERSISTENT_BYTES_MAX: f64 = 500.0;
 
-/// Measures, and prints each row when it is there. `false`: a gate was missed.
+/// Runs the measurements, and prints each row as it completes. Returns `false` if a gate is missed.
 pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
     println!(
         "| workload | unit | {} |",

@@ -1,4 +1,4 @@
-//! The systems: entities, and actors of others and of our own with a map in front.
+//! The systems: entities, and plain actors of Treewarden and other crates behind a map.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -19,12 +19,12 @@ pub(crate) enum System {
     Persistent,
     /// Entities of an `App`.
     App,
-    /// Treewarden's own.
+    /// Plain Treewarden actors.
     Actors,
     Ractor,
     Kameo,
     Actix,
-    /// The limit of what is durable.
+    /// A plain file, the baseline for durable writes.
     File,
 }
 
@@ -55,6 +55,7 @@ impl System {
 
     pub(crate) fn has(self, workload: Workload) -> bool {
         match workload {
+            _ if self == Self::Ractor && !cfg!(feature = "ractor") => false,
             Workload::Bytes | Workload::First | Workload::Tell => {
                 !matches!(self, Self::File | Self::App)
             }
@@ -65,7 +66,7 @@ impl System {
         }
     }
 
-    /// In this process.
+    /// Runs one measurement in this process.
     pub(crate) fn measure(self, workload: Workload, keys: u64) -> f64 {
         match self {
             Self::File => cluster::file(keys).expect("the file is written"),
@@ -101,9 +102,12 @@ impl System {
                 workload,
                 keys,
             )),
+            #[cfg(not(feature = "ractor"))]
+            Self::Ractor => panic!("this build lacks the feature `ractor`"),
+            #[cfg(feature = "ractor")]
             Self::Ractor => on_workers(measure(ractor::Accounts::default(), workload, keys)),
             Self::Kameo => on_workers(measure(kameo::Accounts::default(), workload, keys)),
-            // Its actors live in the thread that starts them.
+            // actix runs its actors on the thread that starts them.
             Self::Actix => {
                 ::actix::System::new().block_on(measure(actix::Accounts::default(), workload, keys))
             }
@@ -111,7 +115,7 @@ impl System {
     }
 }
 
-/// On two workers, where the sender is a task like others.
+/// Runs `body` on a runtime with two workers, so that the sender is an ordinary task.
 fn on_workers(body: impl Future<Output = f64> + Send + 'static) -> f64 {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
@@ -188,6 +192,7 @@ impl Accounts for Mapped {
     }
 }
 
+#[cfg(feature = "ractor")]
 mod ractor {
     use std::collections::HashMap;
 

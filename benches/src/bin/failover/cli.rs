@@ -22,7 +22,7 @@ failover: the failover time of a cluster singleton
                           in every run, and two instances never overlap in these series";
 
 pub(crate) enum Request {
-    /// The process of a node.
+    /// Run as a node process.
     Node {
         settings: String,
         lease: Option<SocketAddr>,

@@ -1,22 +1,25 @@
-//! How long a cluster is without its singleton when the node that does its work fails, and whether two ever do it at the same time.
+//! `failover`: how long a cluster is without its singleton after the holder fails, and whether two
+//! nodes ever run the singleton at the same time.
 //!
 //! ```sh
 //! cargo run --release -p treewarden-benches --bin failover -- [--runs N] [--nodes N] [--hosts loopback|netns] [--lease] [--json FILE] [--gate]
 //! ```
 //!
-//! Every node is a process with the library's default settings: timing for a LAN, keep majority, TLS, a margin of 2 s.
+//! Every node is a process with the library's default settings: LAN timing, the keep-majority
+//! policy, TLS, and a margin of 2 s.
 //!
-//! | series | what happens to the node that does the work | needs |
-//! |---|---|---|
-//! | `killed` | SIGKILL: its host is still there | |
-//! | `cut` | its link is cut, silently, as when a machine dies | netns |
-//! | `stopped` | SIGSTOP until another node has begun, then SIGCONT | |
+//! Each series applies one fault to the holder:
+//!
+//! - `killed`: SIGKILL. The node's host stays up.
+//! - `cut`: its link is cut silently, as when a machine dies. This needs netns.
+//! - `stopped`: SIGSTOP until another node has taken over, and then SIGCONT.
 //!
 //! With `--lease` the singleton is exclusive.
 //!
-//! The time until the work is done elsewhere falls into *detection* (until the first member says that the node is unreachable), *stable after*
-//! (until the first says that it is down) and *start* (until the work begins elsewhere). *Double* is for how long two processes that both ran
-//! were at the work.
+//! The failover time has three phases. *Detection* lasts until the first member reports the node as
+//! unreachable. *Stable after* lasts until the first member reports it as down. *Start* lasts until
+//! the singleton starts on another node. *Double* is the time during which two running processes
+//! both ran the singleton.
 
 mod cli;
 mod report;

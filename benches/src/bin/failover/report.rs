@@ -1,4 +1,4 @@
-//! The figures: a table for people, JSON for programs.
+//! Prints the results as a table, and writes them as JSON.
 
 use std::error::Error;
 
@@ -8,14 +8,15 @@ use treewarden_bench_support::stats::Summary;
 use crate::cli::{Fault, Place, Plan};
 use crate::series::Run;
 
-/// A killed node is replaced within this.
+/// The maximum failover time after a kill.
 const KILLED_MAX_S: f64 = 5.0;
-/// And one that is cut off within half of what Pekko documents for its resolver at this size.
+/// The maximum failover time after a cut: half of what Pekko documents for its split brain resolver
+/// at this cluster size.
 const CUT_MAX_S: f64 = 12.5;
-/// The same where the next host has to wait for a lease.
+/// The maximum failover time after a cut, if the next holder has to wait for a lease.
 const CUT_WITH_LEASE_MAX_S: f64 = 15.0;
 
-/// One series.
+/// The results of one series.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
     series: &'static str,
@@ -66,7 +67,7 @@ impl Row {
         }
     }
 
-    /// What it should have kept and did not.
+    /// Describes each gate that this series missed.
     fn broken_gates(&self) -> Vec<String> {
         let mut broken = Vec::new();
         let limit = match self.series {
@@ -92,7 +93,7 @@ impl Row {
     }
 }
 
-/// Returns how many gates are broken.
+/// Writes the results, and returns the number of missed gates.
 pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<usize, Box<dyn Error>> {
     println!(
         "{:<9} {:<9} {:>5} {:>5}  {:>15} {:>15} {:>15} {:>15} {:>15}",

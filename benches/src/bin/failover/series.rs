@@ -1,4 +1,4 @@
-//! One fault after the other, and what the nodes say of it.
+//! Injects a series of faults, and times each failover from the nodes' logs.
 
 use std::error::Error;
 use std::net::TcpListener;
@@ -10,9 +10,9 @@ use treewarden_tests::nodes::{Cluster, Desk, Hosts, Record, Said};
 use crate::cli::{Fault, Place, Plan};
 use crate::report::Row;
 
-/// How long anything is waited for.
+/// The timeout of every wait.
 const PATIENCE: Duration = Duration::from_secs(90);
-/// How long all is left alone before the next fault, so that probes and gossip have their usual rhythm.
+/// The quiet period before each fault, which lets probes and gossip return to their normal timing.
 const CALM: Duration = Duration::from_secs(3);
 
 /// One failover, in seconds.
@@ -87,7 +87,7 @@ pub(crate) fn run(plan: &Plan) -> Result<Vec<Row>, Box<dyn Error>> {
     Ok(rows)
 }
 
-/// Who does the work, as far as it was said.
+/// Returns the node that runs the singleton, according to the log.
 fn host(log: &[Record]) -> Option<usize> {
     let mut host = None;
     for record in log {
@@ -146,7 +146,7 @@ fn fail_over(cluster: &mut Cluster, fault: Fault) -> Result<Run, Box<dyn Error>>
         found.map(|record| record.at_us).min()
     };
     let begun_us = first(&is_elsewhere).ok_or("nobody says that it has begun")?;
-    // With a lease, the work may begin before anybody misses the old host, or gives up on it.
+    // With a lease, the singleton may start before the old holder is reported unreachable or down.
     let by_then = |found: Option<u64>| found.map_or(begun_us, |at_us| at_us.min(begun_us));
     let lost_us = by_then(first(
         &|r| matches!(&r.said, Said::Unreachable { node } if *node == name),

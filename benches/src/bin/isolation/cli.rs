@@ -21,7 +21,7 @@ Usage: isolation [--real] [--seconds S] [--json FILE]
 Needs two idle cores. Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
-/// What is to be done.
+/// The parsed options.
 pub(crate) struct Plan {
     pub(crate) seconds: Duration,
     pub(crate) json: JsonFile,

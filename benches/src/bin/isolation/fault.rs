@@ -1,4 +1,4 @@
-//! The subtree that does harm: four actors that are never idle.
+//! The misbehaving subtree: four actors that are never idle.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -13,21 +13,21 @@ use treewarden_runtime::{
 pub(crate) enum Fault {
     /// Its actors send each other messages as fast as they can.
     Flood,
-    /// Its handlers block their thread, and use no processor.
+    /// Its handlers block their thread without using the CPU.
     Block,
     /// Its handlers compute without an await.
     Spin,
 }
 
-/// What stands between the subtree and its neighbours.
+/// The bulkhead between the subtree and its neighbours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wall {
     None,
-    /// The subtree runs on a runtime of its own with one worker.
+    /// The subtree runs on a dedicated runtime with one worker.
     Dispatcher,
-    /// Each of its actors has a thread of its own.
+    /// Each of its actors has a dedicated thread.
     OwnThread,
-    /// A pool of one permit: one of its actors works at a time, on the common runtime.
+    /// A pool with one permit lets only one of its actors run at a time, on the shared runtime.
     Permits,
 }
 
@@ -65,10 +65,10 @@ impl Wall {
     }
 }
 
-/// The name of the runtime of its own.
+/// The name of the subtree's dedicated runtime.
 pub(crate) const DISPATCHER: &str = "subtree";
 
-/// How many actors misbehave: twice the workers that they could have.
+/// The number of misbehaving actors: twice the number of workers available to them.
 const ACTORS: usize = 4;
 
 /// How long a handler blocks or spins.
@@ -79,7 +79,7 @@ struct Culprit {
     permits: Option<Bulkhead>,
 }
 
-/// Do harm, and again.
+/// Makes an actor misbehave once, and send itself this message again.
 struct Again;
 
 impl Actor for Culprit {
@@ -93,7 +93,7 @@ impl Actor for Culprit {
         };
         match self.fault {
             Fault::Flood => {
-                // Two for each one that is handled: its mailbox is full at once, and stays so.
+                // Sending two messages for each one handled fills the mailbox and keeps it full.
                 let _full = cx.myself().try_tell(Again);
             }
             Fault::Block => thread::sleep(HOLD),
@@ -109,11 +109,11 @@ impl Actor for Culprit {
     }
 }
 
-/// The subtree at work.
+/// The running subtree.
 pub(crate) struct Subtree(Vec<ActorRef<Again>>);
 
 impl Subtree {
-    /// On a runtime: that is where it works if nothing stands in between.
+    /// Starts the subtree. Call it within a runtime, which the subtree uses unless `wall` moves it.
     pub(crate) fn start(system: &System, fault: Fault, wall: Wall) -> Self {
         let permits = (wall == Wall::Permits).then(|| {
             let pool = BulkheadConfig::new(1).waiting_max(ACTORS as u32).build();
@@ -134,7 +134,7 @@ impl Subtree {
         Self(culprits.collect())
     }
 
-    /// Ends it, and waits for the handlers that cannot be interrupted.
+    /// Stops the subtree, and waits for the handlers that cannot be interrupted.
     pub(crate) async fn stop(self) {
         for culprit in &self.0 {
             culprit.stop();

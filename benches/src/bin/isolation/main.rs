@@ -1,12 +1,16 @@
-//! A subtree that floods, blocks or spins, and what its neighbours feel of it, with and without bulkheads.
+//! `isolation`: how a subtree that floods, blocks or spins affects its neighbours, with and without
+//! bulkheads.
 //!
-//! Neighbour and subtree begin on one runtime with two workers. A bulkhead puts the subtree elsewhere, or lets only one of
-//! its actors work at a time. `cargo run --release -p treewarden-benches --bin isolation -- --help` says how to ask for
-//! what. There is no virtual time here: a thread that blocks or spins takes real time, or nothing would be seen.
+//! The neighbour and the subtree start on one runtime with two workers. A bulkhead moves the
+//! subtree elsewhere, or lets only one of its actors run at a time. The benchmark uses real time,
+//! because virtual time would hide a thread that blocks or spins. For the options, run `cargo run
+//! --release -p treewarden-benches --bin isolation -- --help`.
 //!
-//! - `fault`: the subtree
-//! - `neighbour`: who feels it, and how that is measured
-//! - `cli`, `report`: the command line, the results
+//! The modules are:
+//!
+//! - `fault`: the misbehaving subtree
+//! - `neighbour`: the affected actor, and the measurement of its latency
+//! - `cli`, `report`: the command line and the results
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! The neighbour: an actor that answers at once, asked every millisecond by a thread outside.
+//! The neighbour: an actor that replies immediately. An external thread asks it every millisecond.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,17 +19,17 @@ impl Actor for Neighbour {
 
 const PERIOD: Duration = Duration::from_millis(1);
 
-/// How long an answer takes, at most, in 99 of 100 cases; in microseconds. Has the thread that calls it for itself.
+/// Measures the p99 ask latency in microseconds. Blocks the calling thread.
 ///
-/// Questions that fall due while one is unanswered get their answers with it, and count from when they were due; so a stall
-/// is felt by all that fell into it.
+/// Asks that fall due while another is pending are treated as completing with it, and are timed
+/// from when they were due. A stall therefore counts for every ask that it delays.
 pub(crate) async fn p99_us(neighbour: &ActorRef<Reply<()>>, over: Duration) -> f64 {
     let begin = Instant::now();
     let (mut due, end) = (begin, begin + over);
     let mut latencies_us = Vec::new();
     while due < end {
         thread::sleep(due.saturating_duration_since(Instant::now()));
-        // The thread's own oversleeping is not the neighbour's.
+        // Start timing after the sleep, so that oversleeping does not count as latency.
         let asked = Instant::now();
         let answer = neighbour.ask(|reply| reply).await;
         answer.expect("the neighbour answers");

@@ -1,4 +1,4 @@
-//! Runs each fault behind each wall, prints a table, and writes the list of results.
+//! Runs each fault with each bulkhead, prints a table, and writes the list of results.
 
 use std::io;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::cli::Plan;
 use crate::fault::{DISPATCHER, Fault, Subtree, Wall};
 use crate::neighbour::{Neighbour, p99_us};
 
-/// What the neighbour felt.
+/// The neighbour's latency without and with the fault.
 struct Felt {
     quiet_p99_us: f64,
     neighbour_p99_us: f64,

@@ -10,16 +10,17 @@ use treewarden_tests::sim::{Latency, Network};
 use crate::streams::Words;
 use crate::systems::{Member, News, System};
 
-/// Packets that wait for a process which does not read them; later ones are lost.
+/// The number of packets buffered for a blocked process. Further packets are dropped.
 const INBOX_PACKETS: usize = 1024;
 
-/// What IP and UDP add to a packet.
+/// The size of the IP and UDP headers.
 const HEADERS_BYTES: usize = 28;
 
-/// From this size on members that can be told of each other without packets are: to form so large a cluster takes longer than all the rest.
+/// From this cluster size on, members are given their initial view directly, if the system supports
+/// it. Forming such a large cluster would take longer than the rest of the experiment.
 pub(crate) const TOLD_FROM: usize = 1000;
 
-/// How a process is.
+/// The state of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Condition {
     Running,
@@ -27,14 +28,14 @@ pub(crate) enum Condition {
     Dead,
 }
 
-/// What is done to the arena at a time.
+/// An action that can be scheduled in the arena.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Act {
     Start(usize),
     Crash(usize),
     Block(usize),
     Unblock(usize),
-    /// Nothing gets from the first to the second any more.
+    /// Drop all packets from the first member to the second.
     Cut(usize, usize),
     Mend(usize, usize),
 }
@@ -86,7 +87,7 @@ pub(crate) struct Arena {
     scheduled: u64,
     processes: Vec<Process>,
     pub(crate) network: Network,
-    /// Who told what when.
+    /// The time, observer and content of each report by a member.
     pub(crate) log: Vec<(Duration, usize, News)>,
     pub(crate) packets: u64,
     pub(crate) bytes: u64,
@@ -95,7 +96,7 @@ pub(crate) struct Arena {
 }
 
 impl Arena {
-    /// An arena in which nothing runs yet.
+    /// Creates an arena with no running members.
     pub(crate) fn new(system: System, nodes: usize, seed: u64) -> Self {
         let process = || Process {
             member: None,
@@ -123,7 +124,8 @@ impl Arena {
         }
     }
 
-    /// One in which everybody has started over ten seconds, knows everybody, and has been calm for a while.
+    /// Creates a formed cluster. Its members have started over ten seconds, know each other, and
+    /// have run for a while without faults.
     pub(crate) fn formed(system: System, nodes: usize, seed: u64) -> Self {
         let mut arena = Self::new(system, nodes, seed);
         if nodes >= TOLD_FROM && arena.tell_all_of_all() {
@@ -135,7 +137,8 @@ impl Arena {
             let at = Duration::from_secs(10) * node as u32 / nodes as u32;
             arena.schedule(at, Act::Start(node));
         }
-        // foca learns the rest of a large cluster by asking one member every 30 s, so it needs its time.
+        // foca discovers the rest of a large cluster by asking one member every 30 s, which is
+        // slow.
         arena.run_until(Duration::from_secs(15));
         let mut waited = 0;
         while !arena.all_know_all() && waited < 3600 {
@@ -153,7 +156,7 @@ impl Arena {
         arena
     }
 
-    /// Starts all members at once, with a view that is true already; false if the system cannot.
+    /// Starts all members at once with a complete view. Returns `false` if the system cannot do so.
     fn tell_all_of_all(&mut self) -> bool {
         let (now, nodes) = (self.now, self.processes.len());
         for node in 0..nodes {
@@ -288,7 +291,7 @@ impl Arena {
         }
     }
 
-    /// Carries out what a member wants after a step.
+    /// Processes a member's pending outputs after a step.
     fn settle(&mut self, node: usize) {
         let now = self.now;
         let Some(mut member) = self.processes[node].member.take() else {
@@ -329,7 +332,7 @@ impl Arena {
         *self.spent.entry((node, what)).or_default() += bytes as u64;
     }
 
-    /// How many members each that is not dead believes to work, itself included.
+    /// Returns, for each live member, how many members it considers alive, including itself.
     pub(crate) fn live_counts(&self) -> impl Iterator<Item = usize> {
         let there = self.processes.iter();
         there
@@ -345,7 +348,7 @@ impl Arena {
         self.network.carry_reliably(from, to, &mut self.rng)
     }
 
-    /// Hands packets of a stream to a member, and returns its answers.
+    /// Delivers stream packets to a member, and returns its responses.
     pub(crate) fn hear(&mut self, node: usize, from: usize, packets: &[Vec<u8>]) -> Vec<Vec<u8>> {
         let now = self.now;
         let Some(member) = &mut self.processes[node].member else {

@@ -32,7 +32,7 @@ Usage: membership EXPERIMENT [--nodes N] [--crashes N] [--seeds N] [--system SYS
   --json FILE      also writes the results to FILE
 ";
 
-/// What is to be done.
+/// The parsed options.
 pub(crate) struct Plan {
     pub(crate) experiment: Experiment,
     pub(crate) nodes: usize,
@@ -40,7 +40,8 @@ pub(crate) struct Plan {
     pub(crate) seeds: u64,
     pub(crate) systems: Vec<System>,
     pub(crate) full: bool,
-    /// How many are blocked, for how many milliseconds, and for how many they are open; empty for the grid.
+    /// For each cell: the number of blocked members, the milliseconds blocked, and the milliseconds
+    /// unblocked. If empty, the default grid is used.
     pub(crate) cells: Vec<(usize, u64, u64)>,
     pub(crate) json: JsonFile,
     results: Vec<serde_json::Value>,
@@ -101,7 +102,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
     })
 }
 
-/// Such as 32:8192:16.
+/// Parses a cell such as `32:8192:16`.
 fn cell(text: &str) -> Result<(usize, u64, u64), Usage> {
     let numbers: Result<Vec<u64>, _> = text.split(':').map(str::parse).collect();
     match numbers.as_deref() {

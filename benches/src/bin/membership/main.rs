@@ -1,11 +1,17 @@
-//! `membership`: Treewarden's failure detection beside foca's, and beside itself with parts of Lifeguard switched off.
+//! `membership`: compares Treewarden's failure detection with foca's, and with variants that
+//! disable parts of Lifeguard.
 //!
-//! Every system runs as many members in one simulated network: the same delays, losses and faults, from the same seeds. Time is virtual,
-//! so the figures do not depend on this machine. Each result is one JSON object on a line of standard output.
+//! Every system runs the same number of members in a simulated network, with the same delays,
+//! losses, faults and seeds. Time is virtual, so the results do not depend on this machine. Each
+//! result is printed to standard output as one line of JSON.
 //!
-//! - `arena`: the simulated network and its processes, for any system; `streams`: conversations in it
+//! The modules are:
+//!
+//! - `arena`: the simulated network and its processes, for any system
+//! - `streams`: simulated TCP exchanges
 //! - `systems`: one file for each system
-//! - `experiments`: what is done to them; `measure`: what is made of what they tell
+//! - `experiments`: the scenarios
+//! - `measure`: the statistics computed from the members' reports
 
 use self::cli::PROGRAM;
 

@@ -1,4 +1,4 @@
-//! What is made of what the members tell.
+//! Computes statistics from the members' reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,16 +9,16 @@ use treewarden_bench_support::memory;
 use crate::arena::Arena;
 use crate::systems::News;
 
-/// Figures of one experiment and system, over all seeds.
+/// The results of one experiment and system, over all seeds.
 #[derive(Default)]
 pub(crate) struct Figures {
-    /// Times that a member which was never faulted was believed lost.
+    /// False positives: reports that a member without faults has failed.
     fp: u64,
-    /// Of these, at members that were never faulted either.
+    /// The false positives whose reporter also had no faults.
     fp_healthy: u64,
-    /// From a crash until the first member knows, seconds.
+    /// Seconds from a crash until the first member detects it.
     detect_s: Vec<f64>,
-    /// From a crash until all healthy members know.
+    /// Seconds from a crash until all healthy members know of it.
     disseminate_s: Vec<f64>,
     /// Crashes that some healthy member never learnt of.
     missed: u64,
@@ -27,9 +27,10 @@ pub(crate) struct Figures {
     node_seconds: f64,
     /// Bytes by whether their sender was ever faulted, and by purpose.
     spent: BTreeMap<(bool, &'static str), u64>,
-    /// How many members each believed to work, itself included: sum and count of looks.
+    /// The sum and the number of samples of how many members a member considers alive, including
+    /// itself.
     believed: (u64, u64),
-    /// Of this process, for each row that some member has of another.
+    /// This process's memory per entry in a member's table of other members.
     row_bytes: f64,
 }
 
@@ -101,7 +102,7 @@ impl Figures {
         self.node_seconds += (arena.now() - at).as_secs_f64() * arena.nodes() as f64;
     }
 
-    /// Adds what the traffic since [`Arena::spent`] was last cleared was for.
+    /// Adds the traffic by purpose since [`Arena::spent`] was last cleared.
     pub(crate) fn add_purposes(&mut self, arena: &Arena, faulted: &BTreeSet<usize>) {
         for ((node, what), bytes) in &arena.spent {
             let key = (faulted.contains(node), *what);
@@ -109,7 +110,7 @@ impl Figures {
         }
     }
 
-    /// Looks at how many members each believes to work.
+    /// Samples how many members each member considers alive.
     pub(crate) fn look_at_beliefs(&mut self, arena: &Arena) {
         for live in arena.live_counts() {
             self.believed.0 += live as u64;
@@ -126,14 +127,15 @@ impl Figures {
         Value::Object(each.collect())
     }
 
-    /// The memory that a formed cluster takes, its packets included. `before` is what this process had without it.
+    /// Records the memory of a formed cluster, including its packets. `before` is the resident size
+    /// without the cluster.
     pub(crate) fn measure_memory(&mut self, arena: &Arena, before: u64) {
         let rows = arena.nodes() * (arena.nodes() - 1);
         let grown = memory::resident_bytes().saturating_sub(before);
         self.row_bytes = self.row_bytes.max(grown as f64 / rows as f64);
     }
 
-    /// A time that counts as dissemination, for experiments without crashes.
+    /// Records a dissemination time, for experiments without crashes.
     pub(crate) fn add_time(&mut self, time: Duration) {
         self.disseminate_s.push(time.as_secs_f64());
     }
@@ -187,7 +189,7 @@ impl Sorted {
         Self(sorted)
     }
 
-    /// The value of the nearest rank.
+    /// Returns a quantile by the nearest-rank method.
     fn at(&self, quantile: f64) -> Option<f64> {
         let rank = (quantile * self.0.len() as f64).ceil() as usize;
         let value = self.0.get(rank.saturating_sub(1))?;

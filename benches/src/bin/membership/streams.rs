@@ -1,23 +1,23 @@
-//! Conversations over streams, and what they cost: connection, acknowledgements and end included.
+//! Simulated TCP exchanges and their cost, including connection setup, acknowledgements and close.
 
 use std::time::Duration;
 
 use crate::arena::{Arena, Condition, What};
 
-/// What IP and TCP, with timestamps, add to a segment.
+/// The size of the IP and TCP headers, with timestamps.
 const HEADERS_BYTES: usize = 52;
-/// Three segments that connect; two of them have eight bytes more.
+/// The three-way handshake. Two of its segments are eight bytes longer.
 const CONNECT_BYTES: usize = 3 * HEADERS_BYTES + 16;
-/// The first words of both ends, an acknowledgement for each.
+/// The opening message of each end, and an acknowledgement for each.
 const OPENING_BYTES: usize = 4 * HEADERS_BYTES + 22 + 16;
-/// The end of both directions, acknowledged.
+/// A FIN in each direction, and an acknowledgement for each.
 const CLOSE_BYTES: usize = 4 * HEADERS_BYTES;
-/// Length of each packet, and of the one that ends a turn.
+/// The size of the length prefix of each packet, and of the marker that ends a turn.
 const LENGTH_BYTES: usize = 2;
-/// Ways from the first segment until the first words have arrived.
+/// The number of one-way trips from the first segment until the first packets arrive.
 const WAYS_TO_CONNECT: usize = 5;
 
-/// Packets on their way.
+/// Stream packets in flight.
 pub(crate) struct Words {
     from: usize,
     to: usize,
@@ -36,7 +36,7 @@ impl Arena {
         if self.condition(from) == Condition::Blocked {
             return;
         }
-        // The other end's operating system connects even if its process does not look.
+        // The peer's kernel accepts the connection even if its process is blocked.
         self.packets += 3;
         self.bytes += CONNECT_BYTES as u64;
         self.spend(from, "stream", CONNECT_BYTES);

@@ -30,7 +30,7 @@ Usage: overload [--real] [--system NAME]... [--policy TEXT] [--load FACTOR]... [
 Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
-/// What is to be done.
+/// The parsed options.
 pub(crate) struct Plan {
     pub(crate) drive: Drive,
     pub(crate) contenders: Vec<Contender>,
@@ -59,6 +59,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
     if loads.is_empty() {
         loads = vec![0.5, 1.0, 2.0, 5.0, 10.0];
     }
+    treewarden_bench_support::warn_about_ractor(cfg!(feature = "ractor"));
     let asked_for = |contender: &&Contender| {
         let system = systems.is_empty() || systems.contains(&contender.system);
         system && contender.policy.contains(&policy)

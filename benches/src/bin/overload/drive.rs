@@ -1,4 +1,5 @@
-//! One run: the capacity in a closed loop, then an open one at a multiple of it.
+//! One run: measures the capacity in a closed loop, and then offers a multiple of it in an open
+//! loop.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,25 +13,26 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::request::{Class, DEADLINE, Entries, Ledger, Request, Work};
 use crate::systems::{Contender, Service};
 
-/// How requests come, and for how long.
+/// The settings of the load generator.
 #[derive(Clone, Copy)]
 pub(crate) struct Drive {
     pub(crate) real: bool,
     pub(crate) seed: u64,
-    /// Of the closed loop that measures the capacity.
+    /// The duration of the closed loop that measures the capacity.
     pub(crate) calibration: Duration,
-    /// Of the open loop.
+    /// The duration of the open loop.
     pub(crate) duration: Duration,
 }
 
-/// In a closed loop so many requests are on their way: enough to keep the worker busy, few enough that none is shed.
+/// The number of requests in flight in the closed loop. It keeps the worker busy, but is too low to
+/// cause shedding.
 const IN_FLIGHT: usize = 3;
 
-/// The driver wakes so often, and sends what has become due.
+/// The interval at which the driver sends the requests that are due.
 const TICK: Duration = Duration::from_millis(1);
 
 impl Drive {
-    /// Requests for each second that this system serves when it always has one to serve.
+    /// Measures the requests per second that this system serves when it is never idle.
     pub(crate) fn capacity(&self, contender: Contender) -> f64 {
         self.on(contender, async |service, work| {
             let begin = Instant::now();
@@ -40,7 +42,7 @@ impl Drive {
                 let place = places.clone().acquire_owned().await;
                 service.submit(Request {
                     sent: Instant::now(),
-                    // What even an adaptive limit lets in.
+                    // Even an adaptive limiter admits critical requests.
                     class: Class::Critical,
                     work,
                     ledger: ledger.clone(),
@@ -51,7 +53,7 @@ impl Drive {
         })
     }
 
-    /// What became of the requests at `rate` for each second.
+    /// Offers `rate` requests per second, and returns their outcomes.
     pub(crate) fn run(&self, contender: Contender, rate: f64) -> Entries {
         self.on(contender, async |service, work| {
             let mut random = StdRng::seed_from_u64(self.seed);
@@ -73,18 +75,18 @@ impl Drive {
                         ledger: ledger.clone(),
                         _place: None,
                     });
-                    // Exponential distances make a Poisson stream.
+                    // Exponentially distributed intervals produce a Poisson process.
                     let distance_s = -(1.0 - random.random::<f64>()).ln() / rate;
                     due += Duration::from_secs_f64(distance_s);
                 }
             }
-            // What was sent last still has its time.
+            // Wait until the deadline of the last request has passed.
             sleep(DEADLINE + TICK).await;
             ledger.close()
         })
     }
 
-    /// Starts the system on a runtime of its own, drives it, and ends both.
+    /// Starts the system on a dedicated runtime, runs `drive`, and shuts both down.
     fn on<R: Send>(
         &self,
         contender: Contender,
@@ -101,7 +103,7 @@ impl Drive {
                 drive(&*service, Work::Sleep).await
             });
         }
-        // The driver has this thread, the service a worker of its own.
+        // The driver uses this thread, and the service gets a dedicated worker.
         let server = Builder::new_multi_thread()
             .worker_threads(1)
             .enable_time()

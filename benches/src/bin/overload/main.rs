@@ -1,14 +1,17 @@
-//! A service under half to ten times its load: how much of its capacity is still served in time, and to whom.
+//! `overload`: offers a service from half to ten times its capacity, and measures how many requests
+//! of each class are served in time.
 //!
-//! One worker, a Poisson stream of requests with a deadline of 100 ms (5 % critical, 25 % default, 70 % sheddable), and a
-//! mailbox that does something about it, or does not. `cargo run --release -p treewarden-benches --bin overload --
-//! --help` says how to ask for what.
+//! The service has one worker, and a mailbox with or without an overload policy. Requests arrive as
+//! a Poisson process with a deadline of 100 ms: 5% critical, 25% default and 70% sheddable. For the
+//! options, run `cargo run --release -p treewarden-benches --bin overload -- --help`.
 //!
-//! - `request`: what is asked, and the ledger in which it is written down how that ended
-//! - `drive`: measures the capacity, then offers a multiple of it; in virtual or in real time
+//! The modules are:
+//!
+//! - `request`: the requests, and the ledger that records their outcomes
+//! - `drive`: measures the capacity and then offers a multiple of it, in virtual or real time
 //! - `systems`: one file for each system
-//! - `app`: the same question for durable entities behind HTTP, with gates
-//! - `cli`, `report`: the command line, the results
+//! - `app`: the same test for durable entities behind HTTP, with gates
+//! - `cli`, `report`: the command line and the results
 
 use std::process::ExitCode;
 

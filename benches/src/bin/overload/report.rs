@@ -8,7 +8,7 @@ use crate::cli::Plan;
 use crate::request::{Class, DEADLINE, Entries};
 use crate::systems::Contender;
 
-/// How one contender did at one load.
+/// The results of one contender at one load.
 struct Outcome {
     contender: Contender,
     load: f64,

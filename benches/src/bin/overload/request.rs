@@ -1,4 +1,4 @@
-//! What is asked, and the ledger in which it is written down how that ended.
+//! The requests, and the ledger that records their outcomes.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -9,10 +9,11 @@ use tokio::time::Instant;
 /// How long a sender waits for its answer.
 pub(crate) const DEADLINE: Duration = Duration::from_millis(100);
 
-/// What a request costs the one worker. In virtual time it is exact, and a whole number of the clock's milliseconds.
+/// The service time of a request. In virtual time it is exact, and must be a whole number of
+/// milliseconds to match the clock's resolution.
 pub(crate) const SERVICE: Duration = Duration::from_millis(1);
 
-/// What a request is worth, the least first.
+/// The criticality of a request, from lowest to highest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
     Sheddable,
@@ -21,7 +22,8 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// The class of a request, from a number that is uniform in 0..100: 5 % critical, 25 % default, 70 % sheddable.
+    /// The class of a request, from a number that is uniform in 0..100: 5 % critical, 25 % default,
+    /// 70 % sheddable.
     pub(crate) fn of_percent(percent: u32) -> Self {
         match percent {
             0..5 => Class::Critical,
@@ -31,23 +33,24 @@ impl Class {
     }
 }
 
-/// How the worker spends the time of a request.
+/// How the worker spends the service time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Work {
-    /// It waits for something else.
+    /// It sleeps, as if waiting for I/O.
     Sleep,
     /// It keeps its core busy.
     Spin,
 }
 
-/// A request. Dropped unserved, it was refused, shed or expired; nobody is told, since nobody waits in an open loop.
+/// A request. If it is dropped unserved, it was rejected, shed or expired. The sender is not
+/// notified, because senders do not wait in an open loop.
 pub(crate) struct Request {
-    /// When it was due to be sent: a driver that is late makes nothing look better.
+    /// The scheduled send time. Using it keeps a late driver from improving the results.
     pub(crate) sent: Instant,
     pub(crate) class: Class,
     pub(crate) work: Work,
     pub(crate) ledger: Arc<Ledger>,
-    /// In a closed loop: makes room for the next.
+    /// In a closed loop, the permit whose release admits the next request.
     pub(crate) _place: Option<OwnedSemaphorePermit>,
 }
 
@@ -56,7 +59,7 @@ impl Request {
         self.sent + DEADLINE
     }
 
-    /// What the worker does with it.
+    /// Serves the request.
     pub(crate) async fn serve(self) {
         match self.work {
             Work::Sleep => tokio::time::sleep(SERVICE).await,
@@ -71,23 +74,24 @@ impl Request {
     }
 }
 
-/// What became of the requests of one run.
+/// Records the outcomes of one run's requests.
 pub(crate) struct Ledger {
-    /// When the load ends. What is served after that is no goodput, though its sender got it in time.
+    /// When the load ends. Requests served later do not count as goodput, even if they meet their
+    /// deadline.
     end: Instant,
     entries: Mutex<Entries>,
 }
 
 #[derive(Clone, Default)]
 pub(crate) struct Entries {
-    /// By class.
+    /// Requests offered, by class.
     pub(crate) offered: [u64; 3],
-    /// By class, within the deadline.
+    /// Requests served within the deadline, by class.
     pub(crate) served_in_time: [u64; 3],
     /// Served within the deadline, and before the end of the load.
     pub(crate) goodput: u64,
     pub(crate) served_late: u64,
-    /// Of those that were served in time, microseconds.
+    /// The latencies of the requests served in time, in microseconds.
     pub(crate) latencies_us: Vec<u32>,
 }
 
@@ -130,12 +134,12 @@ impl Entries {
         self.served_in_time.iter().sum::<u64>() + self.served_late
     }
 
-    /// Of the requests of this class, those that were served in time, as a share of 1.
+    /// Returns the fraction of this class's requests that were served in time.
     pub(crate) fn share(&self, class: Class) -> f64 {
         self.served_in_time[class as usize] as f64 / (self.offered[class as usize].max(1)) as f64
     }
 
-    /// The latency that 99 of 100 of those served in time do not exceed. `None`: none was.
+    /// Returns the p99 latency of the requests served in time, or `None` if there were none.
     pub(crate) fn p99_ms(&self) -> Option<f64> {
         let mut latencies_us = self.latencies_us.clone();
         latencies_us.sort_unstable();

@@ -26,11 +26,11 @@ Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [-
   --json FILE        also writes the results to FILE
 ";
 
-/// What the command line asks for.
+/// A parsed command line.
 #[derive(Debug)]
 pub(crate) enum Command {
     Compare(Plan),
-    /// What this program starts itself with, in a process for each measurement.
+    /// Run one measurement. The program starts itself with this command for each measurement.
     Measure {
         system: System,
         measurement: Measurement,
@@ -39,7 +39,7 @@ pub(crate) enum Command {
     },
 }
 
-/// What is compared.
+/// The options of a comparison.
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) scale: Scale,
@@ -72,6 +72,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
             _ => return Err(args.unexpected()),
         }
     }
+    treewarden_bench_support::warn_about_ractor(cfg!(feature = "ractor"));
     Ok(Command::Compare(Plan {
         scale: if quick { Scale::QUICK } else { Scale::FULL },
         rounds: rounds.unwrap_or(if quick { 3 } else { 5 }),

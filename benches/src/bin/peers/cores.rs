@@ -1,6 +1,7 @@
-//! How far apart two cores are, which decides much of what two workers cost each other.
+//! Measures the latency between two cores, which strongly affects the results with two workers.
 //!
-//! On a virtual machine the host may move them: from two threads of one core to two sockets, and back.
+//! On a virtual machine it can change: the host may move the virtual CPUs between two threads of
+//! one core and two sockets.
 
 use std::hint;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,7 +11,8 @@ use std::time::Instant;
 const ROUNDS: u64 = 15;
 const TRIPS: u64 = 10_000;
 
-/// The nanoseconds that a cache line takes from one core to another and back. `None`: there is one core.
+/// Returns the round-trip time of a cache line between two cores, in nanoseconds. Returns `None` on
+/// a single core.
 pub(crate) fn distance() -> Option<f64> {
     if thread::available_parallelism().ok()?.get() < 2 {
         return None;
@@ -32,7 +34,8 @@ pub(crate) fn distance() -> Option<f64> {
         };
         (0..ROUNDS).map(round).collect::<Vec<f64>>()
     });
-    // The median, because at first both may be on the same core, and take turns by the millisecond.
+    // Use the median, because the threads may start on the same core, where each turn takes
+    // milliseconds.
     times.sort_by(f64::total_cmp);
     Some(times[times.len() / 2])
 }

@@ -1,4 +1,4 @@
-//! Runs the processes of a comparison and collects their figures.
+//! Runs the processes of a comparison and collects their results.
 
 use std::fmt;
 use std::io::{self, Read as _};
@@ -19,12 +19,13 @@ use crate::workload::{Measurement, RuntimeKind, Scale, Workload};
 /// `--quick` ends within 10 minutes: no measurement begins after this time.
 const QUICK_LIMIT: Duration = Duration::from_secs(9 * 60);
 
-/// Why there is no comparison.
+/// The reason why a comparison failed.
 #[derive(Debug)]
 pub(crate) enum DriverError {
     Erlang(io::Error),
     Json(io::Error),
-    /// Some measurements failed; what they said has been printed, and the others are in the report.
+    /// Some measurements failed. Their errors were printed, and the other results are in the
+    /// report.
     Failed(usize),
 }
 
@@ -43,7 +44,7 @@ impl fmt::Display for DriverError {
 
 impl std::error::Error for DriverError {}
 
-/// What one process measures.
+/// The measurement that one process runs.
 #[derive(Clone, Copy)]
 struct Job {
     measurement: Measurement,
@@ -51,17 +52,17 @@ struct Job {
     system: System,
 }
 
-/// A job's figures over the rounds.
+/// A job's results over all rounds.
 struct Figures {
     job: Job,
     of_workloads: Vec<(Workload, Vec<f64>)>,
 }
 
-/// Measures, prints the tables, writes the JSON.
+/// Runs the measurements, prints the tables, and writes the JSON.
 ///
 /// # Errors
 ///
-/// Nothing was measured, or not everything, or the JSON was not written; the error says which.
+/// Fails if some or all measurements could not be made, or if the JSON could not be written.
 pub(crate) fn compare(plan: &Plan) -> Result<(), DriverError> {
     let erlang = if plan.systems.iter().any(|system| system.is_erlang()) {
         let compiled = Compiled::new().map_err(DriverError::Erlang)?;
@@ -169,7 +170,7 @@ fn rows(figures: &Figures) -> Vec<Row> {
         .collect()
 }
 
-/// Runs one process to its end; `Err` says in one line what went wrong.
+/// Runs one process to completion. An error is a one-line message.
 fn run(job: Job, scale: Scale, erlang: Option<&Compiled>) -> Result<Vec<(Workload, f64)>, String> {
     let command = job.system.command(job.measurement, job.kind, scale, erlang);
     let mut command =
@@ -182,7 +183,7 @@ fn run(job: Job, scale: Scale, erlang: Option<&Compiled>) -> Result<Vec<(Workloa
     }
 }
 
-/// A line of a measuring process: a workload's name and its figure.
+/// Parses a line of a measurement process's output: a workload name and its result.
 fn result(line: &str) -> Option<(Workload, f64)> {
     let (name, figure) = line.split_once(' ')?;
     Some((Workload::from_name(name)?, figure.parse().ok()?))
@@ -199,14 +200,14 @@ fn output_within(command: &mut Command, limit: Duration) -> Result<String, Strin
     let reader = thread::spawn(move || {
         let mut text = String::new();
         let read = stdout.read_to_string(&mut text).map(|_| text);
-        // The receiver is gone when the time is up.
+        // The receiver is gone after a timeout.
         let _ = sender.send(read);
     });
     let outcome = match receiver.recv_timeout(limit) {
         Ok(Ok(text)) => Ok(text),
         Ok(Err(error)) => Err(format!("its output could not be read: {error}")),
         Err(_) => {
-            // It may have ended meanwhile, which is as good.
+            // The process may have exited in the meantime.
             let _ = child.kill();
             Err(format!("did not end within {} s", limit.as_secs()))
         }

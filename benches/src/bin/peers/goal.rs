@@ -1,18 +1,19 @@
-//! How a measurement learns that its actors are done, at the same price for every system.
+//! Detects that a measurement's actors are done, with the same overhead for every system.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::Notify;
 
-/// Reached when `size` actors have arrived; then it counts anew.
+/// A countdown that is reached when `size` actors have arrived, and then resets.
 ///
-/// Ten thousand actors that arrive at one counter measure its cache line. So a goal can stand under another one: its
-/// own last arrival arrives there, and neighbours share a small counter.
+/// With ten thousand actors on one counter, cache line contention would dominate the measurement.
+/// Goals can therefore be nested: a small group shares one goal, whose last arrival counts as one
+/// arrival at the parent goal.
 #[derive(Clone)]
 pub(crate) struct Goal(Arc<Inner>);
 
-// A line of its own, so that groups do not slow each other down.
+// Use a separate cache line, so that groups do not slow each other down.
 #[repr(align(64))]
 struct Inner {
     left: AtomicU64,
@@ -26,12 +27,13 @@ enum Then {
 }
 
 impl Goal {
-    /// `size` is at least 1.
+    /// Creates a goal. `size` must be at least 1.
     pub(crate) fn new(size: u64) -> Goal {
         Goal::with(size, Then::Wake(Notify::new()))
     }
 
-    /// One goal for each of `members`, in groups of up to 100 that stand under a common goal, which is the second value.
+    /// Returns a goal for each of `members` actors, and the common parent goal. Up to 100 actors
+    /// share one goal.
     pub(crate) fn grouped(members: usize) -> (Vec<Goal>, Goal) {
         const GROUP: usize = 100;
         let top = Goal::new(members.div_ceil(GROUP) as u64);
@@ -62,7 +64,8 @@ impl Goal {
         }
     }
 
-    /// Waits until all have arrived, once for each time; one task waits at a time, and for a goal under no other.
+    /// Waits until the goal is reached. Call it once each time, from one task at a time, and only
+    /// on a top-level goal.
     pub(crate) async fn reached(&self) {
         match &self.0.then {
             Then::Wake(waiter) => waiter.notified().await,

@@ -1,8 +1,8 @@
-//! How much memory a workload takes for its data at most.
+//! Measures the peak memory that a workload uses for its data.
 //!
-//! The kernel's account of the resident size may be wrong by some dozens of pages for each core. So this counts pages from the
-//! page tables, again and again. Pages of the program itself do not count. Erlang's figure is the kernel's account: it is a
-//! thousand times as large.
+//! The kernel's resident size counter can be off by dozens of pages per core, so this module
+//! repeatedly counts pages in the page tables instead. The program's code is excluded. Erlang's
+//! result does use the kernel's counter, because that result is a thousand times larger.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use treewarden_bench_support::memory::bytes_in;
 
-/// How often it looks: a full mailbox stays full for longer.
+/// The sampling interval. A full mailbox stays full for longer than this.
 const LOOK_INTERVAL: Duration = Duration::from_millis(2);
 
 /// See the [module](self).
@@ -20,12 +20,12 @@ pub(crate) struct Growth {
 }
 
 impl Growth {
-    /// From now on.
+    /// Starts sampling, with the current memory use as the baseline.
     pub(crate) fn watch() -> Self {
         let (end, ended) = mpsc::channel();
         let (begin, begun) = mpsc::channel();
         let watcher = thread::spawn(move || {
-            // What the looking needs itself is there before it counts.
+            // Sample once first, so that the sampler's own memory is part of the baseline.
             anonymous_bytes();
             let before = anonymous_bytes();
             let mut largest = before;
@@ -39,7 +39,7 @@ impl Growth {
         Self { end, watcher }
     }
 
-    /// Ends it. The largest number of bytes above the start.
+    /// Stops sampling, and returns the peak number of bytes above the baseline.
     pub(crate) fn largest(self) -> u64 {
         drop(self.end);
         self.watcher.join().expect("the watcher does not panic")

@@ -1,14 +1,20 @@
-//! `peers`: Treewarden beside other actor systems, on the same machine, in one run.
+//! `peers`: compares Treewarden with other actor systems, in one run on the same machine.
 //!
-//! Each measurement runs in a process of its own, which this program starts by executing itself (or `erl`), so that no
-//! system inherits another one's heap, threads or warm caches. The systems are interleaved, A B C A B C, so that a
-//! machine that grows slower or faster in the course of a run does so for all of them. Every figure is a cost.
+//! Each measurement runs in its own process, which this program starts by executing itself or
+//! `erl`. No system inherits another's heap, threads or warm caches. The systems are interleaved (A
+//! B C A B C), so that changes in machine speed during a run affect all of them. Every result is a
+//! cost, so lower is better.
+//!
+//! The modules are:
 //!
 //! - `cli`: the command line
-//! - `workload`: names, units and sizes; `peer` and `measure`: the workloads, once for every Rust system
+//! - `workload`: names, units and sizes
+//! - `peer`, `measure`: the workloads, shared by all Rust systems
 //! - `systems`: one file for each system
-//! - `growth`: a peak of memory, to the page; `goal`: when all have arrived
-//! - `driver`: the processes; `stats` and `report`: what is made of their figures; `cores`: what the machine has to do with it
+//! - `growth`: peak memory, accurate to a page
+//! - `goal`: detects that all actors are done
+//! - `driver`, `report`: run the processes and report their results
+//! - `cores`: the machine's latency between cores
 
 use std::process::ExitCode;
 

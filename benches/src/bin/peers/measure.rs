@@ -11,7 +11,7 @@ use crate::growth::Growth;
 use crate::peer::{Life, Payload, Peer, Tally, Wide};
 use crate::workload::{CLIENTS, FAN, Measurement, RING, RuntimeKind, SLOW_WORK, Scale, Workload};
 
-/// Runs one measurement of `P` in this process. `None` if the system has nothing to measure there.
+/// Runs one measurement of `P` in this process. Returns `None` if the system does not support it.
 pub(crate) fn measure<P: Peer>(
     measurement: Measurement,
     kind: RuntimeKind,
@@ -67,8 +67,9 @@ fn one(workload: Workload, figure: f64) -> Option<Vec<(Workload, f64)>> {
     Some(vec![(workload, figure)])
 }
 
-/// Nanoseconds for each operation: `run(n)` does about `n` of them and returns how many and how long. The first,
-/// growing runs warm up and tell how many fill the budget; only the last one counts.
+/// Measures the nanoseconds per operation. `run(n)` performs about `n` operations, and returns the
+/// actual count and duration. Initial runs of growing size warm up and estimate how many operations
+/// fill the budget. Only the last run counts.
 pub(crate) async fn repeated<R, F>(budget: Duration, run: R) -> f64
 where
     R: Fn(u64) -> F,
@@ -112,7 +113,7 @@ async fn ask<P: Peer>(clients: u64, count: u64) -> (u64, Duration) {
     (each * clients, start.elapsed())
 }
 
-/// One message that goes round; ping-pong is a ring of two.
+/// Passes one message around a ring. Ping-pong is a ring of two.
 async fn ring<P: Peer>(size: usize, hops: u64) -> (u64, Duration) {
     let goal = Goal::new(1);
     let mut relays = Vec::with_capacity(size);
@@ -122,7 +123,7 @@ async fn ring<P: Peer>(size: usize, hops: u64) -> (u64, Duration) {
     for (position, relay) in relays.iter().enumerate() {
         P::link(relay, relays[(position + 1) % size].clone()).await;
     }
-    // Once around, so that every relay has started and knows its neighbour.
+    // Warm up with one lap, so that every relay has started and knows its neighbour.
     P::pass(&relays[0], size as u64).await;
     goal.reached().await;
     let start = Instant::now();
@@ -154,14 +155,14 @@ async fn fan_out<P: Peer>(budget: Duration) -> f64 {
 async fn lives<P: Peer>(count: usize) -> Vec<(Workload, f64)> {
     let (started, all_started) = Goal::grouped(count);
     let (stopped, all_stopped) = Goal::grouped(count);
-    // Written to before the baseline is taken: what holds the references is not the actors' memory.
+    // Touch this vector before the baseline, so that it does not count as the actors' memory.
     let mut actors: Vec<Option<P::Idle>> = (0..count).map(|_| None).collect();
     let lives: Vec<Life> = started
         .into_iter()
         .zip(stopped)
         .map(|(started, stopped)| Life { started, stopped })
         .collect();
-    // The first actor pays for what the system sets up once.
+    // Keep the system's one-time setup out of the measurement.
     warm_up::<P>().await;
 
     let before = resident_bytes();
@@ -200,7 +201,7 @@ async fn warm_up<P: Peer>() {
 }
 
 async fn crashes<P: Peer>(count: usize) -> Option<Vec<(Workload, f64)>> {
-    // A report on standard error for each crash would be most of the time.
+    // Printing each crash to standard error would dominate the measurement.
     std::panic::set_hook(Box::new(|_| {}));
     let mut times = P::crashes(count).await?;
     times.sort_unstable();

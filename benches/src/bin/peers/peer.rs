@@ -1,7 +1,8 @@
-//! What a Rust actor system must offer to be measured, and the state that its actors have in common.
+//! The trait that a Rust actor system implements to be measured, and the actors' shared state.
 //!
-//! The loops that send are written out in each system's file, as its users write them: a common helper around one
-//! `tell` would add a future to every message. The work of the actors is common, so that only the systems differ.
+//! Each system's file has its own send loops, written as its users would write them. A shared
+//! helper around one `tell` would add a future to every message. The actors' work is shared, so
+//! that only the systems differ.
 
 use std::future::Future;
 use std::hint;
@@ -30,7 +31,7 @@ impl Payload for u64 {
     }
 }
 
-/// 64 bytes.
+/// A 64-byte payload.
 #[derive(Clone, Copy)]
 pub(crate) struct Wide([u64; 8]);
 
@@ -44,7 +45,7 @@ impl Payload for Wide {
     }
 }
 
-/// The state of a counting actor: it arrives at its goal with every `batch` messages.
+/// The state of a counting actor. It arrives at its goal after every `batch` messages.
 pub(crate) struct Tally {
     total: u64,
     batch: u64,
@@ -66,7 +67,7 @@ impl Tally {
         }
     }
 
-    /// Computes for `work` with every message.
+    /// Makes the actor compute for `work` on every message.
     pub(crate) fn slow(self, work: Duration) -> Tally {
         Tally {
             is_slow: true,
@@ -75,7 +76,7 @@ impl Tally {
         }
     }
 
-    /// What a tell does. As little as can be, since it is counted for every system.
+    /// Handles a tell. It does as little as possible, because its cost is part of every result.
     #[inline(always)]
     pub(crate) fn count(&mut self, payload: &impl Payload) {
         self.total = self.total.wrapping_add(payload.number());
@@ -102,30 +103,30 @@ impl Tally {
         self.goal.arrive();
     }
 
-    /// What an ask does.
+    /// Handles an ask.
     pub(crate) fn answer(&mut self, payload: &impl Payload) -> u64 {
         self.total = self.total.wrapping_add(payload.number());
         self.total
     }
 }
 
-/// Where an idle actor reports its start and its stop.
+/// The goals at which an idle actor reports its start and its stop.
 #[derive(Clone)]
 pub(crate) struct Life {
     pub(crate) started: Goal,
     pub(crate) stopped: Goal,
 }
 
-/// An actor system under measurement. Mailboxes hold [`CAPACITY`](crate::workload::CAPACITY) messages where the system
-/// has bounded ones, and sends wait for room.
+/// An actor system under measurement. If the system has bounded mailboxes, they hold
+/// [`CAPACITY`](crate::workload::CAPACITY) messages, and sends wait for capacity.
 pub(crate) trait Peer: Sized + 'static {
     /// A reference to an actor with a [`Tally`].
     type Counter<P: Payload>: Clone + Send + Sync + 'static;
-    /// A reference to an actor that hands a message on until its hops are used up.
+    /// A reference to an actor that forwards a message until its hops are used up.
     type Relay: Clone + Send + Sync + 'static;
-    /// What keeps an idle actor alive.
+    /// A handle that keeps an idle actor alive.
     type Idle: Send + 'static;
-    /// What keeps a supervisor.
+    /// A handle that keeps a supervisor alive.
     type Keep: Send + 'static;
 
     /// Runs `body` where this system's actors can be spawned.
@@ -135,7 +136,8 @@ pub(crate) trait Peer: Sized + 'static {
         F::Output: Send + 'static,
     {
         tokio_runtime(kind).block_on(async {
-            // On a worker, not on the thread that blocks: that one would be woken through the operating system.
+            // Run on a worker, because waking the blocked thread would go through the operating
+            // system.
             match tokio::spawn(body).await {
                 Ok(output) => output,
                 Err(ended) => std::panic::resume_unwind(ended.into_panic()),
@@ -143,57 +145,60 @@ pub(crate) trait Peer: Sized + 'static {
         })
     }
 
-    /// Starts a client's task, within `run`, where this system's users have their clients.
+    /// Spawns a client task within `run`, in the way that this system's users would.
     fn client(task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         tokio::spawn(task)
     }
 
     fn counter<P: Payload>(tally: Tally) -> impl Future<Output = Self::Counter<P>> + Send;
-    /// Tells `to` `count` messages, waiting for room.
+    /// Sends `count` tells to `to`, waiting for mailbox capacity.
     fn tells<P: Payload>(to: Self::Counter<P>, count: u64) -> impl Future<Output = ()> + Send;
     /// Asks `to` `count` times, each time waiting for the answer.
     fn asks(to: Self::Counter<u64>, count: u64) -> impl Future<Output = ()> + Send;
     /// Tells each of `to` one message.
     fn fan_out(to: &[Self::Counter<u64>]) -> impl Future<Output = ()> + Send;
 
-    /// A relay without a neighbour; it arrives at `goal` when a message has no hops left.
+    /// Starts a relay that has no neighbour yet. It arrives at `goal` when a message has no hops
+    /// left.
     fn relay(goal: Goal) -> impl Future<Output = Self::Relay> + Send;
     fn link(from: &Self::Relay, to: Self::Relay) -> impl Future<Output = ()> + Send;
     fn pass(to: &Self::Relay, hops: u64) -> impl Future<Output = ()> + Send;
 
     fn idle(life: Life) -> impl Future<Output = Self::Idle> + Send;
-    /// Begins the stop of an idle actor.
+    /// Starts stopping an idle actor.
     fn stop(idle: Self::Idle) -> impl Future<Output = ()> + Send;
 
-    /// The time from each of `count` crashes of a supervised actor until its next incarnation has answered; `None`
-    /// if the system does not restart an actor that panicked.
+    /// Crashes a supervised actor `count` times, and returns the time from each crash until the
+    /// next incarnation replies. Returns `None` if the system does not restart an actor that
+    /// panicked.
     fn crashes(count: usize) -> impl Future<Output = Option<Vec<Duration>>> + Send {
         let _ = count;
         async { None }
     }
 
-    /// Starts a supervised actor that fails `count` times, each time as soon as it has started, and arrives at `goal` with the start
-    /// after that. What is returned keeps it.
+    /// Starts a supervised actor that fails `count` times, each time as soon as it has started. Its
+    /// next start arrives at `goal`. The returned handle keeps it alive.
     fn restarts(count: u64, goal: Goal) -> impl Future<Output = Option<Self::Keep>> + Send {
         let _ = (count, goal);
         async { None }
     }
 
-    /// One supervisor with a child for each of `lives`.
+    /// Starts one supervisor with a child for each of `lives`.
     fn family(lives: Vec<Life>) -> impl Future<Output = Option<Self::Keep>> + Send {
         let _ = lives;
         async { None }
     }
 
-    /// Begins the end of the supervisor, and of its children.
+    /// Starts stopping the supervisor and its children.
     fn disband(family: Self::Keep) -> impl Future<Output = ()> + Send {
         let _ = family;
         async {}
     }
 }
 
-/// An actor that fails by itself: how often it still has to, over all incarnations. By an error and not by a panic: unwinding is the same for
-/// all Rust systems, and would be most of the time.
+/// The number of failures that an actor has left, shared by its incarnations. The actor fails with
+/// an error and not a panic, because unwinding costs the same in all Rust systems and would
+/// dominate the measurement.
 #[derive(Clone)]
 pub(crate) struct Doom {
     left: Arc<AtomicU64>,
@@ -208,7 +213,7 @@ impl Doom {
         }
     }
 
-    /// At the start of an incarnation: whether it is to fail as well.
+    /// Returns whether the incarnation that is starting should fail.
     pub(crate) fn strikes(&self) -> bool {
         let left = self.left.load(Ordering::Relaxed);
         if left == 0 {
@@ -220,7 +225,7 @@ impl Doom {
     }
 }
 
-/// Arrives when the state of an actor is dropped, however it ends.
+/// Reports an actor's start when it is created, and its stop when it is dropped for any reason.
 pub(crate) struct Alive(Life);
 
 impl Alive {
@@ -244,8 +249,8 @@ pub(crate) fn tokio_runtime(kind: RuntimeKind) -> tokio::runtime::Runtime {
         }
         RuntimeKind::Current => tokio::runtime::Builder::new_current_thread(),
     };
-    // With everything that `#[tokio::main]` switches on: without input and output a sleeping worker waits on a lock, which takes
-    // another 80 ns of each hop between two actors.
+    // Enable all drivers, as `#[tokio::main]` does. Without the I/O driver, a parked worker waits
+    // on a lock, which adds 80 ns to each hop between two actors.
     builder
         .worker_threads(kind.workers())
         .enable_all()

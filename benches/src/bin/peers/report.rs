@@ -1,4 +1,4 @@
-//! The report: a table for people, JSON for programs.
+//! Formats the results as tables and as JSON.
 
 use std::fmt::Write as _;
 
@@ -19,7 +19,7 @@ pub(crate) struct Row {
     pub(crate) cost: Summary,
 }
 
-/// What one has to know of the machine to read the tables of two workers.
+/// Describes the machine's latency between cores, which is needed to interpret two-worker results.
 pub(crate) fn machine(distances: &[f64]) -> String {
     let distances: Vec<String> = distances.iter().map(|it| format!("{it:.0}")).collect();
     match distances.is_empty() {
@@ -31,7 +31,8 @@ pub(crate) fn machine(distances: &[f64]) -> String {
     }
 }
 
-/// One table for each workload and runtime, in the order of [`Workload::ALL`], the cheapest system first.
+/// One table for each workload and runtime, in the order of [`Workload::ALL`], the cheapest system
+/// first.
 pub(crate) fn tables(rows: &[Row]) -> String {
     let mut text = String::new();
     for workload in Workload::ALL {
@@ -80,7 +81,7 @@ pub(crate) fn tables(rows: &[Row]) -> String {
     text
 }
 
-/// Three digits that mean something, no exponent.
+/// Formats a value with about three significant digits and no exponent.
 fn figure(value: f64) -> String {
     match value.abs() {
         size if size >= 100.0 => format!("{value:.0}"),

@@ -1,14 +1,15 @@
-//! What is measured: the names, units and sizes of the workloads, and the processes that yield them.
+//! The names, units and sizes of the workloads, and the measurements that produce their results.
 //!
-//! A [`Workload`] is a row of the report. A [`Measurement`] is what one process runs; most yield one workload, two yield
-//! several (the life of idle actors gives spawn, bytes and stop; crashes give two percentiles).
+//! A [`Workload`] is a row of the report. A [`Measurement`] is the work of one process. Most
+//! measurements produce one workload, but some produce several. For example, the life cycle of idle
+//! actors gives spawn, bytes and stop, and crashes give two percentiles.
 //!
-//! This module knows no actor runtime and runs nothing.
+//! This module only holds definitions, and depends on no actor runtime.
 
 use std::fmt;
 use std::time::Duration;
 
-/// A row of the report. Every figure is a cost: lower is better.
+/// A row of the report. Every result is a cost: lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Workload {
     Tell1,
@@ -95,7 +96,7 @@ impl Workload {
         }
     }
 
-    /// One line for the head of the table.
+    /// Returns a one-line description for the table's heading.
     pub(crate) fn meaning(self) -> &'static str {
         match self {
             Workload::Tell1 => "one sender, u64 messages; time for each message",
@@ -166,7 +167,7 @@ impl fmt::Display for Workload {
     }
 }
 
-/// What one process runs.
+/// The work of one measurement process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Measurement {
     Tell1,
@@ -180,7 +181,7 @@ pub(crate) enum Measurement {
     FanOut,
     /// Spawn, bytes and stop of idle actors.
     Lives,
-    /// Both percentiles.
+    /// Both percentiles of the crash recovery time.
     Crash,
     Restart,
     /// Start, bytes and stop of the children of one supervisor.
@@ -240,7 +241,7 @@ impl Measurement {
 pub(crate) enum RuntimeKind {
     /// `multi_thread` with two workers.
     Multi,
-    /// The same with 4 and with 16, however many cores there are.
+    /// `multi_thread` with 4 and with 16 workers, regardless of the number of cores.
     Multi4,
     Multi16,
     /// `current_thread`.
@@ -285,22 +286,22 @@ pub(crate) const SLOW_WORK: Duration = Duration::from_nanos(500);
 /// How much of each workload a process runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Scale {
-    /// Time that a measurement which repeats one operation takes, about.
+    /// The approximate duration of a measurement that repeats one operation.
     pub(crate) budget: Duration,
-    /// Actors of spawn, bytes and stop.
+    /// The number of actors for spawn, bytes and stop.
     pub(crate) idle_actors: usize,
-    /// Crashes that the percentiles are taken from, and restarts.
+    /// The number of crashes for the percentiles, and the number of restarts.
     pub(crate) crashes: usize,
     /// Children of one supervisor.
     pub(crate) children: usize,
     /// Messages to the slow actor.
     pub(crate) slow_messages: u64,
-    /// A process that runs longer has failed.
+    /// The timeout of a measurement process.
     pub(crate) limit: Duration,
 }
 
 impl Scale {
-    /// Figures for the record.
+    /// The sizes for published results.
     pub(crate) const FULL: Scale = Scale {
         budget: Duration::from_millis(1500),
         idle_actors: 1_000_000,
@@ -310,7 +311,7 @@ impl Scale {
         limit: Duration::from_secs(300),
     };
 
-    /// Figures within minutes.
+    /// Smaller sizes that finish within minutes.
     pub(crate) const QUICK: Scale = Scale {
         budget: Duration::from_millis(300),
         idle_actors: 100_000,

@@ -23,7 +23,7 @@ remote: messages between two processes on loopback
 Each process has two tokio worker threads, unless TOKIO_WORKER_THREADS is set.";
 
 pub(crate) enum Request {
-    /// The other process of a measurement.
+    /// Run as the server process of a measurement.
     Serve(System),
     Measure(Plan),
 }
@@ -33,9 +33,9 @@ pub(crate) struct Plan {
     pub(crate) rounds: u32,
     pub(crate) quick: bool,
     pub(crate) only: Option<String>,
-    /// None: all sizes.
+    /// The message size. If `None`, all sizes are measured.
     pub(crate) bytes: Option<usize>,
-    /// None: all.
+    /// The systems to measure. If empty, all are measured.
     pub(crate) systems: Vec<System>,
     pub(crate) json: JsonFile,
 }

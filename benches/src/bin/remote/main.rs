@@ -1,24 +1,32 @@
-//! Messages between two processes on loopback: Treewarden's links, plain and under TLS, beside Erlang's distribution, gRPC (tonic),
-//! ractor_cluster and plain TCP.
+//! `remote`: messages between two processes on loopback. It compares Treewarden's plain and TLS
+//! links with Erlang distribution, gRPC (tonic), ractor_cluster and plain TCP.
 //!
-//! `cargo run --release -p treewarden-benches --bin remote -- [--rounds N] [--quick] [--only WORKLOAD] [--bytes N] [--system SYSTEM] [--json FILE]`
+//! `cargo run --release -p treewarden-benches --bin remote -- [--rounds N] [--quick] [--only
+//! WORKLOAD] [--bytes N] [--system SYSTEM] [--json FILE]`
 //!
-//! | workload | what |
-//! |---|---|
-//! | `tell` | messages *handled* for each second: sent without waiting for answers, until the other side has counted all |
-//! | `ask-1` | a round trip, one after the other |
-//! | `ask-64` | a round trip, of 64 clients at once |
-//! | `ask-beside-large` | a round trip while messages of 64 MiB go the same way, on a lane of their own where there is one; and, in turns with it, `ask-beside-large-alone`, with nothing beside it |
-//! | `slow-actor` | a round trip over the same link as the messages of 64 senders for an actor that handles 100 of them for each second; in turns with it, `slow-actor-alone`, without them; and by how much both processes have grown. Treewarden alone |
+//! The workloads are:
 //!
-//! Each system is used as its documentation says it is fast: Erlang's nodes with the distribution as it comes; tonic with a stream for tells,
-//! unary calls for asks, and a connection of its own for what is large; ractor_cluster with `cast` and `call` to an actor of a group. tonic and
-//! ractor_cluster are a package of their own (`benches/remote-peers`) that is built when the benchmark starts. What is not there (`erl`, or
-//! cargo) is named and left out.
+//! - `tell`: messages *handled* per second. The client sends without waiting for replies, and the
+//!   time runs until the server has counted all messages.
+//! - `ask-1`: the latency of sequential round trips.
+//! - `ask-64`: the latency of round trips from 64 concurrent clients.
+//! - `ask-beside-large`: the latency while 64 MiB messages go in the same direction, on a separate
+//!   lane if the system has one. It alternates with `ask-beside-large-alone`, which has no other
+//!   traffic.
+//! - `slow-actor` (Treewarden only): the latency while 64 senders use the same link to flood an
+//!   actor that handles 100 messages per second. It alternates with `slow-actor-alone`, which has
+//!   no such senders. It also reports the memory growth of both processes.
 //!
-//! The systems take turns in each workload, so that a machine that becomes slower does so for all. `tcp` is the limit: the same frames over the same kind of
-//! socket, batched in the same way, with nothing behind them that would be an actor. `least` has an actor there and nothing else, and takes part in `tell` alone;
-//! `least-window` also keeps to the window of links.
+//! Each system is used as its documentation recommends for speed. Erlang uses its default
+//! distribution. tonic uses a stream for tells, unary calls for asks, and a separate connection for
+//! large messages. ractor_cluster uses `cast` and `call` on an actor in a group. tonic and
+//! ractor_cluster are in a separate package, `benches/remote-peers`, which is built when the
+//! benchmark starts. If `erl` or cargo is missing, the affected systems are reported and skipped.
+//!
+//! The systems are measured in turn in each workload, so that changes in machine speed affect all
+//! of them. `tcp` is the baseline: the same frames, socket type and batching, but no actor. `least`
+//! adds only an actor, and runs only the `tell` workload. `least-window` also respects the flow
+//! control window of links.
 
 mod cli;
 mod measure;

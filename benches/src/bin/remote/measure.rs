@@ -1,4 +1,4 @@
-//! Rounds: each system in turn, each with a server process of its own.
+//! Runs the rounds: each system in turn, with its own server process.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -9,7 +9,7 @@ use crate::load::{ASK_BYTES, Figure};
 use crate::report::Row;
 use crate::systems::System;
 
-/// Which row a figure belongs to, in the order of the report.
+/// The key of a result's row, which sorts in report order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     workload: usize,
@@ -18,7 +18,7 @@ struct Key {
     system: System,
 }
 
-/// What of a workload a figure is about.
+/// The aspect of a workload that a result measures.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Part {
     Alone,
@@ -28,7 +28,7 @@ enum Part {
 }
 
 impl Part {
-    /// Added to the name of the workload.
+    /// Returns the suffix for the workload's name.
     fn suffix(self) -> &'static str {
         match self {
             Self::Alone => "-alone",
@@ -39,13 +39,13 @@ impl Part {
     }
 }
 
-/// What one system was found to do in one row, over all rounds.
+/// One system's results for one row, over all rounds.
 struct Found {
     unit: &'static str,
     values: Vec<f64>,
 }
 
-/// Where a figure belongs, its unit and its value.
+/// Returns a result's part, unit and value.
 fn place(figure: &Figure) -> (Part, &'static str, f64) {
     match *figure {
         Figure::Rate(value) => (Part::Whole, "messages/s", value),

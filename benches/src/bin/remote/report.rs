@@ -1,4 +1,4 @@
-//! The figures: a table for people, JSON for programs.
+//! Prints the results as a table, and writes them as JSON.
 
 use std::error::Error;
 

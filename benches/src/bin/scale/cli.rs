@@ -19,11 +19,11 @@ Usage: scale [--quick] [--only WORD] [--json FILE]
 Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
-/// What is to be done.
+/// The parsed options.
 pub(crate) struct Plan {
     /// How often each operation is measured at each size.
     pub(crate) rounds: usize,
-    /// Empty: all.
+    /// Filters for operation names. If empty, all operations are measured.
     pub(crate) only: Vec<String>,
     pub(crate) json: JsonFile,
 }

@@ -29,7 +29,7 @@ pub(crate) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// One group: what it takes to join it, and to leave it.
+/// Measures joining and leaving one large group.
 fn members(present: usize) -> (f64, f64) {
     let system = System::new("scale");
     let (all, more) = actors(&system, present);
@@ -44,7 +44,7 @@ fn members(present: usize) -> (f64, f64) {
     (join, leave)
 }
 
-/// One actor that is in all groups.
+/// Measures with one actor that is a member of all groups.
 fn of_one(present: usize) -> f64 {
     let system = System::new("scale");
     let actor = system.spawn(Idle);
@@ -61,7 +61,7 @@ fn of_one(present: usize) -> f64 {
     })
 }
 
-/// What it takes to subscribe to a topic, and to unsubscribe.
+/// Measures subscribing to a topic and unsubscribing.
 fn subscribers(present: usize) -> (f64, f64) {
     let system = System::new("scale");
     let topic = system.topic::<u64>("news").expect("of one type");

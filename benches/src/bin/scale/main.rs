@@ -1,9 +1,11 @@
-//! `scale`: what one operation costs among a thousand of its kind, and among a hundred thousand.
+//! `scale`: how the cost of one operation grows from a thousand to a hundred thousand items.
+//!
+//! The modules are:
 //!
 //! - `cli`: the command line
-//! - `operation`: what is measured, and how
-//! - `report`: the table, and the list of results
-//! - one file for each area, with a list of its operations: `names`, `groups`, `workers`, `trees`
+//! - `operation`: the definition and timing of an operation
+//! - `report`: the table and the list of results
+//! - `names`, `groups`, `workers`, `trees`: the operations of each area
 
 use std::process::ExitCode;
 

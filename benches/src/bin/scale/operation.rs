@@ -1,4 +1,4 @@
-//! What is measured: an operation among others of its kind, done many times.
+//! Times an operation that is repeated while many similar items exist.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -9,22 +9,24 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
 /// One row of the table.
 #[derive(Clone, Copy)]
 pub(crate) struct Operation {
-    /// What it is, for example `Registry::lookup`.
+    /// The operation's name, such as `Registry::lookup`.
     pub(crate) name: &'static str,
-    /// Sets up so many, and measures one more.
+    /// Sets up the given number of items, and measures one more operation.
     pub(crate) measure: fn(usize) -> Measuring,
 }
 
 /// Nanoseconds for one operation.
 pub(crate) type Measuring = Pin<Box<dyn Future<Output = f64> + Send>>;
 
-/// So many are done for one figure: enough for the clock, and few beside those that are there.
+/// Operations per result: enough for the clock's resolution, but few compared with the existing
+/// items.
 const TIMES: usize = 256;
-/// How many are timed together. The median counts, so that it does not matter if something else had the core meanwhile.
+/// Operations timed as one batch. The result is the median batch, which excludes interruptions by
+/// other processes.
 const BATCH: usize = 16;
 
-/// Does something [`TIMES`] times, with numbers from 0, and returns the nanoseconds for one. The first time does not count: it may make
-/// what the others use.
+/// Calls `act` [`TIMES`] times with increasing numbers, and returns the nanoseconds per call. An
+/// initial call with 0 is not timed, because it may do one-time setup.
 pub(crate) fn ns_of_each(mut act: impl FnMut(usize)) -> f64 {
     act(0);
     let mut batches: Vec<f64> = (0..TIMES / BATCH)
@@ -40,7 +42,7 @@ pub(crate) fn ns_of_each(mut act: impl FnMut(usize)) -> f64 {
     batches[batches.len() / 2]
 }
 
-/// Numbers that [`ns_of_each`] counts through, spread over `present`.
+/// Maps a number from [`ns_of_each`] to an index that is scattered over `0..present`.
 pub(crate) fn spread(number: usize, present: usize) -> usize {
     number * 7919 % present
 }
@@ -57,7 +59,7 @@ impl Actor for Idle {
     }
 }
 
-/// So many of them in a system, and some more than [`ns_of_each`] needs.
+/// Spawns `present` idle actors, and enough additional ones for [`ns_of_each`].
 pub(crate) fn actors(system: &System, present: usize) -> (Vec<ActorRef<u64>>, Vec<ActorRef<u64>>) {
     let spawn = |count| (0..count).map(|_| system.spawn(Idle)).collect();
     (spawn(present), spawn(TIMES + 1))

@@ -9,7 +9,7 @@ use treewarden_bench_support::stats;
 use crate::cli::Plan;
 use crate::operation::Operation;
 
-/// Among how many.
+/// The numbers of existing items at which each operation is measured.
 const SIZES: [usize; 3] = [1000, 10_000, 100_000];
 
 pub(crate) fn run(plan: Plan, operations: &[Operation]) -> io::Result<()> {
@@ -41,7 +41,7 @@ pub(crate) fn run(plan: Plan, operations: &[Operation]) -> io::Result<()> {
     plan.json.write(&results)
 }
 
-/// Each round has a runtime of its own, so that nothing is left of the one before.
+/// Returns the median over the rounds. Each round has a new runtime, so no state carries over.
 fn median(operation: &Operation, size: usize, rounds: usize) -> io::Result<f64> {
     let mut all = Vec::with_capacity(rounds);
     for _ in 0..rounds {

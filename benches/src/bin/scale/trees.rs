@@ -1,4 +1,4 @@
-//! Supervisors: finding, starting and stopping one of many children, and looking at all of them.
+//! Supervisors: finding, starting and stopping one of many children, and inspecting all of them.
 
 use std::future::Future;
 use std::hint::black_box;
@@ -42,9 +42,9 @@ pub(crate) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// How many children come and go for one figure.
+/// The number of children started and stopped per result.
 const TIMES: usize = 256;
-/// How often everything is looked at for one figure.
+/// The number of inspections per result.
 const LOOKS: usize = 9;
 
 fn child() -> Child {
@@ -71,7 +71,7 @@ async fn find(present: usize) -> f64 {
     found
 }
 
-/// What it takes to start a child, and to stop it.
+/// Measures starting and stopping a child.
 async fn come_and_go(present: usize) -> (f64, f64) {
     let tree = tree(present).await;
     let mut children = Vec::new();
@@ -97,7 +97,8 @@ async fn ns_for_all(doing: impl Future<Output = ()>) -> f64 {
     began.elapsed().as_nanos() as f64 / TIMES as f64
 }
 
-/// How long somebody who needs the supervisor waits at worst while another thread looks at all children: the median of some looks.
+/// Measures the longest wait for the supervisor while another thread inspects all children. Returns
+/// the median over several inspections.
 async fn held_up(present: usize, look: fn(&Tree)) -> f64 {
     let tree = tree(present).await;
     let mut longest = Vec::new();

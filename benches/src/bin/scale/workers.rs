@@ -1,4 +1,4 @@
-//! Those who share work, and those who watch: routers, work queues, monitors, timers.
+//! Operations of routers, work queues, monitors and timers.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ fn router(present: usize, routing: Routing) -> (System, Router<u64>, Vec<ActorRe
     (system, router, more)
 }
 
-/// What it takes to add a worker, and to remove it.
+/// Measures adding and removing a worker.
 fn members(present: usize) -> (f64, f64) {
     let (_system, router, more) = router(present, Routing::RoundRobin);
     let add = ns_of_each(|number| router.add(more[number].clone()));
@@ -62,7 +62,7 @@ fn choose(present: usize, routing: Routing) -> f64 {
     ns_of_each(|number| router.try_tell(number as u64).expect("there is room"))
 }
 
-/// Pulls once, and says so.
+/// An actor that pulls from the queue once, and then replies.
 struct Puller(WorkQueue<u64>);
 
 enum Msg {
@@ -86,7 +86,7 @@ impl Actor for Puller {
     }
 }
 
-/// So many wait for work, and some more begin to: an ask with a pull in it.
+/// Measures an ask whose handler pulls from a queue on which `present` actors already wait.
 async fn pull(present: usize) -> f64 {
     const MORE: usize = 256;
     let system = System::new("scale");
@@ -103,7 +103,7 @@ async fn pull(present: usize) -> f64 {
     elapsed.as_nanos() as f64 / MORE as f64
 }
 
-/// All of one actor.
+/// Measures a monitor on an actor that already has `present` monitors.
 fn monitor(present: usize) -> f64 {
     let system = System::new("scale");
     let (_, more) = actors(&system, 0);

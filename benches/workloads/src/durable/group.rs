@@ -1,5 +1,5 @@
-//! One thread that writes all that waits in one transaction: the same for each store that has no such thread itself. The programs of
-//! `benches/store-peers` share it.
+//! Group commit for stores that lack it: one thread writes all pending events in one transaction.
+//! The programs in `benches/store-peers` share this module.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -19,28 +19,28 @@ pub struct Event {
 
 /// A store that one thread uses.
 pub trait Database: Sized + Send + 'static {
-    /// Opens what the job needs: something new, or what was loaded before.
+    /// Opens the job's store, which is either new or was loaded by an earlier job.
     fn open(job: &Job) -> Outcome<Self>;
 
-    /// Returns when all of them are durable.
+    /// Writes the events, and returns when all of them are durable.
     fn commit(&mut self, group: &[Event]) -> Outcome;
 
-    /// Hands over the payloads of journal 0, in order.
+    /// Passes each payload of journal 0 to `see`, in order.
     fn read(&mut self, see: impl FnMut(&[u8])) -> Outcome;
 
-    /// Ends it in order, and returns how many bytes it takes on disk.
+    /// Closes the store cleanly, and returns its size on disk in bytes.
     fn close(self, job: &Job) -> Outcome<u64> {
         drop(self);
         load::bytes_in(&job.directory)
     }
 
-    /// Processor time of other processes that work for this one.
+    /// Returns the CPU time that other processes, such as a server, have spent on this store.
     fn processor_ms_elsewhere(&self) -> f64 {
         0.0
     }
 }
 
-/// How many events are written at once when the time doesn't matter.
+/// The batch size for loading events, which is not timed.
 const LOADED_AT_ONCE: usize = 1000;
 
 pub fn measure<D: Database>(job: &Job) -> Outcome<Vec<Figure>> {
@@ -107,7 +107,7 @@ fn append<D: Database>(job: &Job) -> Outcome<Figure> {
     rate
 }
 
-/// What waits for the writer thread.
+/// The pending events for the writer thread.
 #[derive(Default)]
 struct Queue {
     waiting: Mutex<Waiting>,
@@ -123,7 +123,7 @@ struct Waiting {
 }
 
 impl Queue {
-    /// The answer fails once the writer has ended.
+    /// Queues an event. The returned receiver fails if the writer thread has exited.
     fn push(&self, event: Event) -> oneshot::Receiver<()> {
         let (answer, answered) = oneshot::channel();
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
@@ -137,7 +137,7 @@ impl Queue {
         answered
     }
 
-    /// Waits for events. `None` at the end.
+    /// Waits for events. Returns `None` once the queue is closed and empty.
     fn take(&self) -> Option<(Vec<Event>, Vec<oneshot::Sender<()>>)> {
         let waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let idle = |waiting: &mut Waiting| waiting.events.is_empty() && !waiting.is_over;
@@ -158,7 +158,7 @@ impl Queue {
 
 fn start<D: Database>(mut database: D, queue: Arc<Queue>) -> JoinHandle<Outcome<D>> {
     std::thread::spawn(move || {
-        // The same groups as those of a store.
+        // Batch events with the same policy as Treewarden's store.
         let mut gathering = treewarden_persistence::Gathering::default();
         let waiting = || queue.length.load(Ordering::Relaxed);
         while let Some((group, answers)) = queue.take() {
@@ -169,7 +169,7 @@ fn start<D: Database>(mut database: D, queue: Arc<Queue>) -> JoinHandle<Outcome<
             }
             let expected = waiting() + answers.len();
             for answer in answers {
-                // A writer that has gone needs no answer.
+                // A writer that has stopped needs no acknowledgement.
                 let _ = answer.send(());
             }
             if let Some(limit) = gathering.wait_limit(begun.elapsed()) {

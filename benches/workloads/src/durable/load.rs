@@ -1,4 +1,5 @@
-//! What each process of this benchmark does, whatever it writes to. The programs of `benches/store-peers` share it.
+//! The jobs of the `durable` benchmark, independent of the store. The programs in
+//! `benches/store-peers` share this module.
 
 use std::error::Error;
 use std::fs;
@@ -11,13 +12,13 @@ pub type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Task {
-    /// So many writers append to a journal of their own, and wait for each answer.
+    /// Each of `count` writers appends to its own journal, and waits for each acknowledgement.
     Append,
-    /// So many callers ask one persistent actor, which writes an event for each of them.
+    /// `count` callers ask one persistent actor, which writes an event for each request.
     Actor,
-    /// Writes so many events to one journal, and closes.
+    /// Writes `count` events to one journal, and closes the store.
     Load,
-    /// Opens what was loaded, and reads all of it.
+    /// Opens the store that `Load` wrote, and reads all its events.
     Read,
 }
 
@@ -34,11 +35,11 @@ impl Task {
     }
 }
 
-/// One measurement, by a process of its own.
+/// One measurement, which runs in its own process.
 #[derive(Clone, Debug)]
 pub struct Job {
     pub task: Task,
-    /// Writers, callers or events.
+    /// The number of writers, callers or events, depending on the task.
     pub count: usize,
     /// The size of an event.
     pub bytes: usize,
@@ -47,7 +48,7 @@ pub struct Job {
 }
 
 impl Job {
-    /// As arguments of a program.
+    /// Returns the job as command-line arguments.
     #[allow(dead_code, reason = "only the benchmark itself starts programs")]
     pub fn to_args(&self) -> [String; 5] {
         [
@@ -74,7 +75,7 @@ impl Job {
     }
 }
 
-/// What a figure is about, in the order of the report.
+/// The quantity that a result measures, in report order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unit {
     Appends,
@@ -106,14 +107,14 @@ impl Unit {
 
 pub type Figure = (Unit, f64);
 
-/// A line for each figure.
+/// Prints one line per result.
 pub fn print(figures: &[Figure]) {
     for (unit, value) in figures {
         println!("{} {value}", unit.name());
     }
 }
 
-/// What such a line says.
+/// Parses a line that `print` wrote.
 #[allow(dead_code, reason = "only the benchmark itself reads them")]
 pub fn parse(line: &str) -> Option<Figure> {
     let (name, value) = line.split_once(' ')?;
@@ -121,7 +122,8 @@ pub fn parse(line: &str) -> Option<Figure> {
     Some((unit, value.parse().ok()?))
 }
 
-/// Bytes that don't compress and differ from event to event, so that no store gains by that, and each event can be recognized.
+/// Generates incompressible payloads that differ for each event. No store can gain from
+/// compression, and each event can be verified.
 pub struct Payloads {
     pool: Vec<u8>,
     bytes: usize,
@@ -148,7 +150,7 @@ impl Payloads {
     }
 }
 
-/// Makes sure that the events of journal 0 come back as they were written, all and in order.
+/// Verifies that all events of journal 0 are read back unchanged and in order.
 pub struct Check {
     payloads: Payloads,
     seen: u64,
@@ -182,10 +184,12 @@ pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     runtime.enable_time().build()
 }
 
-/// How long writers write before anything is counted: stores make their files ahead of need, and a new one has none yet.
+/// How long the writers run before the measurement starts. Stores preallocate files, and a new
+/// store has not done so yet.
 const WARM_UP: Duration = Duration::from_millis(750);
 
-/// Answered appends per second. `append` gets the number of the writer and the sequence of the event.
+/// Measures acknowledged appends per second. `append` receives the writer's number and the event's
+/// sequence number.
 pub async fn rate<F, Fut>(job: &Job, append: F) -> Outcome<Figure>
 where
     F: Fn(usize, u64) -> Fut + Clone + Send + 'static,
@@ -220,7 +224,7 @@ where
     Ok((Unit::Appends, rate))
 }
 
-/// Time that all threads of a process have spent on a processor. `None` where the kernel keeps no such account.
+/// Returns the CPU time of all threads of a process, or `None` if the kernel does not report it.
 pub fn processor_ms(process: &str) -> Option<f64> {
     let threads = fs::read_dir(format!("/proc/{process}/task")).ok()?;
     let run_ns = threads.flatten().filter_map(|thread| {
@@ -230,7 +234,7 @@ pub fn processor_ms(process: &str) -> Option<f64> {
     Some(run_ns.sum::<f64>() / 1e6)
 }
 
-/// Bytes in the files of a directory. What is reserved and still full of zeros doesn't count.
+/// Returns the bytes in a directory's files, excluding preallocated space that is still zeroed.
 pub fn bytes_in(directory: &Path) -> Outcome<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(directory)? {

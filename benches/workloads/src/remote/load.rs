@@ -1,4 +1,5 @@
-//! What every system is put through, and how it is looked at from here. The peers that live in a package of their own use this file as well.
+//! The workloads of the `remote` benchmark, measured on the client side. The peers in
+//! `benches/remote-peers` share this module.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -8,47 +9,50 @@ use std::time::{Duration, Instant};
 pub const LARGE_BYTES: usize = 64 * 1024 * 1024;
 pub const ASK_BYTES: usize = 16;
 
-/// Into how many turns the asks with and without something beside them are cut, so that a machine that becomes slower does so for both.
+/// The number of times that asks with and without background load alternate, so that changes in
+/// machine speed affect both equally.
 const TURNS: u32 = 4;
 
 pub type Fut<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// One end of a connection to the server.
 pub trait Client: Send + Sync {
-    /// Sends so many messages of so many bytes, and resolves when the server has handled all.
+    /// Sends `count` messages of `bytes` bytes, and resolves when the server has handled all.
     fn tell_all(&self, bytes: usize, count: u64) -> Fut<'_, ()>;
-    /// One round trip with so many bytes each way.
+    /// Makes one round trip with `bytes` bytes in each direction.
     fn ask(&self, bytes: usize) -> Fut<'_, ()>;
-    /// Sends one large message, beside whatever else goes on, and resolves when the server has handled it.
+    /// Sends one large message concurrently with other traffic, and resolves when the server has
+    /// handled it.
     fn send_large(&self, bytes: usize) -> Fut<'_, ()>;
-    /// Many senders who tell a slow actor of the server as fast as they may, until this is dropped. `None`: that is not measured here.
+    /// Returns a future in which many senders flood a slow actor on the server until it is dropped.
+    /// Returns `None` if this system does not run that workload.
     fn burden(&self) -> Option<Fut<'_, ()>> {
         None
     }
-    /// Resident bytes of this process, and of the server's.
+    /// Returns the resident bytes of this process and of the server process.
     fn resident_bytes(&self) -> Fut<'_, (u64, u64)> {
         Box::pin(std::future::ready((0, 0)))
     }
-    /// Ends the connection in order.
+    /// Closes the connection gracefully.
     fn close(&self) -> Fut<'_, ()>;
 }
 
-/// What was measured once.
+/// One measured value.
 #[derive(Debug)]
 pub enum Figure {
-    /// Messages for each second.
+    /// Messages per second.
     Rate(f64),
     /// A round trip, in microseconds.
     Latency(f64),
-    /// A round trip with nothing beside it, in a workload that is about what is beside it.
+    /// A round trip without the workload's background load, as a baseline.
     LatencyAlone(f64),
-    /// By how much the senders' process has grown under a burden, in bytes.
+    /// The memory growth of the sending process under load, in bytes.
     SenderBytes(f64),
-    /// And the receiver's.
+    /// The memory growth of the receiving process under load, in bytes.
     ReceiverBytes(f64),
 }
 
-/// Puts one workload on a connection, from tasks of the runtime: that is where users of any of the systems are.
+/// Runs one workload on a connection. It runs in a spawned task, as application code would.
 pub async fn measure(
     client: &Arc<dyn Client>,
     workload: &str,
@@ -57,7 +61,7 @@ pub async fn measure(
 ) -> Result<Vec<Figure>, tokio::task::JoinError> {
     let (client, workload) = (client.clone(), workload.to_owned());
     let measuring = async move {
-        // Everything has been used once before it counts.
+        // Warm up asks and tells before measuring.
         client.ask(ASK_BYTES).await;
         client.tell_all(bytes, 100).await;
         let latency = |all: Vec<f64>| all.into_iter().map(Figure::Latency).collect();
@@ -72,9 +76,9 @@ pub async fn measure(
     tokio::spawn(measuring).await
 }
 
-/// Messages handled for each second.
+/// Measures the messages handled per second.
 async fn rate_of(client: &dyn Client, bytes: usize, time: Duration) -> f64 {
-    // As many at a time as keep it busy for a while, found by doubling.
+    // Grow the batch until one batch takes at least `time`.
     let mut count = 1000_u64.min((256 << 20) / bytes as u64).max(16);
     loop {
         let since = Instant::now();

@@ -1,13 +1,13 @@
-//! The other process of a measurement: this program once more, as a server.
+//! The server process of a measurement, which is a second instance of this program.
 
 use std::error::Error;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
-/// A server process. It ends with this.
+/// A server process, which ends when this value is dropped.
 pub struct Server {
     process: Child,
-    /// What it said of itself.
+    /// The first line that the server printed.
     pub hello: String,
 }
 
@@ -36,7 +36,8 @@ impl Drop for Server {
     }
 }
 
-/// Where both sides run: two workers each, whatever the machine has, unless tokio's own variable says otherwise.
+/// Creates the runtime for either side. It has two workers regardless of the machine, unless
+/// `TOKIO_WORKER_THREADS` is set.
 pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     if std::env::var_os("TOKIO_WORKER_THREADS").is_none() {
@@ -45,7 +46,7 @@ pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     builder.enable_all().build()
 }
 
-/// Resolves when the standard input has ended: the one who started this process is gone.
+/// Resolves when standard input is closed, which means that the parent process is gone.
 pub async fn until_the_input_ends() {
     let _ =
         tokio::task::spawn_blocking(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink()))

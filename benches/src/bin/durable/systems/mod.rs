@@ -1,4 +1,5 @@
-//! The systems: those of this program, and the ones of `benches/store-peers`, which get the same jobs.
+//! The systems under test. Those in this program and those in `benches/store-peers` run the same
+//! jobs.
 
 mod plain_file;
 mod postgres;
@@ -16,9 +17,9 @@ use crate::load::{self, Figure, Job, Outcome, Task};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum System {
-    /// The limit.
+    /// The baseline: a preallocated file.
     File,
-    /// The same for those who don't write over what they have.
+    /// The baseline for stores that do not overwrite their data: a growing file.
     GrowingFile,
     Treewarden,
     Redb,
@@ -59,17 +60,17 @@ impl System {
 pub(crate) struct Ready {
     pub(crate) system: System,
     program: PathBuf,
-    /// Where its stores are, or the server that has them.
+    /// The directory of the system's stores or of its server.
     home: PathBuf,
     _server: Option<Server>,
 }
 
 impl Ready {
-    /// Builds and starts what it needs.
+    /// Builds and starts the system's prerequisites.
     ///
     /// # Errors
     ///
-    /// What is missing.
+    /// Fails if a prerequisite is missing.
     pub(crate) fn new(system: System, directory: &Path) -> Outcome<Self> {
         let program = match system.is_peer() {
             true => store_peers::program()?,
@@ -89,7 +90,7 @@ impl Ready {
         })
     }
 
-    /// One measurement, in a process of its own.
+    /// Runs one measurement in a new process.
     pub(crate) fn measure(&self, mut job: Job) -> Outcome<Vec<Figure>> {
         let is_loaded = matches!(job.task, Task::Load | Task::Read);
         job.directory = match self.system {
@@ -113,7 +114,7 @@ impl Ready {
     }
 }
 
-/// What `--job` does.
+/// Runs a job in this process, for `--job`.
 pub(crate) fn run(system: System, job: &Job) -> Outcome<Vec<Figure>> {
     match system {
         System::File => group::measure::<PlainFile<false>>(job),

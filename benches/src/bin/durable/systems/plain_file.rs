@@ -1,4 +1,5 @@
-//! The limits: groups with a checksum, written to a file and synced. Its blocks are there already, or it grows, as that of whoever keeps what was written.
+//! The baselines: checksummed batches that are written to a file and synced. The file is either
+//! preallocated, or grows like that of a store that keeps all its data.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read};
@@ -7,9 +8,9 @@ use std::os::unix::fs::FileExt;
 use crate::group::{Database, Event};
 use crate::load::{Job, Outcome, Task};
 
-/// Written round and round when appends are measured.
+/// The size of the preallocated file. Appends wrap around at its end.
 const LENGTH: usize = 64 << 20;
-/// Length of the payloads, their checksum, and the length of each.
+/// The size of a batch header: the payloads' total length, their checksum, and the length of each.
 const HEAD: usize = 12;
 
 pub(crate) struct PlainFile<const GROWS: bool> {
@@ -28,7 +29,7 @@ impl<const GROWS: bool> Database for PlainFile<GROWS> {
             fs::create_dir_all(&job.directory)?;
             let file = File::create_new(path)?;
             let length = match job.task {
-                // Each event could be a group, and zeros mark the end.
+                // In the worst case each event is its own batch. Zeros mark the end.
                 Task::Load => (job.count + 1) * (job.bytes + HEAD),
                 _ if GROWS => 0,
                 _ => LENGTH,

@@ -1,4 +1,4 @@
-//! A PostgreSQL server of our own, which ends with this process however that ends.
+//! A private PostgreSQL server that stops when this process exits for any reason.
 
 use std::fs::{self, Permissions};
 use std::io::{BufRead, BufReader};
@@ -9,8 +9,9 @@ use std::process::{Child, Command, Stdio};
 
 use crate::load::Outcome;
 
-/// Runs as the user of the server, which must not be root, until its input ends. Only that user and root reach the socket. Settings are what comes with the
-/// server; checksums are on, as they are for the others that have them.
+/// A script that runs the server until its standard input is closed. It runs as the server's user,
+/// which must not be root. Only that user and root can reach the socket. The server has its default
+/// settings, with checksums enabled as in the other stores that support them.
 const KEEPER: &str = r#"
 set -e
 umask 077
@@ -38,24 +39,24 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Starts one with its data in this directory.
+    /// Starts a server with its data in `home`.
     ///
     /// # Errors
     ///
-    /// There is no PostgreSQL here, or it does not start.
+    /// Fails if PostgreSQL is not installed or does not start.
     pub(crate) fn start(home: &Path) -> Outcome<Self> {
         let bin = programs().ok_or("there is no PostgreSQL server on this machine")?;
         let is_root = fs::metadata(home)?.uid() == 0;
         let mut command = Command::new(if is_root { "runuser" } else { "sh" });
         if is_root {
-            // Somebody else has to write there.
+            // The user `nobody` must be able to write to this directory.
             fs::set_permissions(home, Permissions::from_mode(0o1777))?;
             command.args(["-u", "nobody", "--", "sh"]);
         }
         let mut keeper = command
             .args(["-c", KEEPER, "sh"])
             .args([&bin, home])
-            // What ends a whole group of processes, as a terminal does, must not keep it from clearing up.
+            // A signal to our process group, such as Ctrl-C, must not interrupt the cleanup.
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -75,12 +76,12 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Closes its input, so it stops the server and removes the data.
+        // Waiting closes the script's input, so it stops the server and removes the data.
         let _ = self.keeper.wait();
     }
 }
 
-/// Where the programs of the newest server are: Debian has them outside of the path.
+/// Returns the binary directory of the newest server. On Debian it is not in `PATH`.
 fn programs() -> Option<PathBuf> {
     let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
     let versions = versions.flatten().map(|version| version.path().join("bin"));

@@ -1,4 +1,5 @@
-//! redb, fjall, SQLite and PostgreSQL's client: a package of its own, `benches/store-peers`, which is built when it is needed.
+//! Builds `benches/store-peers` on demand. That separate package contains redb, fjall, SQLite and
+//! the PostgreSQL client.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -6,7 +7,7 @@ use std::sync::OnceLock;
 
 const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/store-peers/Cargo.toml");
 
-/// Where the program is. Builds it, once.
+/// Returns the program's path, and builds it on the first call.
 pub(crate) fn program() -> Result<PathBuf, String> {
     static BUILT: OnceLock<Result<PathBuf, String>> = OnceLock::new();
     BUILT.get_or_init(build).clone()
@@ -27,7 +28,7 @@ fn build() -> Result<PathBuf, String> {
     }
 }
 
-/// Beside what this program was built into.
+/// Returns a subdirectory of this program's target directory.
 fn target_dir() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let target = program.ancestors().nth(2).map(PathBuf::from);

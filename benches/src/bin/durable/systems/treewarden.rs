@@ -1,4 +1,4 @@
-//! Treewarden on files: its journals, and a persistent actor.
+//! Treewarden's file store, used directly through journals and through a persistent actor.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use treewarden_runtime::{Failure, Reply, System};
 
 use crate::load::{self, Check, Figure, Job, Outcome, Payloads, Task, Unit};
 
-/// How many appends are on their way when the time doesn't matter.
+/// The number of appends in flight while loading events, which is not timed.
 const LOADED_AT_ONCE: usize = 1000;
 
 pub(crate) fn measure(job: &Job) -> Outcome<Vec<Figure>> {
@@ -92,7 +92,7 @@ async fn read(job: &Job) -> Outcome<Vec<Figure>> {
     Ok(figures)
 }
 
-/// Writes what it is told, and answers with how much it has.
+/// Persists an event for each request, and replies with its total.
 struct Counter;
 
 struct Added(Vec<u8>);

@@ -18,7 +18,8 @@ const QUERIES: u64 = 2000;
 const TURN: usize = 100;
 const CALLERS: usize = 512;
 
-/// Adds the rows of this many bidders. Those of one bidder are far apart, in the keys and in the log.
+/// Adds the rows of this many bidders. Those of one bidder are far apart, in the keys and in the
+/// log.
 async fn fill(auctions: &Entities<Auction>, bidders: u64) -> Result<(), CallError> {
     let bid = |key: u64| async move {
         let bid = || auctions.of(key).bid(key % bidders);

@@ -1,4 +1,4 @@
-//! Nothing goes wrong: what a cluster costs at rest, and how long it takes to form.
+//! Experiments without faults: the cost of an idle cluster, and the time that it takes to form.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub(super) fn bandwidth(plan: &mut Plan) {
     }
 }
 
-/// The same by size, doubling up to `--nodes`.
+/// Measures the idle cost at doubling cluster sizes, up to `--nodes`.
 pub(super) fn scale(plan: &mut Plan) {
     let mut nodes = 8;
     while nodes <= plan.nodes {
@@ -51,7 +51,8 @@ fn rest(system: System, nodes: usize, seed: u64, figures: &mut Figures) {
     figures.add_traffic(&arena, before);
 }
 
-/// Everybody starts within a second, through one seed; the time until all know all counts as dissemination.
+/// Starts all members within a second, through one seed. The time until all members know each other
+/// is reported as dissemination time.
 pub(super) fn bootstrap(plan: &mut Plan) {
     let nodes = plan.nodes;
     for system in systems(plan, &System::MAIN) {

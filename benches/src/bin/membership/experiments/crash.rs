@@ -1,4 +1,5 @@
-//! Some members crash at once. When does the first member know, and when do all?
+//! Crashes several members at once, and measures the time until the first and the last member
+//! detect it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,9 +14,9 @@ use crate::cli::Plan;
 use crate::measure::traffic;
 use crate::systems::System;
 
-/// Until when everybody has to know.
+/// The time within which every member must detect the crashes.
 const LIMIT: Duration = Duration::from_secs(120);
-/// The same in clusters that are [told](crate::arena::TOLD_FROM) of each other, where each second takes long to simulate.
+/// The limit for [large](crate::arena::TOLD_FROM) clusters, which are slow to simulate.
 const LIMIT_OF_MANY: Duration = Duration::from_secs(30);
 
 pub(super) fn run(plan: &mut Plan) {

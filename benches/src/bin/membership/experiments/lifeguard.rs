@@ -1,6 +1,8 @@
-//! Lifeguard's experiment: some members have their input and output blocked for a time, again and again at intervals, for two minutes
-//! (Dadgar, Phillips and Currey 2018, section V). How often are members accused that nothing was done to? After that, while it goes on, ten healthy
-//! members crash one by one: when are they found? Then one line for each cell and other system says whether the gate holds.
+//! The experiment from the Lifeguard paper (Dadgar, Phillips and Currey 2018, section V). For two
+//! minutes, some members have their input and output blocked at intervals, and false accusations of
+//! healthy members are counted. The blocking then continues while ten healthy members crash one by
+//! one, and their detection times are measured. Finally, one line per cell and other system reports
+//! whether the gate is met.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,15 +16,15 @@ use crate::measure::{Figures, traffic};
 use crate::systems::System;
 
 const LASTS: Duration = Duration::from_secs(120);
-/// So many members crash then,
+/// The number of members that crash in the second phase.
 const CRASHES: usize = 10;
-/// one each
+/// The interval between crashes.
 const CRASH_EVERY: Duration = Duration::from_secs(3);
-/// and so much longer it is watched who finds them.
+/// How long the experiment continues after the crashes, to observe their detection.
 const FINDING: Duration = Duration::from_secs(20);
-/// Each node may send so many times what a member of foca does.
+/// The maximum ratio of a Treewarden member's traffic to a foca member's.
 const BYTES_RATIO_MAX: f64 = 1.2;
-/// How often it is counted whom the members believe to work.
+/// The interval for sampling how many members each member considers alive.
 const LOOKS_EVERY: Duration = Duration::from_secs(1);
 
 pub(super) fn run(plan: &mut Plan) {
@@ -64,7 +66,8 @@ pub(super) fn run(plan: &mut Plan) {
     }
 }
 
-/// Treewarden beside each of the others of one cell: no more false positives, crashes found no later, and, beside foca, not many more bytes.
+/// Compares Treewarden with each other system in one cell. It must have no more false positives,
+/// detect crashes no later, and send at most `BYTES_RATIO_MAX` times foca's bytes.
 fn verdicts(results: &[(System, Value)]) -> Vec<Value> {
     let of = |wanted| results.iter().find(|(system, _)| *system == wanted);
     let Some((_, ours)) = of(System::Treewarden) else {

@@ -1,4 +1,4 @@
-//! What is done to the clusters. Each experiment is one function of a system, a size and a seed.
+//! The experiments. Each is a function of a system, a cluster size and a seed.
 
 mod calm;
 mod crash;
@@ -15,7 +15,7 @@ use crate::cli::Plan;
 use crate::measure::Figures;
 use crate::systems::System;
 
-/// Which experiment.
+/// The experiment to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Experiment {
     Lifeguard,
@@ -53,7 +53,7 @@ pub(crate) fn run(plan: &mut Plan) {
     }
 }
 
-/// The systems that were asked for, or these.
+/// Returns the requested systems, or `otherwise` if none were requested.
 fn systems(plan: &Plan, otherwise: &[System]) -> Vec<System> {
     if plan.systems.is_empty() {
         otherwise.to_vec()
@@ -62,7 +62,8 @@ fn systems(plan: &Plan, otherwise: &[System]) -> Vec<System> {
     }
 }
 
-/// Repeats an experiment for each seed, tells the figures, with `more` about the conditions, and returns what it told.
+/// Runs an experiment once per seed, and prints and returns the results. `more` adds fields that
+/// describe the conditions.
 fn repeat(
     plan: &mut Plan,
     experiment: &str,

@@ -1,5 +1,6 @@
-//! Rapid's cases (Suresh et al. 2018, section 7): one member in a hundred loses four packets of five, or hears nothing for twenty seconds
-//! of every forty. Are healthy members accused?
+//! The scenarios from the Rapid paper (Suresh et al. 2018, section 7). One member in a hundred
+//! loses 80% of its packets, or receives nothing for twenty out of every forty seconds. The
+//! experiment counts false accusations of healthy members.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -53,7 +54,7 @@ fn lose(arena: &mut Arena, faulted: &BTreeSet<usize>) {
     }
 }
 
-/// Some members hear nothing in every second phase; what they send arrives.
+/// Drops all packets to the faulted members in every second phase. Their own packets still arrive.
 fn deafen(arena: &mut Arena, faulted: &BTreeSet<usize>) {
     let mut at = arena.now();
     let end = at + LASTS;

@@ -1,5 +1,5 @@
-//! foca 2.0 with its own settings for a data centre (`Config::new_lan` for the true size), renewing its identity when declared down, as
-//! its documentation advises.
+//! foca 2.0 with its own data centre settings (`Config::new_lan` for the actual cluster size). A
+//! member renews its identity when it is declared down, as foca's documentation advises.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Member, News};
 
-/// A member's address, as every real transport needs it in foca's identity, and how often it has renewed itself.
+/// A member's identity: its address, which any real transport needs, and its number of renewals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Id {
     addr: SocketAddrV4,
@@ -51,7 +51,7 @@ fn number(id: &Id) -> usize {
     (u32::from(*id.addr.ip()) - 0x0a00_0000) as usize
 }
 
-/// What foca asks for, kept until the arena takes it.
+/// foca's outputs, buffered until the arena polls them.
 #[derive(Default)]
 struct Wishes {
     now: Duration,
@@ -140,7 +140,7 @@ impl Member for FocaMember {
 
     fn handle_packet(&mut self, now: Duration, _from: usize, bytes: &[u8]) {
         self.wishes.now = now;
-        // Errors are of the kind that its documentation calls expected, for example data from a former self.
+        // foca documents these errors as expected, such as data from a member's previous identity.
         let _ = self.foca.handle_data(bytes, &mut self.wishes);
     }
 

@@ -8,59 +8,60 @@ use treewarden_cluster::membership::{Config, Lifeguard, MemberInfo};
 pub(crate) mod foca;
 pub(crate) mod treewarden;
 
-/// Alpha of the experiments in Lifeguard's paper (Dadgar, Phillips and Currey 2018, section V).
+/// The alpha value used in the Lifeguard paper (Dadgar, Phillips and Currey 2018, section V).
 const PAPER_ALPHA: f64 = 5.0;
 
-/// What a member tells. Members are numbered.
+/// A report by a member. Members are identified by number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum News {
-    /// It believes that this one has failed: unreachable for Treewarden, down for foca.
+    /// The member with this number is considered failed: unreachable in Treewarden, down in foca.
     Lost(usize),
 }
 
-/// One member of one system. Has no socket and no clock.
+/// One member of one system, as a sans-I/O state machine.
 pub(crate) trait Member {
     fn join(&mut self, now: Duration, seed: usize);
-    /// This member as others would know it, if that can be told them without packets.
+    /// Returns this member's entry for other members' views, if the system can preload them.
     fn info(&self) -> Option<MemberInfo> {
         None
     }
-    /// Takes over what others would know.
+    /// Preloads this member's view with `members`.
     fn take_over(&mut self, _now: Duration, _members: &[MemberInfo]) {}
     fn handle_packet(&mut self, now: Duration, from: usize, bytes: &[u8]);
     fn handle_timeout(&mut self, now: Duration);
     fn poll_timeout(&self) -> Option<Duration>;
     fn poll_transmit(&mut self) -> Option<(usize, Vec<u8>)>;
-    /// A conversation over a stream that it wants: with whom, what to say, and for how long it matters.
+    /// Returns a requested stream exchange: the peer, the first packet, and its time limit.
     fn poll_call(&mut self) -> Option<(usize, Vec<u8>, Duration)> {
         None
     }
-    /// Takes in a packet from a stream, and says what to answer there.
+    /// Handles a packet from a stream, and returns the responses to send on that stream.
     fn handle_stream(&mut self, _now: Duration, _from: usize, _bytes: &[u8]) -> Vec<Vec<u8>> {
         Vec::new()
     }
     fn poll_news(&mut self) -> Option<News>;
-    /// What the bytes of one of its packets are for.
+    /// Breaks down the size of one of this system's packets by purpose.
     fn split(&self, bytes: &[u8]) -> Vec<(&'static str, usize)>;
-    /// How many members it believes to work, itself included.
+    /// Returns how many members this member considers alive, including itself.
     fn live_count(&self) -> usize;
 }
 
-/// Which system.
+/// A system under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
     Treewarden,
-    /// Plain SWIM as Lifeguard's authors measured it: without their parts, and with their alpha.
+    /// Plain SWIM as the Lifeguard paper measured it: no Lifeguard extensions, and the paper's
+    /// alpha.
     Swim,
-    /// Our own settings without the parts of Lifeguard.
+    /// Treewarden's settings without the Lifeguard extensions.
     Bare,
     LhaProbe,
     LhaSuspicion,
     Buddy,
     Foca,
-    /// With the settings for one machine.
+    /// Treewarden with its preset for one machine.
     Local,
-    /// With the settings for long lines.
+    /// Treewarden with its preset for wide-area networks.
     Wan,
 }
 
@@ -74,7 +75,7 @@ impl System {
         Self::Buddy,
         Self::Foca,
     ];
-    /// Where the parts of Lifeguard are not of interest.
+    /// The systems for experiments that do not compare individual Lifeguard extensions.
     pub(crate) const MAIN: [Self; 3] = [Self::Treewarden, Self::Swim, Self::Foca];
 
     pub(crate) fn name(self) -> &'static str {
@@ -91,7 +92,7 @@ impl System {
         }
     }
 
-    /// Which parts of Lifeguard are on; `None` for another system.
+    /// Returns the enabled Lifeguard extensions, or `None` for foca.
     fn lifeguard(self) -> Option<Lifeguard> {
         let none = Lifeguard::NONE;
         match self {
@@ -113,7 +114,7 @@ impl System {
         }
     }
 
-    /// Makes a member of a cluster of `nodes`.
+    /// Creates a member of a cluster of `nodes` members.
     pub(crate) fn member(
         self,
         now: Duration,

@@ -1,4 +1,4 @@
-//! Treewarden's machine with any settings.
+//! Treewarden's membership state machine, with any configuration.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;

@@ -6,12 +6,13 @@ use std::pin::Pin;
 use crate::request::Request;
 
 mod kameo;
+#[cfg(feature = "ractor")]
 mod ractor;
 mod treewarden;
 
 /// A running service with one worker.
 pub(crate) trait Service: Send + Sync {
-    /// Sends a request, as a caller would that cannot wait.
+    /// Sends a request without waiting.
     fn submit(&self, request: Request);
 }
 
@@ -31,10 +32,10 @@ impl Contender {
     }
 }
 
-/// Room in every mailbox that has a bound, if the policy's name says nothing else.
+/// The capacity of bounded mailboxes, unless the policy's name gives another.
 const CAPACITY: usize = 1024;
 
-/// What is compared, in the order of the report.
+/// All contenders, in report order.
 pub(crate) const ALL: &[Contender] = &[
     Contender {
         system: "treewarden",
@@ -66,11 +67,13 @@ pub(crate) const ALL: &[Contender] = &[
         policy: "codel + lifo + criticality",
         start: treewarden::adaptive,
     },
+    #[cfg(feature = "ractor")]
     Contender {
         system: "ractor",
         policy: "factory, ttl, discard oldest",
         start: ractor::fifo,
     },
+    #[cfg(feature = "ractor")]
     Contender {
         system: "ractor",
         policy: "factory, priorities, ttl, discard oldest",

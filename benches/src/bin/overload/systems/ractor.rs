@@ -1,4 +1,5 @@
-//! ractor: a factory with one worker, a time to live for each job, and a queue that discards its oldest.
+//! ractor: a factory with one worker, a time to live for each job, and a queue that discards its
+//! oldest.
 
 use ractor::factory::queues::{DefaultQueue, Priority, PriorityManager, PriorityQueue, Queue};
 use ractor::factory::routing::QueuerRouting;
@@ -11,7 +12,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use super::{CAPACITY, Service, Starting};
 use crate::request::{Class, DEADLINE, Request};
 
-/// ractor wants to print a message.
+/// Adds the `Debug` implementation that ractor requires of a message.
 struct Printable(Request);
 
 impl std::fmt::Debug for Printable {
@@ -20,7 +21,7 @@ impl std::fmt::Debug for Printable {
     }
 }
 
-/// The key of a job is its class, from which the queue makes its priority: 0 is the highest.
+/// A job's key is its class, which the queue uses as its priority. 0 is the highest.
 type Key = usize;
 
 struct Serves;

@@ -1,4 +1,4 @@
-//! Treewarden: one actor; the policies are those of its mailbox, and of a limiter in front of it.
+//! Treewarden: one actor, with various mailbox policies and an optional limiter in front of it.
 
 use treewarden_resilience::limiter::{InFlight, Limiter, LimiterConfig};
 use treewarden_runtime::{
@@ -11,7 +11,7 @@ use crate::request::{Class, Request};
 
 struct Worker;
 
-/// A request, with its place at the limiter if there is one.
+/// A request, with its limiter permit if there is a limiter.
 struct Job {
     request: Request,
     in_flight: Option<InFlight>,
@@ -59,7 +59,7 @@ impl Service for Front {
                 Class::Sheddable => Criticality::Sheddable,
             });
         let job = Job { request, in_flight };
-        // A request that is handed back is dropped, which is what its sender would do.
+        // Drop a rejected request, as its sender would.
         let _refused = match self.context {
             true => self.worker.try_tell_with(job, context),
             false => self.worker.try_tell(job),

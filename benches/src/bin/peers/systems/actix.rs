@@ -1,12 +1,13 @@
-//! actix: an actor lives in an arbiter, a thread with a current_thread runtime of its own.
+//! actix. An actor runs in an arbiter, which is a thread with its own current_thread runtime.
 //!
-//! So a `multi` runtime means two arbiters here: the clients in one, the actors in the other, relays alternating. As
-//! that makes every hop between them a crossing of threads, `actix-one` is measured beside it: all in one arbiter, which
-//! is what `current` measures, too.
+//! The `multi` runtime therefore means two arbiters: one for the clients and one for the actors,
+//! with relays alternating between them. Every hop then crosses threads, so `actix-one` is also
+//! measured. It runs everything in one arbiter, as `current` does.
 //!
-//! A tell is `try_send`, and where the mailbox is full, an awaited `send`: actix's way to wait for room. `do_send` would
-//! grow the mailbox without bound. A panic in a handler ends the whole arbiter, and `Supervisor` restarts only actors
-//! that stop themselves; so there is no crash to measure.
+//! A tell is a `try_send`, followed by an awaited `send` if the mailbox is full, which is how actix
+//! waits for capacity. `do_send` would grow the mailbox without bound. Crashes are not measured: a
+//! panic in a handler ends the whole arbiter, and `Supervisor` restarts only actors that stop
+//! themselves.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,10 +21,11 @@ use crate::goal::Goal;
 use crate::peer::{Life, Payload, Peer, Tally};
 use crate::workload::{CAPACITY, RuntimeKind};
 
-/// Up to `ARBITERS` arbiters: with two, `multi` uses both; with one, it is the same as `current`.
+/// actix with up to `ARBITERS` arbiters. With two, `multi` uses both. With one, it is the same as
+/// `current`.
 pub(crate) struct Actix<const ARBITERS: usize>;
 
-/// The second arbiter, if there is one. An actor's thread is process-wide knowledge in actix, too.
+/// The second arbiter, if there is one. It is global, as an actor's thread is in actix.
 static SECOND: OnceLock<ArbiterHandle> = OnceLock::new();
 
 fn start<A: Actor<Context = Context<A>> + Send>(actor: A) -> Addr<A> {
@@ -101,7 +103,7 @@ impl Handler<Pass> for Relay {
 
     fn handle(&mut self, Pass(hops): Pass, _: &mut Context<Self>) {
         match (&self.next, hops) {
-            // A handler cannot wait; one message in the ring fits into any mailbox.
+            // A handler cannot wait, but the ring's single message always fits in the mailbox.
             (Some(next), 1..) => next.try_send(Pass(hops - 1)).expect("the ring lives"),
             _ => self.goal.arrive(),
         }
@@ -155,7 +157,8 @@ impl<const ARBITERS: usize> Peer for Actix<ARBITERS> {
         })
     }
 
-    /// In the first arbiter's set of local tasks: a task that is local to nothing pays for a way back into it.
+    /// Spawns a local task on the first arbiter. A non-local task would pay extra to get back into
+    /// the arbiter's set of local tasks.
     fn client(task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         actix::spawn(task)
     }

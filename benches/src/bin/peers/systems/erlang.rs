@@ -1,6 +1,7 @@
-//! Erlang: the same workloads in Erlang's own language, compiled when they are run.
+//! The same workloads written in Erlang, and compiled when the benchmark runs.
 //!
-//! `multi` is a virtual machine with as many schedulers as the tokio runtime has workers, `current` one with one.
+//! For `multi`, the VM has as many schedulers as the tokio runtime has workers. For `current`, it
+//! has one.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,12 +9,12 @@ use std::{env, fs, io, process};
 
 use crate::workload::{Measurement, RuntimeKind, Scale};
 
-/// What stands for an actor.
+/// The Erlang construct that represents an actor.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Variant {
-    /// A process with a receive loop: the fastest that there is, without anything of OTP.
+    /// A bare process with a receive loop. It uses no OTP, and is the fastest option.
     Bare,
-    /// `gen_server`, and `supervisor` for crashes: what people build on.
+    /// `gen_server`, with `supervisor` for crashes, as applications use them.
     GenServer,
 }
 
@@ -33,7 +34,7 @@ pub(crate) struct Compiled {
 }
 
 impl Compiled {
-    /// `None` if Erlang is not installed here.
+    /// Compiles the workloads. Returns `None` if Erlang is not installed.
     ///
     /// # Errors
     ///
@@ -62,7 +63,7 @@ impl Compiled {
         &self.directory
     }
 
-    /// The process that runs one measurement.
+    /// Returns the command that runs one measurement.
     pub(crate) fn command(
         &self,
         variant: Variant,
@@ -94,7 +95,7 @@ impl Compiled {
 
 impl Drop for Compiled {
     fn drop(&mut self) {
-        // What is left in the directory for temporary files is no harm.
+        // Leftover temporary files are harmless.
         let _ = fs::remove_dir_all(&self.directory);
     }
 }

@@ -1,5 +1,5 @@
-//! kameo: bounded mailboxes, one `Message` implementation for each kind of message, `tell(..).await`; its own
-//! supervision, whose references survive a restart.
+//! kameo, with bounded mailboxes, one `Message` implementation per message type, and
+//! `tell(..).await`. It uses kameo's own supervision, whose references survive a restart.
 
 use std::panic::panic_any;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -251,7 +251,8 @@ impl Peer for Kameo {
             loop {
                 match fragile.ask(Incarnation).await {
                     Ok(incarnation) => break assert_eq!(incarnation, crash),
-                    // "Restarting": the documentation says that the ask can be made again.
+                    // The actor is restarting. kameo's documentation says that the ask can be
+                    // retried.
                     Err(_) => tokio::task::yield_now().await,
                 }
             }

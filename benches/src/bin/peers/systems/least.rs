@@ -1,8 +1,10 @@
-//! No system and no channel: the least with which tasks of tokio can hand each other a number. Each has a word and a waker that its
-//! references share. So this is what tokio's scheduler and the allocator take, as they are used by everybody: how far ahead of a peer it is says
-//! how far ahead a system can be that only does less around the same tasks.
+//! A baseline without an actor system or a channel: the cheapest way for tokio tasks to pass a
+//! number. Each task has an atomic word and a waker, which its references share. This measures the
+//! cost of tokio's scheduler and the allocator, which every system pays. Its lead over a peer is
+//! the most that any system can gain with the same tasks.
 //!
-//! The word holds one message, so of tells only those that never have two on their way are measured. Askers queue up behind a lock.
+//! The word holds one message, so only tell workloads with at most one message in flight are
+//! measured. Askers queue behind a lock.
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,14 +18,14 @@ use crate::peer::{Life, Payload, Peer, Tally};
 
 pub(crate) struct Least;
 
-/// Room for one number above 0.
+/// A slot for one nonzero number.
 #[derive(Default)]
 pub(crate) struct Word {
     number: AtomicU64,
     reader: AtomicWaker,
 }
 
-/// The last number that a task reads.
+/// The value that tells a task to stop.
 const STOP: u64 = u64::MAX;
 
 impl Word {
@@ -34,7 +36,7 @@ impl Word {
 
     async fn take(&self) -> u64 {
         poll_fn(|cx| {
-            // First the waker, then the word: whoever writes in between wakes.
+            // Register the waker before reading the word, so that a concurrent write is not missed.
             self.reader.register(cx.waker());
             match self.number.swap(0, Ordering::AcqRel) {
                 0 => Poll::Pending,
@@ -48,11 +50,11 @@ impl Word {
 #[derive(Default)]
 pub(crate) struct Asked {
     tell: Word,
-    /// Where the answers are to go.
+    /// The reply slots of the waiting askers.
     askers: Mutex<Vec<Arc<Word>>>,
 }
 
-/// In the word of tells: there are askers.
+/// The value of the tell word that signals waiting askers.
 const QUESTIONS: u64 = u64::MAX - 1;
 
 async fn count<P: Payload>(mut tally: Tally, asked: Arc<Asked>) {
@@ -89,8 +91,9 @@ async fn relay(goal: Goal, relay: Arc<Relay>) {
     }
 }
 
-/// What outlives an idle task, for others to reach it: as large as the address of one of Treewarden's actors, with its mailbox empty.
-/// How long an allocator takes depends on the size.
+/// The shared allocation through which an idle task is reached, and which outlives the task.
+/// Allocation time depends on size, so it is as large as a Treewarden address with an empty
+/// mailbox.
 #[derive(Default)]
 pub(crate) struct Address {
     word: Word,

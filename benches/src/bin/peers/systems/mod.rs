@@ -1,7 +1,8 @@
-//! The systems that are compared, and how a measuring process of each is started.
+//! The systems that are compared, and the commands that start their measurement processes.
 //!
-//! Every Rust system has one file of the same shape: its actors (counter, relay, idle, fragile), then its [`Peer`]
-//! implementation. Who has read one has read all. `wakes` and `no_supervisor` are no systems, but limits for a few workloads.
+//! Every Rust system has one file with the same layout: its actors (counter, relay, idle, fragile),
+//! and then its [`Peer`] implementation. `wakes` and `no_supervisor` are not systems, but baselines
+//! for a few workloads.
 //!
 //! [`Peer`]: crate::peer::Peer
 
@@ -16,7 +17,9 @@ pub(crate) mod erlang;
 mod kameo;
 mod least;
 mod no_supervisor;
+#[cfg(feature = "ractor")]
 mod ractor;
+#[cfg(feature = "ractor")]
 mod ractor_supervisor;
 mod tokio_channel;
 mod treewarden;
@@ -27,23 +30,23 @@ mod xtra;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
     Treewarden,
-    /// Treewarden with all that can be seen of handlers switched on: a subscriber for the spans, a recorder for the metrics.
+    /// Treewarden with full handler observability: a tracing subscriber and a metrics recorder.
     TreewardenObserved,
     Ractor,
-    /// ractor with the supervisor of the crate ractor-supervisor, for what needs one.
+    /// ractor with the ractor-supervisor crate, for the workloads that need a supervisor.
     RactorSupervisor,
     Kameo,
-    /// actix with its actors in another arbiter than their clients, where the runtime is `multi`.
+    /// actix with actors and clients in different arbiters, if the runtime is `multi`.
     Actix,
     /// actix with everything in one arbiter.
     ActixOne,
     Xtra,
     Tokio,
-    /// What tasks of tokio cost without anything else.
+    /// The baseline cost of plain tokio tasks.
     Least,
-    /// Treewarden's children, started and ended by hand.
+    /// Treewarden's children, started and stopped without a supervisor.
     NoSupervisor,
-    /// Tasks of tokio that only wake each other.
+    /// Tokio tasks that only wake each other.
     Wakes,
     /// Bare Erlang processes.
     Erlang,
@@ -101,14 +104,16 @@ impl System {
         }
     }
 
-    /// Whether there is anything to measure.
+    /// Returns whether this system runs the measurement on this runtime.
     pub(crate) fn has(self, measurement: Measurement, kind: RuntimeKind) -> bool {
         match self {
-            // On `current` it is what `actix` is.
+            System::Ractor | System::RactorSupervisor if !cfg!(feature = "ractor") => false,
+            // On `current`, this would be the same as `actix`.
             System::ActixOne if kind == RuntimeKind::Current => false,
-            // A panic is the end of the actor, of actix's whole arbiter: neither restarts it.
+            // These systems do not restart after a panic, which ends the actor or actix's whole
+            // arbiter.
             System::Actix | System::ActixOne | System::Xtra => !measurement.is_of_supervision(),
-            // Their crashes are measured with a loop that starts the next one, which is no supervisor.
+            // These have no supervisor. Their crashes are measured with a plain restart loop.
             System::Tokio | System::Erlang => {
                 !matches!(measurement, Measurement::Restart | Measurement::Family)
             }
@@ -124,7 +129,7 @@ impl System {
                     | Measurement::FanOut
                     | Measurement::Lives
             ),
-            // What the observation costs a message does not depend on the workload.
+            // The per-message overhead of observability does not depend on the workload.
             System::TreewardenObserved => {
                 matches!(measurement, Measurement::Tell1 | Measurement::Ask1)
             }
@@ -132,7 +137,8 @@ impl System {
         }
     }
 
-    /// The process that runs one measurement; it prints lines of a workload's name and its figure.
+    /// Returns the command for one measurement. Each output line has a workload name and its
+    /// result.
     pub(crate) fn command(
         self,
         measurement: Measurement,
@@ -144,7 +150,7 @@ impl System {
             return Ok(erlang.command(variant, measurement, kind, scale));
         }
         let mut command = Command::new(env::current_exe()?);
-        // Whoever wants backtraces elsewhere does not want to measure them here.
+        // Do not measure backtrace capture, even if the user's environment enables it.
         command.env("RUST_BACKTRACE", "0");
         command.args([
             "--measure",
@@ -171,7 +177,11 @@ impl System {
                 treewarden::observe();
                 measure::<treewarden::Treewarden<true>>(measurement, kind, scale)
             }
+            #[cfg(feature = "ractor")]
             System::Ractor => measure::<ractor::Ractor>(measurement, kind, scale),
+            #[cfg(not(feature = "ractor"))]
+            System::Ractor | System::RactorSupervisor => None,
+            #[cfg(feature = "ractor")]
             System::RactorSupervisor => {
                 ractor_supervisor::measure(measurement, kind, scale.crashes, scale.children)
             }

@@ -1,7 +1,8 @@
-//! Treewarden's children without a supervisor: the least that anybody has to do who restarts actors.
+//! Treewarden's children without a supervisor: the minimum work that any supervisor has to do.
 //!
-//! Each has a path and a factory, and reports its start and its end. They start one after the other, and end together. Nothing is decided, written down or
-//! looked up; so the difference to `treewarden` is all that a supervisor could ever save.
+//! Each child has a path and a factory, and reports its start and its exit. The children start in
+//! sequence and stop together. There are no restart decisions, bookkeeping or lookups, so the
+//! difference from `treewarden` is the most that a supervisor could save.
 
 use std::sync::Arc;
 

@@ -1,5 +1,6 @@
-//! ractor: one message type for each actor, `cast` and `call`. Its mailboxes are unbounded, so no send waits; a
-//! reference dies with its incarnation, so the supervisor hands out the next one.
+//! ractor, with one message type per actor, `cast` and `call`. Its mailboxes are unbounded, so
+//! sends never wait. A reference is valid for only one incarnation, so the supervisor publishes
+//! each new one.
 
 use std::panic::panic_any;
 use std::time::{Duration, Instant};
@@ -135,7 +136,7 @@ impl Actor for Fragile {
 
 struct Supervisor;
 
-/// The newest incarnation's number, and where its reference is sent.
+/// The newest incarnation's number, and the channel that receives its reference.
 type Restarts = (u64, mpsc::UnboundedSender<ActorRef<FragileMsg>>);
 
 async fn start_child(
@@ -196,7 +197,7 @@ impl Actor for Doomed {
     }
 }
 
-/// Starts the doomed one again.
+/// Restarts the failing actor.
 struct Guardian;
 
 impl Actor for Guardian {

@@ -1,4 +1,5 @@
-//! ractor with the supervisor of the crate ractor-supervisor. Only what needs a supervisor is measured: the rest is ractor's.
+//! ractor with the ractor-supervisor crate. Only the supervision workloads are measured, because
+//! the others would be the same as for ractor.
 
 use std::panic::panic_any;
 use std::time::{Duration, Instant};
@@ -92,7 +93,7 @@ async fn supervise(child: ChildSpec) {
     spawned.expect("no name to clash");
 }
 
-/// The next incarnation is found by its name.
+/// Waits until the registry has an incarnation other than `old`, and returns it.
 async fn fragile(old: Option<ractor::ActorId>) -> ActorRef<FragileMsg> {
     loop {
         match registry::where_is("fragile") {
@@ -114,7 +115,7 @@ async fn crash(count: usize) -> Vec<(Workload, f64)> {
         let start = Instant::now();
         current.cast(FragileMsg::Crash).expect("supervised");
         current = fragile(Some(current.get_id())).await;
-        // It is in the registry before it has started.
+        // The actor is registered before it has started.
         while call!(current, FragileMsg::Answer).is_err() {
             tokio::task::yield_now().await;
         }

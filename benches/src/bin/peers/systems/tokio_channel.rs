@@ -1,4 +1,4 @@
-//! No actor system: a task that reads a bounded channel, the way to do without one.
+//! The usual alternative to an actor system: a task that reads a bounded channel.
 
 use std::panic::panic_any;
 use std::sync::Arc;

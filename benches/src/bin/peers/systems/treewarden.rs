@@ -15,10 +15,12 @@ use crate::goal::Goal;
 use crate::peer::{self, Alive, Doom, Payload, Peer, Tally};
 use crate::workload::CAPACITY;
 
-/// `OBSERVED`: the actors of messages are [`Observed`], and somebody looks.
+/// If `OBSERVED` is set, the message workloads use [`Observed`] actors, with tracing and metrics
+/// installed.
 pub(crate) struct Treewarden<const OBSERVED: bool>;
 
-/// Installs what an application that watches itself has: a subscriber that keeps spans, and a recorder.
+/// Installs a tracing subscriber that keeps spans and a metrics recorder, as a monitored
+/// application would.
 pub(crate) fn observe() {
     let subscriber = tracing_subscriber::registry();
     tracing::subscriber::set_global_default(subscriber).expect("the first one here");

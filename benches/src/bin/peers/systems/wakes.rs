@@ -1,8 +1,9 @@
-//! Tasks of tokio that wake each other, and hand over nothing at all: what an ask costs that goes from a task to another one and back, before
-//! there is a question, a mailbox or an answer.
+//! A baseline of tokio tasks that wake each other and exchange no data. It measures the task
+//! switches of an ask, without the request, the mailbox or the reply.
 //!
-//! The task that stands for the actor ends its polls as Treewarden's do, so that no sleeping worker is called in vain. Among many askers it
-//! stays awake and lets them go first, as actors do.
+//! The task that stands in for the actor ends its polls as Treewarden's actors do, which avoids
+//! needless wake-ups of parked workers. With many askers it stays scheduled and yields to them,
+//! also as actors do.
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -36,7 +37,7 @@ pub(super) fn measure(
 struct Pair {
     asker: OnceLock<Waker>,
     asked: OnceLock<Waker>,
-    /// Odd while it is the turn of the one who is asked.
+    /// Odd while it is the responder's turn.
     turn: AtomicU64,
 }
 
@@ -73,7 +74,7 @@ async fn asks(count: u64) -> (u64, Duration) {
     (count, start.elapsed())
 }
 
-/// On a cache line of its own.
+/// An asker's state, on its own cache line.
 #[derive(Default)]
 #[repr(align(64))]
 struct Asker {
@@ -102,7 +103,7 @@ async fn asks_of_many(count: u64) -> (u64, Duration) {
             asker.is_answered.store(true, Ordering::Release);
             asker.waker.get().expect("it has asked").wake_by_ref();
         }
-        // Until all askers are done.
+        // Run until all askers are done.
         if Arc::strong_count(&theirs) == 1 {
             return Poll::Ready(());
         }

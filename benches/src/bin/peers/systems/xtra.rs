@@ -1,4 +1,5 @@
-//! xtra: bounded mailboxes, `send(..).detach()` for a tell. It has no supervision: a panic ends the actor for good.
+//! xtra, with bounded mailboxes and `send(..).detach()` for a tell. It has no supervision, so a
+//! panic stops the actor permanently.
 
 use xtra::prelude::*;
 
@@ -145,7 +146,7 @@ impl Peer for Xtra {
     }
 
     async fn stop(idle: Self::Idle) {
-        // The last address that is dropped stops the actor.
+        // Dropping the last address stops the actor.
         drop(idle);
     }
 }

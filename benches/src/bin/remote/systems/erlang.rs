@@ -1,4 +1,4 @@
-//! Erlang's distribution: two nodes, of which one measures. See `benches/erlang/remote.erl`.
+//! Erlang distribution between two nodes, one of which measures. See `benches/erlang/remote.erl`.
 
 use std::error::Error;
 use std::fs;
@@ -24,7 +24,7 @@ pub(crate) fn prepare() -> Result<(), String> {
     }
 }
 
-/// The module, compiled, in a folder that goes away with this.
+/// The compiled module, in a directory that is removed on drop.
 struct Compiled(PathBuf);
 
 impl Compiled {

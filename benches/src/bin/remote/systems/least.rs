@@ -1,9 +1,11 @@
-//! The least that a message for an actor behind a socket costs: plain TCP, the message of [`treewarden`](super::treewarden) encoded and
-//! decoded, its actor's mailbox and handler, and nothing else. No names, no credit, no other messages on the same connection, nobody is told
-//! when something is lost. What links do on top of that is the difference.
+//! The minimum cost of a message to an actor behind a socket. It includes only plain TCP, encoding
+//! and decoding the message of [`treewarden`](super::treewarden), and the actor's mailbox and
+//! handler. It has no names, credit, multiplexing or loss notifications. The difference from links
+//! is their overhead.
 //!
-//! It comes in two kinds. One sends as far ahead as the buffers of the sockets take, which is some megabytes. The other keeps to the number of messages
-//! that links promise not to exceed by default, and hears from the receiver how many the mailbox has taken.
+//! There are two variants. One sends as much as the socket buffers accept, which is several
+//! megabytes. The other limits the messages in flight to the default window of links, and the
+//! receiver acknowledges the messages that the mailbox has accepted.
 
 use std::collections::VecDeque;
 use std::error::Error;
@@ -18,12 +20,13 @@ use treewarden_runtime::{ActorRef, System};
 use super::treewarden::{Msg, Sink};
 use crate::load::{Client, Fut};
 
-/// As much is written at once, and read.
+/// The size of each write and read.
 const BATCH_BYTES: usize = 128 * 1024;
 const LENGTH_BYTES: usize = 4;
-/// In so many writes a window is sent, and as often the receiver says what it has taken.
+/// The number of parts per window. The receiver acknowledges each part.
 const PARTS: u64 = 8;
-/// In place of a length: the receiver is to say so, with a byte, when its mailbox has all that came before.
+/// A marker in place of a length. The receiver replies with one byte when all earlier messages are
+/// in the mailbox.
 const ACKNOWLEDGE: [u8; LENGTH_BYTES] = [0xff; LENGTH_BYTES];
 
 pub(crate) async fn serve() -> Result<(), Box<dyn Error>> {
@@ -39,7 +42,7 @@ pub(crate) async fn serve() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// An empty frame asks for the count.
+/// Serves one connection. An empty frame requests the message count.
 async fn receive(mut stream: TcpStream, sink: ActorRef<Msg>) -> std::io::Result<()> {
     stream.set_nodelay(true)?;
     let mut bytes = Vec::with_capacity(2 * BATCH_BYTES);
@@ -89,7 +92,7 @@ pub(crate) async fn connect(
 
 struct Connected {
     stream: Mutex<TcpStream>,
-    /// After so many messages it asks for an acknowledgement.
+    /// The number of messages after which the client requests an acknowledgement.
     part: u64,
 }
 

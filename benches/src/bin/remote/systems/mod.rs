@@ -1,4 +1,5 @@
-//! The systems: those of this program as a client here and a server in another process, the others as programs that measure themselves.
+//! The systems under test. Built-in systems run a client in this process and a server in another.
+//! The others are external programs that measure themselves.
 
 pub(crate) mod erlang;
 mod least;
@@ -18,9 +19,9 @@ use crate::server::{self, Server};
 pub(crate) enum System {
     Treewarden,
     TreewardenTls,
-    /// What an actor behind a socket costs at least.
+    /// The minimum cost of an actor behind a socket.
     Least,
-    /// The same, with no more on its way than links have.
+    /// Like `Least`, but with no more messages in flight than links allow.
     LeastWindow,
     RawTcp,
     Erlang,
@@ -60,7 +61,7 @@ impl System {
         matches!(self, Self::TreewardenTls | Self::TonicTls | Self::RactorTls)
     }
 
-    /// Whether it has anything to say in this workload.
+    /// Returns whether this system runs `workload`.
     pub(crate) fn takes_part(self, workload: &str) -> bool {
         match workload {
             "slow-actor" => matches!(self, Self::Treewarden | Self::TreewardenTls),
@@ -69,7 +70,7 @@ impl System {
         }
     }
 
-    /// How it is called on command lines.
+    /// Returns the system's name on the command line.
     pub(crate) fn flag(self) -> &'static str {
         match self {
             Self::Treewarden => "treewarden",
@@ -85,11 +86,11 @@ impl System {
         }
     }
 
-    /// What has to be there before it can be measured.
+    /// Checks or builds the system's prerequisites.
     ///
     /// # Errors
     ///
-    /// What is missing.
+    /// Fails if a prerequisite is missing.
     pub(crate) fn prepare(self) -> Result<(), String> {
         match self {
             Self::Treewarden
@@ -102,7 +103,7 @@ impl System {
         }
     }
 
-    /// One measurement, with a server process of its own.
+    /// Runs one measurement with a new server process.
     pub(crate) fn measure(
         self,
         workload: &str,
@@ -135,7 +136,7 @@ impl System {
     }
 }
 
-/// Runs the server, says where, and serves until the standard input ends.
+/// Starts the server, prints its address, and serves until standard input is closed.
 pub(crate) fn serve(system: System) -> Result<(), Box<dyn Error>> {
     server::runtime()?.block_on(async {
         match system {

@@ -1,4 +1,4 @@
-//! A program that measures itself and prints a line for each figure.
+//! Runs an external program that measures itself and prints one line per result.
 
 use std::error::Error;
 use std::process::{Command, Stdio};
@@ -15,7 +15,7 @@ pub(crate) fn figures_of(command: &mut Command) -> Result<Vec<Figure>, Box<dyn E
     }
 }
 
-/// What one line says.
+/// Parses one line of the program's output.
 fn figure(line: &str) -> Option<Figure> {
     let (kind, value) = line.split_once(' ')?;
     let value = value.trim().parse().ok()?;

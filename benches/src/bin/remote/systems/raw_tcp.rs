@@ -1,6 +1,7 @@
-//! Plain TCP: a length, a kind, the bytes. The limit for anything that does more.
+//! Plain TCP, the baseline for all other systems. A frame has a length, a kind and a payload.
 //!
-//! Frames are gathered until 64 KiB are there or nothing more is to be sent, and then written at once. The reader counts, and echoes what asks.
+//! Frames are buffered until there are 64 KiB or nothing more to send, and are then written
+//! together. The server counts the messages and echoes the asks.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -80,7 +81,8 @@ pub(crate) async fn connect(addr: &str) -> Result<Arc<dyn Client>, Box<dyn Error
 
 type Halves = (BufReader<OwnedReadHalf>, BufWriter<OwnedWriteHalf>);
 
-/// Two connections: what is large has its own. Round trips of several clients take turns, for there is nothing that would tell answers apart.
+/// Two connections, one of which is for large messages. Concurrent round trips are serialized,
+/// because replies have no request ID.
 struct Connected {
     small: Mutex<Halves>,
     large: Mutex<Halves>,

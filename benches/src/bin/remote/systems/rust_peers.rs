@@ -1,4 +1,4 @@
-//! tonic and ractor_cluster: a package of its own, `benches/remote-peers`, which is built when it is needed.
+//! Builds and runs `benches/remote-peers`, the separate package for tonic and ractor_cluster.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use crate::load::Figure;
 
 const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/remote-peers/Cargo.toml");
 
-/// Builds them, once.
+/// Builds the package on the first call.
 pub(crate) fn prepare() -> Result<(), String> {
     static BUILT: OnceLock<Result<(), String>> = OnceLock::new();
     BUILT.get_or_init(build).clone()
@@ -31,7 +31,7 @@ fn build() -> Result<(), String> {
     }
 }
 
-/// Beside what this program was built into.
+/// Returns a subdirectory of this program's target directory.
 fn target_dir() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let target = program.ancestors().nth(2).map(PathBuf::from);

@@ -1,4 +1,4 @@
-//! Treewarden's links, without membership around them: what two nodes that know each other do.
+//! Treewarden's links between two nodes that already know each other, without membership.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -28,7 +28,7 @@ pub(super) enum Msg {
     Take(SharedBytes),
     Echo(Bytes, Reply<Bytes>),
     Count(Reply<u64>),
-    /// How large the server's process is.
+    /// Requests the resident size of the server process.
     Resident(Reply<u64>),
 }
 
@@ -37,7 +37,7 @@ impl RemoteMessage for Msg {
     const VERSION: u32 = 1;
 }
 
-/// Counts.
+/// An actor that counts messages.
 pub(super) struct Sink(pub(super) u64);
 
 impl Actor for Sink {
@@ -55,7 +55,7 @@ impl Actor for Sink {
     }
 }
 
-/// Takes its time for everything.
+/// An actor that sleeps on every message.
 struct Slow;
 
 impl Actor for Slow {
@@ -68,13 +68,13 @@ impl Actor for Slow {
     }
 }
 
-/// For each message of the slow actor.
+/// The slow actor's delay per message.
 const SLOW: Duration = Duration::from_millis(10);
-/// Who sends to it, and how much at a time.
+/// The number of senders to the slow actor, and the size of their messages.
 const SLOW_SENDERS: usize = 64;
 const SLOW_BYTES: usize = 1024;
 
-/// The other node is where its process said.
+/// A directory with the other node's reported address.
 struct There(NodeId, SocketAddr);
 
 impl Directory for There {
@@ -93,7 +93,7 @@ fn id(name: &str) -> Result<NodeId, Box<dyn Error>> {
     })
 }
 
-/// What the server tells the client, on one line.
+/// The connection details that the server sends to the client, as one line.
 #[derive(Serialize, Deserialize)]
 struct Hello {
     addr: SocketAddr,
