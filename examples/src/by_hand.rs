@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_said_in_one_line() {
+    fn invalid_arguments_produce_one_line_errors() {
         let check = |line: &str, expected: &str| {
             let text = typed(line).unwrap_err().to_string();
             assert!(text.contains(expected), "{line}: {text}");

@@ -1,15 +1,16 @@
-//! A small bank in one process, with its data in one directory. Kill it at any moment: no transfer is lost, and none happens twice.
+//! A small bank in one process, with its data in one directory. Kill it at any moment: no transfer
+//! is lost, and none happens twice.
 //!
 //! `cargo run -p treewarden-bank -- kill` kills it repeatedly and checks the books. Run it without
 //! arguments to list the other commands.
 //!
-//! | file | shows |
-//! |---|---|
-//! | `account` | a persistent actor with events, state, and an outbox for messages to other accounts |
-//! | `ledger` | a read model that follows the events of all accounts |
-//! | `bank` | the tree that runs them |
-//! | `moving`, `killing` | a process under load, and one that kills it and checks the books |
-//! | `arguments`, `money` | parsing of the command line |
+//! The modules are:
+//!
+//! - `account`: a persistent actor with events, state, and an outbox for messages to other accounts
+//! - `ledger`: a read model that follows the events of all accounts
+//! - `bank`: the tree that runs them
+//! - `moving`, `killing`: a process under load, and one that kills it and checks the books
+//! - `arguments`, `money`: parsing of the command line
 #![forbid(unsafe_code)]
 
 mod account;
@@ -52,7 +53,7 @@ async fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("bank: {error}");
-            // The exit code tells an invalid request from a failure.
+            // The exit code distinguishes an invalid request from a failure.
             ExitCode::from(match error.downcast_ref::<Refusal>() {
                 Some(_) => 2,
                 None => 1,

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_read_as_people_write_them() {
+    fn decimal_amounts_are_parsed_and_validated() {
         let check = |text: &str, expected: &str| match text.parse::<Money>() {
             Ok(money) => assert_eq!(money.to_string(), expected),
             Err(error) => assert!(error.contains(expected), "{error}"),
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_any_text_that_a_path_and_a_terminal_can_bear() {
+    fn names_must_be_safe_for_paths_and_terminals() {
         for good in ["anna", "Jörg & Søn", "$(reboot)", "猫"] {
             assert_eq!(name(good), Ok(good.to_owned()));
         }

@@ -54,7 +54,7 @@ fn a_transfer_that_is_repeated_with_its_id_happens_once() {
 }
 
 #[test]
-fn what_cannot_be_done_is_explained_and_changes_nothing() {
+fn invalid_requests_are_explained_and_change_nothing() {
     let bank = Data(temp_dir());
     for name in ["anna", "ben"] {
         bank.ok(&["open", name, "100"]);
@@ -89,7 +89,7 @@ fn what_cannot_be_done_is_explained_and_changes_nothing() {
 
 #[test]
 #[cfg(unix)]
-fn no_money_is_lost_or_made_when_the_process_is_killed_again_and_again() {
+fn total_balance_is_preserved_across_repeated_kills() {
     let bank = Data(temp_dir());
     let report = bank.ok(&["kill", "--times", "5"]);
     assert!(

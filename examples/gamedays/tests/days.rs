@@ -14,7 +14,7 @@ use treewarden_test_support::{TempDir, free_port, soak, temp_dir};
 /// The factor by which durations are shortened.
 const FAST: u32 = 10;
 
-/// The shop, which ends with its test.
+/// The shop's process, which is killed on drop.
 struct Shop {
     process: Child,
     pages: Vec<String>,
@@ -50,7 +50,7 @@ impl Shop {
 
 impl Drop for Shop {
     fn drop(&mut self) {
-        // Its reaper ends the nodes.
+        // The shop's reaper then kills the node processes.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
@@ -58,7 +58,7 @@ impl Drop for Shop {
 
 #[cfg(unix)]
 #[test]
-fn the_shop_takes_each_game_day_well() {
+fn shop_passes_every_game_day_experiment() {
     let shop = Shop::open();
     let days = Path::new(env!("CARGO_MANIFEST_DIR")).join("days");
     let files = std::fs::read_dir(days).expect("it is there").flatten();

@@ -1,16 +1,16 @@
 //! The shop over HTTP.
 //!
-//! | request | |
-//! |---|---|
-//! | `GET /products` | lists the products |
-//! | `POST /carts/{cart}/{product}/{amount}` | adds a product to a cart |
-//! | `GET /carts/{cart}` | shows a cart |
-//! | `POST /carts/{cart}/checkout` | 201 if the order is paid; 202 if the outcome is not known yet |
-//! | `GET /orders/{order}` | shows the state of an order |
-//! | `GET /readyz`, `/livez`, `/metrics` | health checks and metrics |
-//! | `GET /tree` | shows the supervision tree and the state of the bank's circuit breaker |
-//! | `POST /crash/{actor}` | crashes `catalogue`, `carts` or `payments` |
-//! | `POST /bank/down`, `POST /bank/up` | starts or ends an outage of the bank |
+//! The routes are:
+//!
+//! - `GET /products`: lists the products
+//! - `POST /carts/{cart}/{product}/{amount}`: adds a product to a cart
+//! - `GET /carts/{cart}`: shows a cart
+//! - `POST /carts/{cart}/checkout`: 201 if the order is paid; 202 if the outcome is not known yet
+//! - `GET /orders/{order}`: shows the state of an order
+//! - `GET /readyz`, `/livez`, `/metrics`: health checks and metrics
+//! - `GET /tree`: shows the supervision tree and the state of the bank's circuit breaker
+//! - `POST /crash/{actor}`: crashes `catalogue`, `carts` or `payments`
+//! - `POST /bank/down`, `POST /bank/up`: starts or ends an outage of the bank
 
 use std::time::Duration;
 

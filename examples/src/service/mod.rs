@@ -1,4 +1,5 @@
-//! An order service: a catalogue, carts and payments as supervised actors behind HTTP. It is meant to be copied.
+//! An order service: a catalogue, carts and payments as supervised actors behind HTTP. It is meant
+//! to be copied.
 //!
 //! ```text
 //! /shop (one_for_one)

@@ -25,10 +25,10 @@ async fn with_tea(shop: &Shop, cart: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_order_is_refused_because_the_bank_takes_its_usual_time() {
+async fn normal_bank_latency_causes_no_rejected_orders() {
     let bank = Arc::new(Bank::new(Duration::from_millis(300)));
     let (tree, shop) = shop(&bank).await;
-    // A hundred orders a second, for ten seconds: thirty are at the bank at any time.
+    // Place 100 orders per second for ten seconds, so that 30 bank calls are in flight at a time.
     let mut checkouts = Vec::new();
     for cart in 0..1000 {
         with_tea(&shop, cart).await;
@@ -46,7 +46,7 @@ async fn no_order_is_refused_because_the_bank_takes_its_usual_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_bank_that_fails_once_is_asked_again_and_one_that_is_down_soon_not_at_all() {
+async fn bank_failure_is_retried_and_an_outage_opens_the_breaker() {
     let bank = Arc::new(Bank::new(Duration::from_millis(300)));
     let (tree, shop) = shop(&bank).await;
     with_tea(&shop, 1).await;
@@ -101,7 +101,7 @@ impl Actor for Busy {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_paid_is_settled_though_the_catalogue_refuses_to_hear_it_at_first() {
+async fn paid_order_is_settled_despite_a_full_catalogue_mailbox() {
     let bank = Arc::new(Bank::new(Duration::from_millis(10)));
     let (tree, mut shop) = shop(&bank).await;
     with_tea(&shop, 1).await;

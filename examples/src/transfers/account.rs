@@ -1,6 +1,7 @@
 //! An account. A payment commits together with the durable message that credits its receiver.
 //!
-//! The message takes effect exactly once. Until then the money is in flight, and in neither balance.
+//! The message takes effect exactly once. Until then the money is in flight, and in neither
+//! balance.
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{Context, Stored};

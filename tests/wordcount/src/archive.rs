@@ -1,13 +1,15 @@
-//! What a node keeps of what its workers have counted, for the next coordinator: [`Archive`].
+//! [`Archive`]: the counts that a node's workers have produced, cached for the next coordinator.
 //!
-//! Pure. A coordinator that dies takes its tally with it. The counts themselves are not lost: each worker puts them into
-//! the archive of its node before it answers, and the next coordinator asks for them. An entry is a cache of something that
-//! can be computed again from the input, so an archive may be lost, incomplete or full, and the result is the same; only
-//! time is lost. It is also where a node remembers the youngest coordinator it has heard of, and refuses older ones.
+//! This module does no I/O. When a coordinator dies, its tally is lost but the counts are not. Each
+//! worker stores them in its node's archive before it replies, and the next coordinator requests
+//! them. Every entry can be recomputed from the input, so a lost, incomplete or full archive costs
+//! time but does not change the result. The archive also records the newest coordinator that the
+//! node has seen, and rejects older ones.
 //!
-//! So nobody waits for replicas to acknowledge, and no number of deaths loses a count. To copy the ledger to other nodes before a chunk counts would
-//! send every count several times more, to save work that takes milliseconds. The price: every node that may coordinate has to be able to read the
-//! input.
+//! As a result, no write waits for replicas, and no number of node failures loses a count.
+//! Replicating the ledger before accepting a chunk would send every count several more times, to
+//! save work that takes milliseconds. The trade-off is that every node that may coordinate must be
+//! able to read the input.
 
 use std::{
     collections::BTreeMap,
@@ -20,28 +22,29 @@ use serde::{Deserialize, Serialize};
 
 use super::blob::Blob;
 
-/// How many bytes of counts a node keeps. What comes when it is full is not kept, and would be counted again.
+/// Maximum bytes of counts in one archive. Further counts are not stored, so the next coordinator
+/// has to count those chunks again.
 pub const ARCHIVE_BYTES_MAX: usize = 32 << 20;
 
-/// A page is not made longer once it has so many bytes.
+/// No more entries are added to a page once it reaches this size.
 const PAGE_BYTES: usize = 256 << 10;
 
-/// Longer counts are not kept: they would not travel.
+/// Larger entries are not stored, because they would be too large to send.
 const ENTRY_BYTES_MAX: usize = 512 << 10;
 
-/// Which chunk is to be counted, and for whom.
+/// Identifies a chunk to count and the coordinator that requested it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ticket {
     /// The epoch of the coordinator.
     pub epoch: u64,
     /// The number of the chunk, from 0 in the order of the input.
     pub chunk: u64,
-    /// The [`print()`] of its text.
+    /// The hash of the chunk's text, from [`print()`].
     pub print: u64,
 }
 
-/// A number that tells one text from another: SipHash 1-3 with a key of zeros, as the standard library has it. All nodes
-/// run the same program.
+/// Returns a hash that identifies a text, using the standard library's SipHash 1-3 with a zero key.
+/// All nodes run the same binary, so their hashes agree.
 pub fn print(text: &[u8]) -> u64 {
     let mut hasher = DefaultHasher::new();
     hasher.write(text);
@@ -53,25 +56,25 @@ pub fn print(text: &[u8]) -> u64 {
 pub struct Entry {
     /// The number of the chunk.
     pub chunk: u64,
-    /// The [`print()`] of its text. Counts belong to a text, not to a number.
+    /// The hash of the chunk's text, from [`print()`]. The counts are valid only for that text.
     pub print: u64,
-    /// What [`count_chunk`](super::tally::count_chunk) made of the text.
+    /// The output of [`count_chunk`](super::tally::count_chunk) for the text.
     pub counts: Blob,
 }
 
-/// Some entries, in the order of their chunks.
+/// A page of archive entries, ordered by chunk number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Page {
     /// The entries.
     pub entries: Vec<Entry>,
-    /// Where the next page begins, if there is one.
+    /// The first chunk of the next page, if there is one.
     pub next: Option<u64>,
 }
 
-/// A younger coordinator is in office. Nothing was done for the older one.
+/// The request was rejected because a newer coordinator has taken over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Superseded {
-    /// The epoch of the younger one.
+    /// The epoch of the newer coordinator.
     pub by: u64,
 }
 
@@ -87,7 +90,7 @@ impl fmt::Display for Superseded {
 
 impl std::error::Error for Superseded {}
 
-/// What one node keeps for the next coordinator.
+/// One node's cache of counts for the next coordinator.
 #[derive(Clone, Debug, Default)]
 pub struct Archive {
     epoch: u64,
@@ -97,11 +100,12 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// Follows the coordinator of this epoch from now on. Returns the epoch of the one before, 0 if there was none.
+    /// Switches to the coordinator of `epoch`. Returns the previous coordinator's epoch, or 0 if
+    /// there was none.
     ///
     /// # Errors
     ///
-    /// If a younger one is in office.
+    /// Fails if a newer coordinator has taken over.
     pub fn enlist(&mut self, epoch: u64) -> Result<u64, Superseded> {
         self.admit(epoch)?;
         if epoch > self.epoch {
@@ -111,11 +115,11 @@ impl Archive {
         Ok(self.former)
     }
 
-    /// Whether work for this epoch is still to be done.
+    /// Checks that work for `epoch` is still accepted.
     ///
     /// # Errors
     ///
-    /// If a younger coordinator is in office.
+    /// Fails if a newer coordinator has taken over.
     pub fn admit(&self, epoch: u64) -> Result<(), Superseded> {
         match epoch < self.epoch {
             true => Err(Superseded { by: self.epoch }),
@@ -123,7 +127,7 @@ impl Archive {
         }
     }
 
-    /// Keeps the counts of a chunk. The latest text of a number counts.
+    /// Stores the counts of a chunk, replacing any earlier entry with the same chunk number.
     pub fn keep(&mut self, ticket: Ticket, counts: &Blob) {
         let old = self.entries.get(&ticket.chunk);
         let bytes = self.bytes - old.map_or(0, |entry| entry.counts.len()) + counts.len();
@@ -143,7 +147,7 @@ impl Archive {
         );
     }
 
-    /// The entries from chunk `from` on, at least one if there is any.
+    /// Returns a page of entries starting at chunk `from`. It is empty only if there are none.
     pub fn page(&self, from: u64) -> Page {
         let mut entries: Vec<Entry> = Vec::new();
         let mut bytes = 0;
@@ -162,12 +166,12 @@ impl Archive {
     }
 }
 
-/// The archive of a node, shared by its workers and its foreman. It outlives their incarnations.
+/// The archive of a node, shared by its workers and its foreman. It survives their restarts.
 #[derive(Clone, Debug, Default)]
 pub struct SharedArchive(Arc<Mutex<Archive>>);
 
 impl SharedArchive {
-    /// Does something with the archive. Nothing in it can panic half way.
+    /// Calls `f` with the archive locked. No archive method can panic partway through an update.
     pub fn with<T>(&self, f: impl FnOnce(&mut Archive) -> T) -> T {
         f(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -217,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_archive_keeps_what_it_has_and_no_more() {
+    fn archive_rejects_entries_beyond_its_size_limits() {
         let mut archive = Archive::default();
         archive.keep(ticket(0), &vec![0; ENTRY_BYTES_MAX + 1].into());
         assert_eq!(archive.page(0).entries, [], "it would not travel");

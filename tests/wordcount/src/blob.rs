@@ -1,12 +1,13 @@
 //! Bytes that are cheap to clone and to send: [`Blob`].
 //!
-//! serde takes a `Vec<u8>` for a sequence of numbers, one call for each; this is one run of bytes on the wire.
+//! serde serializes a `Vec<u8>` as a sequence, with one call per byte. A `Blob` is serialized as a
+//! single byte string.
 
 use std::{fmt, ops::Deref, sync::Arc};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// Bytes; cloning them costs one increment.
+/// Shared bytes. Cloning increments a reference count.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Blob(Arc<[u8]>);
 

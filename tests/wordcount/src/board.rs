@@ -1,7 +1,8 @@
-//! The live view of a cluster in a terminal, and what keys do: [`Board`].
+//! [`Board`]: the live terminal view of a cluster, and its key bindings.
 //!
-//! Pure: events and keys go in, [`Act`]s and text come out. Who draws and who obeys is in [`console`](super::console) and
-//! [`launcher`](super::launcher).
+//! This module does no I/O. It takes events and keys, and returns [`Act`]s and text. The
+//! [`console`](super::console) draws the text and the [`launcher`](super::launcher) performs the
+//! actions.
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -10,27 +11,27 @@ use super::{
     report::Bytes,
 };
 
-/// How many lines of the story are shown.
+/// Number of recent log lines shown.
 const LINES_SHOWN: usize = 12;
 
-/// What a key asks for. Nodes are numbered from 0.
+/// An action requested by a key press. Nodes are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
     /// Kill the node's process (SIGKILL).
     Kill(usize),
-    /// Stop it (SIGSTOP), or have it go on (SIGCONT).
+    /// Pause the node's process (SIGSTOP) if `true`, or resume it (SIGCONT).
     Pause(usize, bool),
     /// Cut the node off from the others.
     Cut(usize),
     /// Heal the cut.
     Heal,
-    /// Crash a worker of the node, by its number from 1.
+    /// Crash a worker of the node. Workers are numbered from 1.
     Crash(usize, u32),
     /// Stop everything.
     Quit,
 }
 
-/// How a process is, as far as the launcher has seen to it.
+/// The state of a node's process, as known to the launcher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Process {
     Running,
@@ -43,13 +44,13 @@ enum Process {
 struct Row {
     process: Process,
     is_cut: bool,
-    /// What it thinks of others, if it thinks anything.
+    /// This node's view of each other node that it has reported on.
     sees: BTreeMap<String, Standing>,
-    /// Its workers that were restarted: how often.
+    /// Restart counts by worker name.
     restarts: BTreeMap<String, u64>,
 }
 
-/// What is shown.
+/// The state of the live view.
 #[derive(Debug)]
 pub struct Board {
     rows: Vec<Row>,
@@ -63,7 +64,7 @@ pub struct Board {
 }
 
 impl Board {
-    /// A cluster of so many nodes and workers for each, none of which has said anything.
+    /// Creates the initial view of `nodes` nodes with `workers` workers each.
     pub fn new(nodes: u32, workers: u32, input_bytes: u64) -> Self {
         let row = |_| Row {
             process: Process::Running,
@@ -83,7 +84,7 @@ impl Board {
         }
     }
 
-    /// A node said something.
+    /// Applies an event from a node.
     pub fn on_event(&mut self, node: usize, event: &Event) {
         let Some(row) = self.rows.get_mut(node) else {
             return;
@@ -102,14 +103,14 @@ impl Board {
         }
     }
 
-    /// A node's process has ended.
+    /// Records that a node's process has exited.
     pub fn on_end(&mut self, node: usize) {
         if let Some(row) = self.rows.get_mut(node) {
             row.process = Process::Killed;
         }
     }
 
-    /// A key was pressed. Returns what it asks for, if that can be done.
+    /// Handles a key press. Returns the requested action if it is currently possible.
     pub fn on_key(&mut self, key: u8) -> Option<Act> {
         let node = self.selected;
         let process = self.rows.get(node)?.process;
@@ -118,7 +119,7 @@ impl Board {
                 self.select(usize::from(digit - b'1'));
                 return None;
             }
-            // The arrows of a terminal end in these letters, behind an escape and a bracket.
+            // The selection wraps around at both ends.
             b'+' | b'j' | b'\t' => {
                 self.select((node + 1) % self.rows.len());
                 return None;
@@ -156,7 +157,7 @@ impl Board {
         }
     }
 
-    /// The whole view, with the last lines of `story`. Lines end with a line feed; nothing is coloured.
+    /// Renders the view with the last lines of `story`, as uncoloured text with `\n` line endings.
     pub fn draw(&self, story: &[String]) -> String {
         let mut text = String::new();
         let share = (self.counted.saturating_mul(100))
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_act_on_the_node_that_is_selected_and_only_if_it_can_be_done() {
+    fn keys_apply_only_valid_actions_to_the_selected_node() {
         let mut board = Board::new(3, 2, 100);
         assert_eq!(
             pressed(&mut board, "2sscc"),
@@ -267,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_view_shows_processes_members_trees_and_the_last_of_the_story() {
+    fn view_shows_processes_members_trees_and_recent_log_lines() {
         let mut board = Board::new(3, 2, 200);
         let member = |name: &str, standing| Event::Member {
             name: name.into(),

@@ -1,11 +1,18 @@
-//! What is broken, and when: [`Chaos`] and its [`Schedule`].
+//! Fault injection: the [`Chaos`] modes, and the [`Schedule`] that times their faults.
 //!
-//! Pure. Workers crash spread over the whole job, in turn by a panic and by an error; one node is killed when about a third
-//! of the work is done, while it has work in hand. To be sure of that, one chunk is handed to the victim with the order
-//! not to finish it: just before in a long job, and at the beginning of a short one, which may be all handed out before a
-//! third of it is done. The coordinator's own node is killed when a third is done, or two thirds if another one is killed
-//! before; it waits for its end, so that it cannot be done before. Only first attempts are broken, and once a node is missing, a coordinator
-//! that follows another has none killed, so that the job ends.
+//! This module does no I/O. Worker crashes are spread over the whole job, and alternate between a
+//! panic and an error.
+//!
+//! One node, the victim, is killed when about a third of the work is done. To ensure that it has
+//! unfinished work, it is sent one chunk with an instruction to hold it. In a long job, that chunk
+//! is sent just before the kill. In a short job it is sent first, because all chunks may be
+//! dispatched before a third of them are counted.
+//!
+//! The coordinator's own node is killed when a third is done, or two thirds if another node is
+//! killed first. The coordinator waits for the kill, so that it cannot finish the job first.
+//!
+//! Two rules ensure that the job finishes. Faults affect only a chunk's first delivery, and a
+//! successor coordinator requests no more kills once a node is missing.
 
 use std::{fmt, str::FromStr};
 
@@ -16,38 +23,40 @@ use super::ledger::{Delivery, HOME, NodeIndex};
 /// A job with less input is short.
 const SHORT_JOB_BYTES: u64 = 16 << 20;
 
-/// What is broken while the job runs.
+/// The faults to inject while the job runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Chaos {
-    /// Nothing.
+    /// No faults.
     None,
     /// Workers crash.
     Actors,
-    /// One node is killed, and not the coordinator's.
+    /// One node other than the coordinator's is killed.
     Node,
     /// The coordinator's node is killed.
     Coordinator,
-    /// One node is cut off from the others for a while, and not the coordinator's.
+    /// One node other than the coordinator's is temporarily cut off from the others.
     Partition,
-    /// The coordinator's process is stopped when it has the result, until another one coordinates. Then it hands its own over, too late.
+    /// The coordinator's process is paused once it has the result, until another coordinator takes
+    /// over. It then submits its stale result.
     Pause,
-    /// Workers crash and the coordinator's node is killed. If the others are a majority without two nodes, one more is killed before; if the
-    /// next coordinator's are a majority without one, that one is cut off.
+    /// Workers crash and the coordinator's node is killed. If a majority survives the loss of two
+    /// nodes, another node is killed first. If the next coordinator keeps a majority without one
+    /// more node, that node is cut off.
     All,
 }
 
 /// The smallest cluster in which a majority survives two deaths.
 const NODES_FOR_TWO_DEATHS: u32 = 5;
 
-/// The smallest cluster in which what is left after a death can be parted so that one side is a majority.
+/// The smallest cluster that keeps a majority when one node is dead and another is cut off.
 const NODES_FOR_A_DEATH_AND_A_CUT: u32 = 4;
 
-/// What happens to a node while it has a chunk in hand.
+/// A fault that hits a node while it holds a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strike {
-    /// It is killed.
+    /// The node is killed.
     Kill,
-    /// It is cut off from the others for a while.
+    /// The node is temporarily cut off from the others.
     Cut,
 }
 
@@ -62,17 +71,17 @@ impl Chaos {
         matches!(self, Self::Node | Self::Coordinator | Self::All)
     }
 
-    /// Whether it takes a majority that is left to go on.
+    /// Returns whether the job can finish only if a majority of the nodes remains.
     pub fn needs_a_majority(self) -> bool {
         self.kills_a_node() || matches!(self, Self::Partition | Self::Pause)
     }
 
-    /// Whether a coordinator is stopped before it hands its result over.
+    /// Returns whether a coordinator is paused before it submits its result.
     pub fn halts_a_coordinator(self) -> bool {
         self == Self::Pause
     }
 
-    /// What the first coordinator has done to another node.
+    /// Returns the fault that the first coordinator requests for another node.
     fn first_strike(self, nodes: u32) -> Option<Strike> {
         match self {
             Self::Node => Some(Strike::Kill),
@@ -82,7 +91,7 @@ impl Chaos {
         }
     }
 
-    /// What the next one has done.
+    /// Returns the fault that a successor coordinator requests for another node.
     fn next_strike(self, nodes: u32) -> Option<Strike> {
         (self == Self::All && nodes >= NODES_FOR_A_DEATH_AND_A_CUT).then_some(Strike::Cut)
     }
@@ -106,7 +115,7 @@ impl fmt::Display for Chaos {
     }
 }
 
-/// It is none of `none`, `actors`, `node`, `coordinator`, `partition`, `pause`, `all`.
+/// The mode is not one of `none`, `actors`, `node`, `coordinator`, `partition`, `pause` or `all`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownChaos;
 
@@ -127,20 +136,20 @@ impl FromStr for Chaos {
     }
 }
 
-/// What happens to a worker when it has counted a chunk, and before it has answered.
+/// The fault to inject after a worker has counted a chunk and before it replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fault {
-    /// Nothing: it answers.
+    /// The worker replies normally.
     None,
-    /// It panics.
+    /// The worker panics.
     Panic,
-    /// It fails with an error.
+    /// The worker fails with an error.
     Fail,
-    /// It keeps the chunk in hand and never answers: its node is about to be killed.
+    /// The worker holds the chunk and never replies, because its node is about to be killed.
     Hold,
 }
 
-/// When to break what, for one time in office of a coordinator.
+/// The fault schedule for one coordinator term.
 #[derive(Debug)]
 pub struct Schedule {
     chaos: Chaos,
@@ -157,7 +166,8 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// `crashes` is about how many workers crash in a job of `chunks` chunks on `nodes` nodes.
+    /// Creates a schedule with about `crashes` worker crashes, for a job of `chunks` chunks on
+    /// `nodes` nodes.
     pub fn new(chaos: Chaos, nodes: u32, input_bytes: u64, chunks: u64, crashes: u64) -> Self {
         Self {
             chaos,
@@ -174,20 +184,21 @@ impl Schedule {
         }
     }
 
-    /// Another coordinator was in office before, and a node is missing since: no more nodes are killed.
+    /// Disables further kills. Called when this coordinator is a successor and a node is missing.
     pub fn follow(&mut self) {
         self.strike = self.chaos.next_strike(self.nodes);
         self.kills_home = false;
     }
 
-    /// A node takes part. The last one to do so before it is time is the victim, if it is not the coordinator's.
+    /// Records that a node joined. The victim is the last node to join before a chunk is held,
+    /// excluding the coordinator's node.
     pub fn joined(&mut self, node: NodeIndex) {
         if node != HOME && !self.is_holding {
             self.victim = Some(node);
         }
     }
 
-    /// A node takes no part any more.
+    /// Records that a node has left the job.
     pub fn lost(&mut self, node: NodeIndex) {
         if self.victim == Some(node) {
             self.victim = None;
@@ -195,13 +206,15 @@ impl Schedule {
         }
     }
 
-    /// The node to which the next chunk, of `input_bytes` bytes, is to go, so that it holds something when it is killed.
+    /// Returns the victim if the next chunk, of `input_bytes` bytes, should go to it so that it
+    /// holds a chunk when it is killed.
     pub fn prefers(&self, input_bytes: u64) -> Option<NodeIndex> {
         self.victim
             .filter(|_| self.is_time_to_hold(self.sent_bytes + input_bytes))
     }
 
-    /// What is to happen with this delivery of a chunk of `input_bytes` bytes. Called once for each delivery.
+    /// Returns the fault for this delivery of a chunk of `input_bytes` bytes. Call it once per
+    /// delivery.
     pub fn fault(&mut self, delivery: &Delivery, input_bytes: u64) -> Fault {
         if delivery.attempt > 1 {
             return Fault::None;
@@ -220,13 +233,15 @@ impl Schedule {
         Fault::None
     }
 
-    /// So much more of the input is counted.
+    /// Records that another `input_bytes` bytes of input were counted.
     pub fn counted(&mut self, input_bytes: u64) {
         self.counted_bytes += input_bytes;
     }
 
-    /// The node to strike now, once: it holds a chunk, and a third of the input is counted, or all that is not on this node,
-    /// which `is_all_that_is_left` tells.
+    /// Returns the victim and its fault when the fault is due, at most once.
+    ///
+    /// The fault is due when the victim holds a chunk, and either a third of the input is counted
+    /// or `is_all_that_is_left` reports that the victim has all remaining chunks.
     pub fn strike(
         &mut self,
         is_all_that_is_left: impl FnOnce(NodeIndex) -> bool,
@@ -242,8 +257,8 @@ impl Schedule {
         Some((victim, strike))
     }
 
-    /// Whether the coordinator's own node is to be killed now, once. `is_all_out` says that all chunks that are left are with
-    /// workers.
+    /// Returns `true`, at most once, when the coordinator's own node should be killed. `is_all_out`
+    /// means that all remaining chunks have been sent to workers.
     pub fn kill_home(&mut self, is_all_out: bool) -> bool {
         let part = if self.strike.is_some() { 2 } else { 1 };
         let is_time = self.counted_bytes.saturating_mul(3) >= self.input_bytes.saturating_mul(part);
@@ -279,8 +294,9 @@ mod tests {
         }
     }
 
-    /// A job of `chunks` chunks of `bytes` on three nodes in turn, each counted when `window` more are sent, but what is
-    /// held. Which chunks meet which fault, and when the kill is.
+    /// Simulates `chunks` chunks of `bytes` bytes, sent round-robin to three nodes. Each chunk is
+    /// counted `window` steps later, unless it is held. Returns the faults by chunk and the step of
+    /// the kill.
     fn run(chaos: Chaos, chunks: u64, bytes: u64, window: u64) -> (Vec<(u64, Fault)>, Option<u64>) {
         let mut schedule = Schedule::new(chaos, NODES_FOR_TWO_DEATHS, chunks * bytes, chunks, 4);
         (0..3).for_each(|node| schedule.joined(NodeIndex(node)));
@@ -313,12 +329,12 @@ mod tests {
     const LONG: u64 = 1 << 20;
 
     #[test]
-    fn without_chaos_nothing_is_broken() {
+    fn chaos_none_injects_no_faults() {
         assert_eq!(run(Chaos::None, 100, LONG, 10), (vec![], None));
     }
 
     #[test]
-    fn workers_crash_spread_over_the_job_in_turn_by_panic_and_by_error() {
+    fn worker_crashes_are_spread_and_alternate_panic_and_error() {
         let expected = vec![
             (12, Fault::Panic),
             (37, Fault::Fail),
@@ -329,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn the_node_that_joined_last_is_struck_when_a_third_is_counted_with_a_chunk_in_hand() {
+    fn last_joined_node_is_killed_holding_a_chunk_after_a_third() {
         let (faults, killed) = run(Chaos::Node, 90, LONG, 10);
         assert_eq!(faults, [(29, Fault::Hold)], "just before");
         assert_eq!(killed, Some(40), "thirty, and the one that is held");
@@ -342,20 +358,20 @@ mod tests {
     }
 
     #[test]
-    fn if_nothing_else_is_left_the_kill_is_due() {
+    fn victim_is_killed_when_it_holds_the_last_chunk() {
         let (faults, killed) = run(Chaos::Node, 1, SHORT, 1);
         assert_eq!((faults, killed), (vec![(0, Fault::Hold)], Some(1)));
     }
 
     #[test]
-    fn all_is_both() {
+    fn chaos_all_crashes_workers_and_kills_a_node() {
         let (faults, killed) = run(Chaos::All, 100, LONG, 10);
         assert_eq!(faults.len(), 5, "{faults:?}");
         assert!(killed.is_some());
     }
 
     #[test]
-    fn only_first_attempts_are_broken() {
+    fn redeliveries_get_no_faults() {
         let mut schedule = Schedule::new(Chaos::All, 3, 10, 10, 10);
         schedule.joined(NodeIndex(1));
         for chunk in 0..10 {
@@ -375,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_victim_that_was_lost_by_itself_is_replaced_by_the_next_that_joins() {
+    fn lost_victim_is_replaced_by_the_next_node_to_join() {
         let mut schedule = Schedule::new(Chaos::Node, 3, 100, 100, 1);
         schedule.joined(NodeIndex(1));
         assert_eq!(schedule.fault(&delivery(0, 1, 1), 1), Fault::Hold);
@@ -391,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn the_coordinators_node_is_struck_once_when_a_third_is_counted_or_all_is_with_workers() {
+    fn coordinator_is_killed_once_after_a_third_or_when_all_is_sent() {
         let mut schedule = Schedule::new(Chaos::Coordinator, 3, 90, 9, 1);
         assert!(!schedule.kill_home(false));
         schedule.counted(30);
@@ -409,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn of_five_nodes_another_one_is_struck_first_and_then_the_coordinators() {
+    fn with_five_nodes_another_node_is_killed_before_the_coordinator() {
         let mut schedule = Schedule::new(Chaos::All, 5, 90, 9, 1);
         schedule.joined(NodeIndex(1));
         assert_eq!(schedule.fault(&delivery(0, 1, 1), 10), Fault::Hold);
@@ -423,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn the_coordinator_that_follows_has_a_node_cut_off_that_has_a_chunk_in_hand() {
+    fn partition_cuts_off_a_node_that_holds_a_chunk() {
         for (chaos, nodes, follows) in [(Chaos::Partition, 3, false), (Chaos::All, 4, true)] {
             let mut schedule = Schedule::new(chaos, nodes, 90, 9, 1);
             schedule.joined(NodeIndex(1));
@@ -439,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn modes_are_read_and_written_alike() {
+    fn modes_round_trip_through_display_and_parse() {
         for chaos in [
             Chaos::None,
             Chaos::Actors,

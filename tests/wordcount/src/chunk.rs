@@ -1,13 +1,14 @@
 //! Cutting files into chunks at white space: [`Chunks`].
 //!
-//! A chunk holds whole words. Small files share one, with a line feed between them, since a word never spans files; a
-//! word that is longer than a chunk makes its chunk longer. Files are read as chunks are taken, one chunk at a time.
+//! A chunk holds whole words. Small files share one, with a line feed between them, since a word
+//! never spans files; a word that is longer than a chunk makes its chunk longer. Files are read as
+//! chunks are taken, one chunk at a time.
 
 use std::{fs::File, io, io::Read, mem, path::PathBuf};
 
 use super::{input::InputError, words::is_space};
 
-/// How long a chunk is when there is plenty of input.
+/// The chunk size for large inputs.
 pub const CHUNK_BYTES: usize = 128 << 10;
 
 /// Part of the input, to be counted by one worker.
@@ -15,19 +16,19 @@ pub const CHUNK_BYTES: usize = 128 << 10;
 pub struct Chunk {
     /// Whole words.
     pub text: Vec<u8>,
-    /// How many bytes of the files it stands for; separators between files are not in them.
+    /// The number of file bytes in the chunk, excluding the separators inserted between files.
     pub input_bytes: u64,
 }
 
-/// How long chunks are to be for `input_bytes` of input: [`CHUNK_BYTES`], or less for a small input, so that there is
-/// something to hand around.
+/// Returns the chunk size for `input_bytes` of input: [`CHUNK_BYTES`], or less for a small input so
+/// that there are enough chunks to distribute.
 pub fn chunk_bytes_for(input_bytes: u64) -> usize {
     usize::try_from(input_bytes / 64)
         .unwrap_or(CHUNK_BYTES)
         .clamp(1 << 10, CHUNK_BYTES)
 }
 
-/// The chunks of some files, in order.
+/// An iterator over the chunks of a list of files, in order.
 ///
 /// After an error there are no more chunks.
 #[derive(Debug)]
@@ -35,13 +36,14 @@ pub struct Chunks {
     files: std::vec::IntoIter<PathBuf>,
     open: Option<(PathBuf, File)>,
     chunk_bytes: usize,
-    /// Read, and not yet handed out: less than a chunk, or the beginning of a long word.
+    /// Bytes read but not yet returned: a partial chunk, or the start of a long word.
     text: Vec<u8>,
     input_bytes: u64,
 }
 
 impl Chunks {
-    /// Chunks of about `chunk_bytes` (at least 1), which is the length up to the last white space before that many.
+    /// Creates an iterator over chunks of about `chunk_bytes` bytes (at least 1). Each chunk ends
+    /// at the last white space before that limit.
     pub fn new(files: Vec<PathBuf>, chunk_bytes: usize) -> Self {
         Self {
             files: files.into_iter(),
@@ -53,7 +55,7 @@ impl Chunks {
     }
 
     fn read_chunk(&mut self) -> Result<Option<Chunk>, InputError> {
-        // No white space before this index can end the chunk: spares a long word from being searched again and again.
+        // There is no white space before this index. Tracking it avoids rescanning a long word.
         let mut searched = 0;
         loop {
             if self.text.len() >= self.chunk_bytes {
@@ -73,7 +75,7 @@ impl Chunks {
         Ok((rest > 0 || self.input_bytes > 0).then(|| self.cut(rest)))
     }
 
-    /// Reads a piece of the open file, or goes on to the next one. False at the end of the last one.
+    /// Reads more of the open file, or opens the next file. Returns `false` after the last file.
     fn read_more(&mut self) -> Result<bool, InputError> {
         let Some((path, file)) = &mut self.open else {
             let Some(path) = self.files.next() else {
@@ -105,11 +107,11 @@ impl Chunks {
         Ok(true)
     }
 
-    /// Hands out the first `end` bytes; the rest begins the next chunk.
+    /// Returns the first `end` bytes as a chunk. The remainder starts the next chunk.
     fn cut(&mut self, end: usize) -> Chunk {
         let rest = self.text.split_off(end);
         let text = mem::replace(&mut self.text, rest);
-        // What is left over is from the open file, so it holds no separator.
+        // The remainder comes from the open file, so it contains no inserted separator.
         let left_over = self.text.len() as u64;
         let input_bytes = self.input_bytes - left_over;
         self.input_bytes = left_over;
@@ -201,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn no_length_of_chunk_changes_the_count() {
+    fn count_is_independent_of_chunk_size() {
         let files: [&[u8]; 4] = [
             b"the quick brown",
             b"",
@@ -222,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_went_away_is_an_error_and_ends_the_chunks() {
+    fn missing_file_yields_an_error_and_ends_iteration() {
         let scratch = temp_dir();
         let first = write_file(scratch.path(), "first", b"a b");
         let mut chunks = Chunks::new(vec![first, scratch.path().join("gone")], 100);

@@ -1,4 +1,4 @@
-//! What a person types: [`parse`].
+//! The launcher's command-line options, read by [`parse`].
 
 use std::{ffi::OsString, fmt, path::PathBuf};
 
@@ -11,7 +11,7 @@ use super::{
 /// The most nodes that one launcher starts.
 pub const NODES_MAX: u32 = 32;
 
-/// What `--help` prints.
+/// The text that `--help` prints.
 pub const HELP: &str = "\
 Counts the words of text files on a cluster of local processes, while parts of it crash and are killed.
 
@@ -49,63 +49,63 @@ One node coordinates. If it dies, another takes over and reuses what has been co
 exit codes: 0 the count is exact, 1 it is not or the job failed, 2 invalid arguments, 130 interrupted
 ";
 
-/// What to do.
+/// The options of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
     /// How many node processes to start, from 1 to [`NODES_MAX`].
     pub nodes: u32,
-    /// Files and folders; none stands for the repository.
+    /// The files and directories to count. If empty, the repository is counted.
     pub input: Vec<PathBuf>,
-    /// What breaks meanwhile.
+    /// The faults to inject.
     pub chaos: Chaos,
-    /// Where nodes live.
+    /// Where the nodes run.
     pub hosts: HostKind,
-    /// Who grants the lease of the coordinator.
+    /// The backend that grants the coordinator's lease.
     pub lease: LeaseKind,
-    /// Whether a person breaks things.
+    /// Whether the user injects faults from the keyboard.
     pub interactive: bool,
-    /// Whether links are in the clear.
+    /// Whether links are unencrypted.
     pub plaintext: bool,
-    /// Where the counts go.
+    /// The file to write the counts to.
     pub output: Option<PathBuf>,
     /// Whether to end with a line of JSON.
     pub json: bool,
 }
 
-/// What was typed.
+/// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Do it.
+    /// Run the job.
     Run(Options),
     /// Print [`HELP`].
     Help,
 }
 
-/// What was typed makes no sense. Nothing was started.
+/// The command line is invalid. Nothing was started.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum CliError {
-    /// There is no such flag, a value is missing, or something stands alone.
+    /// An unknown flag, a missing value or an unexpected positional argument.
     Syntax(lexopt::Error),
-    /// The number of nodes is not one that can be started.
+    /// The node count is not a number in the allowed range.
     Nodes(String),
-    /// The mode of chaos does not exist.
+    /// The chaos mode is unknown.
     Chaos(String),
-    /// There are no such hosts.
+    /// The host kind is unknown.
     Hosts(String),
-    /// Nobody grants leases by that name, or at that address.
+    /// The lease backend is unknown, or its address is invalid.
     Lease(UnknownLease),
-    /// Nodes in namespaces don't reach servers outside.
+    /// Nodes in network namespaces cannot reach an external lease server.
     ServerBeyondNamespaces,
-    /// Links in the clear stay on loopback.
+    /// Unencrypted links are allowed only on loopback.
     PlaintextBeyondLoopback,
     /// `--input` without a path.
     NoInput,
-    /// A node cannot be killed or cut off in so small a cluster.
+    /// The cluster is too small for a node to be killed or cut off.
     TooFewToKill {
-        /// How many nodes there would be.
+        /// The requested number of nodes.
         nodes: u32,
-        /// What was asked for.
+        /// The requested chaos mode.
         chaos: Chaos,
     },
 }
@@ -165,11 +165,11 @@ impl std::error::Error for CliError {
     }
 }
 
-/// Reads what was typed behind the name of the program.
+/// Parses the arguments that follow the program name.
 ///
 /// # Errors
 ///
-/// The first thing that makes no sense.
+/// Returns the first problem found in the arguments.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Request, CliError> {
     use lexopt::prelude::*;
 
@@ -190,7 +190,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Request, C
         match argument {
             Long("nodes") => options.nodes = nodes(&parser.value()?)?,
             Long("input") => {
-                // `values` fails if there is none, and names the flag less well.
+                // `values` fails if there is no value, but its error is less specific.
                 let paths = parser.values().map_err(|_| CliError::NoInput)?;
                 options.input.extend(paths.map(PathBuf::from));
             }
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_said_in_one_line() {
+    fn invalid_arguments_produce_one_line_errors() {
         let check = |line: &str, expected: &str| {
             let text = typed(line).unwrap_err().to_string();
             assert!(text.contains(expected), "{line}: {text}");
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_breaks_things_alone_unless_it_is_said_otherwise() {
+    fn interactive_mode_defaults_to_no_chaos() {
         let chaos = |line| match typed(line) {
             Ok(Request::Run(options)) => (options.interactive, options.chaos),
             other => panic!("{other:?}"),

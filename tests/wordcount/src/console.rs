@@ -1,4 +1,4 @@
-//! The terminal of a person who breaks things: keys one by one, and a view that is drawn anew.
+//! The terminal for interactive mode: reads single key presses and redraws the view.
 
 use std::{
     collections::VecDeque,
@@ -19,13 +19,13 @@ use super::board::Board;
 /// How often the view is drawn.
 const DRAW_INTERVAL: Duration = Duration::from_millis(150);
 
-/// How many lines of the story are kept.
+/// Number of recent log lines kept.
 const LINES_MAX: usize = 100;
 
-/// Keys that may wait to be heard.
+/// Capacity of the queue of key presses.
 const KEYS_WAITING_MAX: usize = 16;
 
-/// A terminal whose keys come one by one, without an echo. Dropping it makes the terminal what it was.
+/// A terminal with line buffering and echo disabled. Dropping it restores the previous mode.
 pub struct Console {
     before: Termios,
     keys: mpsc::Receiver<u8>,
@@ -33,7 +33,7 @@ pub struct Console {
     ticks: Interval,
 }
 
-/// What happens next at a terminal.
+/// A terminal event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prompt {
     /// A key was pressed.
@@ -43,11 +43,11 @@ pub enum Prompt {
 }
 
 impl Console {
-    /// The terminal of this process. Has to be called within a tokio runtime.
+    /// Opens this process's terminal. Must be called within a tokio runtime.
     ///
     /// # Errors
     ///
-    /// If standard input or output are no terminal; nothing has changed then.
+    /// Fails without changing anything if standard input or output is not a terminal.
     pub fn open(lines: Lines) -> io::Result<Self> {
         if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
             return Err(io::Error::new(
@@ -57,11 +57,11 @@ impl Console {
         }
         let before = tcgetattr(io::stdin())?;
         let mut single = before.clone();
-        // Ctrl-C stays what it is.
+        // Ctrl-C still sends a signal.
         single.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
         tcsetattr(io::stdin(), OptionalActions::Now, &single)?;
         let (sender, keys) = mpsc::channel(KEYS_WAITING_MAX);
-        // It ends with the process: a thread that reads a terminal cannot be stopped.
+        // This thread runs until the process exits, because a terminal read cannot be cancelled.
         thread::spawn(move || {
             for key in io::stdin().lock().bytes().map_while(Result::ok) {
                 if sender.blocking_send(key).is_err() {
@@ -87,11 +87,11 @@ impl Console {
         }
     }
 
-    /// Draws the view over the one before.
+    /// Draws the view over the previous one.
     pub fn draw(&self, board: &Board) {
         let text = board.draw(&self.lines.last());
-        // To the corner; each line clears what is left of the old one, and the end what is below. A reader who went away is no reason
-        // to fail.
+        // Move the cursor to the top left. Clear the rest of each line, and then everything below
+        // the view. Write errors, such as a closed output, are ignored.
         let text = text.replace('\n', "\x1b[K\n");
         let mut out = io::stdout();
         let _ = write!(out, "\x1b[H{text}\x1b[J");
@@ -105,14 +105,14 @@ impl Drop for Console {
     }
 }
 
-/// The last lines of a story, instead of a stream of them. Clones share them.
+/// A writer that keeps only the most recent log lines. Clones share the buffer.
 #[derive(Clone, Debug, Default)]
 pub struct Lines(Arc<Mutex<Kept>>);
 
 #[derive(Debug, Default)]
 struct Kept {
     lines: VecDeque<String>,
-    /// The beginning of a line whose end is not written yet.
+    /// An incomplete line that has no line feed yet.
     begun: String,
 }
 
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_lines_of_a_story_are_kept() {
+    fn only_the_most_recent_lines_are_kept() {
         let lines = Lines::default();
         for number in 0..LINES_MAX + 3 {
             writeln!(lines.clone(), "line {number}").unwrap();
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_no_terminal_is_refused() {
+    async fn open_fails_without_a_terminal() {
         if io::stdin().is_terminal() && io::stdout().is_terminal() {
             return;
         }

@@ -1,14 +1,16 @@
-//! The coordinator: reads the input, hands out chunks, and adds up the answers.
+//! The coordinator: reads the input, dispatches chunks to workers, and sums their counts.
 //!
-//! The [`Term`] decides who gets what and what counts, the [`Schedule`] what is broken; here is what they need hands for.
-//! Memory is bounded by the number of workers, and by what is found in [archives](super::archive): a chunk is read when
-//! somebody has room for it, and kept until it is counted.
+//! The [`Term`] assigns chunks and decides which replies count. The [`Schedule`] decides which
+//! faults to inject. This module is the async driver for both. Memory use is bounded by the number
+//! of workers and by the entries fetched from [archives](super::archive): a chunk is read only when
+//! a worker has capacity, and is kept until it is counted.
 //!
-//! Every node can coordinate, and one does so at a time, as the cluster's singleton. One that follows another asks all nodes
-//! what they have counted, reads the input from the beginning, and has counted what nobody has.
+//! Any node can coordinate. One does so at a time, as a cluster singleton. A successor fetches the
+//! archived counts from all nodes, reads the input from the start, and dispatches only the chunks
+//! that are missing.
 //!
-//! A node whose link breaks or that cannot be reached is given nothing until its foreman answers again, and what it had
-//! goes to others at once, without waiting for the verdict whether it is dead.
+//! A node that is unreachable or whose link fails gets no chunks until its foreman replies again.
+//! Its chunks are reassigned immediately, without waiting for the node to be declared down.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -35,54 +37,56 @@ use super::{
     term::{Read, Term},
 };
 
-/// How many chunks one worker has at once, the one in its hands included: enough that it never waits for the next.
+/// Maximum chunks in flight per worker, including the one being counted. It is high enough that a
+/// worker never waits for its next chunk.
 const IN_FLIGHT_MAX: usize = 4;
 
-/// How often one chunk is delivered before the job is given up.
+/// Maximum deliveries of one chunk before the job fails.
 const ATTEMPTS_MAX: u32 = 10;
 
 /// How many chunks are read ahead of the workers.
 const READ_AHEAD: usize = 4;
 
-/// A longer chunk stays on this node, well below the longest frame. Only a word of that length makes one.
+/// A larger chunk is counted on the coordinator's node. The limit is well below the maximum frame
+/// size, and only a chunk with a word this long exceeds it.
 const TRAVELLING_BYTES_MAX: usize = 512 << 10;
 
-/// How many crashes of workers there are in a job, for each node.
+/// Number of worker crashes per node to inject in a job.
 const CRASHES_FOR_EACH_NODE: u64 = 4;
 
-/// How long to wait before a foreman is asked again.
+/// Delay before retrying a request to a foreman.
 const FOREMAN_RETRY: Duration = Duration::from_millis(100);
 
-/// How long one who follows another waits for nodes that do not answer, before it begins with those that do.
+/// How long a successor waits for unresponsive nodes before it starts without them.
 const GATHER_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// How long a coordinator that is to be killed waits for it.
+/// How long a coordinator waits to be killed after it has requested the kill.
 const DOOM_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// How often progress is told.
+/// Minimum interval between progress events.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long the pieces are in which the result is handed over.
+/// Size of each piece of the submitted result.
 const RESULT_PIECE_BYTES: usize = 256 << 10;
 
-/// How a time in office ended that did not fail.
+/// How a coordinator's term ended, if it did not fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Everything is counted, and the result was handed over.
+    /// All input is counted, and the result was submitted.
     Counted,
-    /// A younger coordinator is in office.
+    /// A newer coordinator has taken over.
     Superseded,
 }
 
-/// Does the job, and hands over the result as events. Dropping the future ends it without trace, but for what the nodes
-/// have counted.
+/// Runs the job and submits the result as events. Dropping the future cancels the job, and leaves
+/// only the counts in the nodes' archives.
 ///
-/// `epoch` is that of this time in office, greater than those before. The news of the own node comes after those of the
-/// members that are known at the beginning.
+/// `epoch` identifies this term and is greater than all earlier epochs. `peers` must report the
+/// local node after the members that are known at the start.
 ///
 /// # Errors
 ///
-/// If the input cannot be read any more, or a chunk cannot be counted.
+/// Fails if the input can no longer be read, or if a chunk cannot be counted.
 pub async fn run(
     job: Job,
     epoch: u64,
@@ -91,7 +95,7 @@ pub async fn run(
 ) -> Result<Outcome, Failure> {
     let mut chunks = read(&job);
     let mut state = State::new(&job, epoch, events);
-    // Before anything is read that others may still change.
+    // Announce the epoch before reading any state that an older coordinator could still change.
     state.tell(Event::Office { epoch });
     let mut is_heard = true;
     let gathered_at = Instant::now() + GATHER_TIME_MAX;
@@ -117,7 +121,7 @@ pub async fn run(
             },
             Some(ended) = state.work.join_next() => match ended {
                 Ok(heard) => state.on_heard(heard),
-                // A task that was aborted has nothing to say. Those behind it have.
+                // An aborted task has no result, but later tasks in the set may have one.
                 Err(error) if error.is_cancelled() => Ok(()),
                 Err(error) => Err(error.into()),
             },
@@ -142,7 +146,7 @@ pub async fn run(
     Ok(Outcome::Counted)
 }
 
-/// Reads on a thread of its own, as far ahead as is allowed, and ends when nobody listens any more.
+/// Reads chunks ahead on a blocking thread, which exits when the receiver is dropped.
 fn read(job: &Job) -> mpsc::Receiver<Result<Chunk, InputError>> {
     let (sender, receiver) = mpsc::channel(READ_AHEAD);
     let chunks = Chunks::new(job.files(), chunk_bytes_for(job.input_bytes));
@@ -159,17 +163,17 @@ fn read(job: &Job) -> mpsc::Receiver<Result<Chunk, InputError>> {
 struct State {
     job: Job,
     epoch: u64,
-    /// The epoch of the coordinator before, as far as nodes have told; 0 if there was none.
+    /// The previous coordinator's epoch as reported by the nodes, or 0 if there was none.
     former: u64,
     term: Term,
     schedule: Schedule,
     peers: BTreeMap<NodeIndex, Known>,
-    /// Read and not counted.
+    /// Chunks that are read but not yet counted.
     held: HashMap<ChunkId, Held>,
     work: JoinSet<Heard>,
     told_at: Instant,
     has_begun: bool,
-    /// It has asked to be killed.
+    /// Whether this coordinator has requested that its node be killed.
     is_doomed: bool,
     events: EventSink,
 }
@@ -179,7 +183,7 @@ struct Held {
     input_bytes: u64,
 }
 
-/// What comes of work that is going on.
+/// The result of a background task.
 enum Heard {
     Answered {
         delivery: Delivery,
@@ -244,7 +248,7 @@ impl State {
         Ok(())
     }
 
-    /// Nothing more for this node until its foreman answers; what it has goes to others.
+    /// Reassigns the node's chunks, and sends it no more until its foreman replies.
     fn set_aside(&mut self, node: NodeIndex) -> Result<(), GivenUp> {
         if let Some(known) = self.peers.get_mut(&node) {
             known.is_set_aside = true;
@@ -265,7 +269,7 @@ impl State {
         }
     }
 
-    /// Asks until there is an answer, or the node is lost.
+    /// Enlists the node's foreman, retrying until it replies or the node is lost.
     fn ask_foreman(&mut self, node: NodeIndex) {
         let Some(known) = self.peers.get_mut(&node) else {
             return;
@@ -320,7 +324,8 @@ impl State {
         Ok(())
     }
 
-    /// The first coordinator waits for all nodes of the job; one that follows another for those that it can reach.
+    /// Starts the work once enough nodes have replied. The first coordinator waits for all nodes of
+    /// the job. A successor waits only for those that it can reach.
     fn begin_when_all_are_there(&mut self, gathered_at: Instant) {
         if self.has_begun {
             return;
@@ -337,7 +342,8 @@ impl State {
         }
         self.has_begun = true;
         let workers = answered.sum();
-        // As long as all nodes are there, nobody was killed: the last coordinator stopped because the machine was busy.
+        // If all nodes are present, none was killed: the previous coordinator stopped because the
+        // machine was busy.
         if follows && !are_all_there {
             self.schedule.follow();
         }
@@ -458,18 +464,19 @@ impl State {
     fn on_failure(&mut self, delivery: Delivery, error: AskError) -> Result<(), GivenUp> {
         let is_news = self.term.ledger.failed(delivery)?;
         match error {
-            // The worker is restarted, and is as good as any.
+            // The supervisor restarts the worker, so its node stays in use.
             AskError::CrashedBeforeHandling
             | AskError::CrashedWhileHandling
             | AskError::NoReply
             | AskError::Expired => Ok(()),
-            // The node is not what it was: its link is lost, its tree is gone, or it does not answer.
+            // The node has a problem: its link is lost, its tree stopped, or it timed out.
             _ if is_news => self.set_aside(delivery.worker.node),
             _ => Ok(()),
         }
     }
 
-    /// Others get their turn between two pieces: the result can be gigabytes, and who hears it can be slow.
+    /// Submits the result. Yields to other tasks between pieces, because the result can be
+    /// gigabytes and the receiver can be slow.
     async fn hand_over(&mut self) {
         let bytes = self.term.counted_bytes();
         self.tell(Event::Progress { bytes });

@@ -1,6 +1,7 @@
-//! The coordinator with nodes that are systems of this process: the workers are real, the network is not.
+//! Coordinator tests with in-process nodes: real workers, but no network.
 //!
-//! A coordinator that asks to be killed is dropped, its node is killed, and the next one begins on the next node.
+//! When a coordinator requests its own kill, the test drops it, kills its node, and starts a
+//! successor on the next node.
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -49,7 +50,7 @@ struct Ran {
     moved: Vec<usize>,
     counted: Option<(u64, u64)>,
     taken_over: u64,
-    /// Which nodes were killed, from 0, and how many chunks they had.
+    /// The index of each killed node, and the number of chunks that it had.
     kills: Vec<(usize, usize)>,
     cuts: usize,
     coordinators: u64,
@@ -59,7 +60,8 @@ fn name(index: usize) -> String {
     format!("node-{}", index + 1)
 }
 
-/// The nodes as the one with index `home` numbers them; those in `dead` are not there. Home is told last.
+/// Reports the nodes to a coordinator on node `home`, in its numbering. Skips the nodes in `dead`,
+/// and reports `home` last.
 async fn tell_of(
     nodes: &[Node],
     dead: &[usize],
@@ -79,7 +81,8 @@ async fn tell_of(
     (peers, heard, numbered)
 }
 
-/// Runs a job on some nodes. Those that are to be killed are killed, and reported lost if `is_reported`.
+/// Runs a job on `count` nodes and performs the requested kills. A killed node is reported as lost
+/// if `is_reported`.
 async fn run_job_on(count: usize, files: &[PathBuf], chaos: Chaos, is_reported: bool) -> Ran {
     let mut nodes = Vec::new();
     for _ in 0..count {
@@ -105,7 +108,7 @@ async fn run_job_on(count: usize, files: &[PathBuf], chaos: Chaos, is_reported: 
         let home = (0..count).find(|index| !dead.contains(index)).unwrap();
         let (peers, heard, numbered) = tell_of(&nodes, &dead, home).await;
         let (sender, mut told) = mpsc::unbounded_channel();
-        // Whoever was killed has nothing to tell.
+        // A send fails only after the coordinator was killed, so errors are ignored.
         let sink: EventSink = Arc::new(move |event| drop(sender.send(event)));
         ran.coordinators += 1;
         let running = tokio::spawn(run(job.clone(), ran.coordinators, heard, sink));
@@ -126,11 +129,11 @@ async fn run_job_on(count: usize, files: &[PathBuf], chaos: Chaos, is_reported: 
                         let number = numbered.iter().position(|&i| i == index).unwrap();
                         let node = NodeIndex(number);
                         let news = News::Lost;
-                        // The job may be done before.
+                        // The job may already have finished.
                         let _ = peers.send(Peer { node, news }).await;
                     }
                 }
-                // It cannot be reached for a while.
+                // Simulate a node that is temporarily unreachable.
                 Event::Cut { name, .. } => {
                     let index = (0..count).find(|&index| self::name(index) == name).unwrap();
                     let number = numbered.iter().position(|&i| i == index).unwrap();
@@ -165,13 +168,13 @@ async fn run_job_on(count: usize, files: &[PathBuf], chaos: Chaos, is_reported: 
     ran
 }
 
-/// The same on three nodes.
+/// Runs a job on three nodes.
 async fn run_job(files: &[PathBuf], chaos: Chaos, is_reported: bool) -> Ran {
     run_job_on(3, files, chaos, is_reported).await
 }
 
 #[tokio::test]
-async fn the_result_is_that_of_a_plain_count() {
+async fn result_matches_a_plain_count() {
     let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::None, true).await;
@@ -183,7 +186,7 @@ async fn the_result_is_that_of_a_plain_count() {
 }
 
 #[tokio::test]
-async fn what_a_killed_node_had_in_hand_is_counted_by_others() {
+async fn chunks_of_a_killed_node_are_reassigned() {
     for is_reported in [true, false] {
         let scratch = temp_dir();
         let files = input(&scratch, 5, 20_000);
@@ -200,7 +203,7 @@ async fn what_a_killed_node_had_in_hand_is_counted_by_others() {
 }
 
 #[tokio::test]
-async fn a_single_chunk_survives_the_node_that_has_it() {
+async fn single_chunk_is_counted_after_its_node_is_killed() {
     let scratch = temp_dir();
     let files = [write_file(
         scratch.path(),
@@ -215,7 +218,7 @@ async fn a_single_chunk_survives_the_node_that_has_it() {
 }
 
 #[tokio::test]
-async fn when_the_coordinator_is_killed_the_next_one_takes_over_what_the_others_have_counted() {
+async fn successor_reuses_the_counts_of_surviving_nodes() {
     let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::Coordinator, true).await;
@@ -231,7 +234,7 @@ async fn when_the_coordinator_is_killed_the_next_one_takes_over_what_the_others_
 }
 
 #[tokio::test]
-async fn of_five_nodes_two_can_be_killed_the_coordinators_included() {
+async fn five_nodes_survive_two_kills_including_the_coordinator() {
     for is_reported in [true, false] {
         let scratch = temp_dir();
         let files = input(&scratch, 5, 20_000);
@@ -243,7 +246,7 @@ async fn of_five_nodes_two_can_be_killed_the_coordinators_included() {
 }
 
 #[tokio::test]
-async fn what_a_node_that_is_cut_off_had_in_hand_is_counted_by_others() {
+async fn chunks_of_a_partitioned_node_are_reassigned() {
     let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::Partition, true).await;
@@ -254,10 +257,10 @@ async fn what_a_node_that_is_cut_off_had_in_hand_is_counted_by_others() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_lost_before_it_has_answered_holds_nobody_up() {
+async fn node_lost_before_enlisting_does_not_block_the_job() {
     let scratch = temp_dir();
     let files = [write_file(scratch.path(), "one", b"a few words")];
-    // Nothing but the answer of the one worker is waited for when the other node is lost.
+    // When the other node is lost, the coordinator is waiting only for this slow node's reply.
     let slow = Node::with_pace(Duration::from_millis(500)).await;
     let mute = Node::new().await;
     mute.tree.kill();
@@ -295,7 +298,7 @@ async fn a_single_chunk_survives_the_coordinator() {
 }
 
 #[tokio::test]
-async fn a_coordinator_ends_when_a_younger_one_is_in_office() {
+async fn coordinator_stops_when_superseded_by_a_newer_epoch() {
     let scratch = temp_dir();
     let files = input(&scratch, 1, 100);
     let node = Node::new().await;
@@ -307,7 +310,7 @@ async fn a_coordinator_ends_when_a_younger_one_is_in_office() {
 }
 
 #[tokio::test]
-async fn a_word_that_is_too_long_to_travel_is_counted_at_home() {
+async fn oversized_word_is_counted_on_the_coordinators_node() {
     let scratch = temp_dir();
     let mut text = vec![b'x'; 3 * TRAVELLING_BYTES_MAX];
     text.extend_from_slice(b" short words behind it");
@@ -318,7 +321,7 @@ async fn a_word_that_is_too_long_to_travel_is_counted_at_home() {
 }
 
 #[tokio::test]
-async fn no_input_is_counted_at_once() {
+async fn empty_input_finishes_without_chunks_or_kills() {
     let scratch = temp_dir();
     let files = [write_file(scratch.path(), "empty", b"")];
     let ran = run_job(&files, Chaos::All, true).await;
@@ -328,7 +331,7 @@ async fn no_input_is_counted_at_once() {
 }
 
 #[tokio::test]
-async fn a_file_that_went_away_fails_the_job() {
+async fn deleted_input_file_fails_the_job() {
     let scratch = temp_dir();
     let mut files = input(&scratch, 1, 100);
     let gone = write_file(scratch.path(), "gone", b"x");

@@ -1,4 +1,4 @@
-//! The workers of one node, wherever it is: [`Crew`].
+//! [`Crew`]: a handle to the workers of a local or remote node.
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,10 +14,10 @@ use super::{
     messages::{Enlisted, FOREMAN, ForemanMsg, WorkerMsg, worker_name},
 };
 
-/// How long a chunk may take, the way there and back included.
+/// Timeout for counting a chunk, including the round trip.
 const COUNT_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// How long a foreman may take.
+/// Timeout for a request to a foreman.
 const FOREMAN_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The workers of one node and their foreman. Cloning it is cheap.
@@ -27,24 +27,24 @@ pub enum Crew {
     Here {
         /// The foreman.
         foreman: ActorRef<ForemanMsg>,
-        /// The workers, the first is number 1.
+        /// The workers, starting with number 1.
         workers: Vec<ActorRef<WorkerMsg>>,
     },
     /// On another node.
     There {
         /// This node.
         here: Arc<Node>,
-        /// The other one.
+        /// The remote node.
         there: NodeId,
     },
 }
 
 impl Crew {
-    /// Has the node work for the coordinator of this epoch.
+    /// Asks the node to work for the coordinator of `epoch`.
     ///
     /// # Errors
     ///
-    /// If it does not answer.
+    /// Fails if the foreman does not reply.
     pub async fn enlist(&self, epoch: u64) -> Result<Result<Enlisted, Superseded>, AskError> {
         let question = |reply| ForemanMsg::Enlist { epoch, reply };
         let timeout = FOREMAN_TIME_MAX;
@@ -58,11 +58,11 @@ impl Crew {
         }
     }
 
-    /// What the node has counted, from chunk `from` on: as much as fits into one message.
+    /// Fetches one page of the node's archived counts, starting at chunk `from`.
     ///
     /// # Errors
     ///
-    /// If it does not answer.
+    /// Fails if the foreman does not reply.
     pub async fn counted(&self, from: u64) -> Result<Page, AskError> {
         let question = |reply| ForemanMsg::Counted { from, reply };
         let timeout = FOREMAN_TIME_MAX;
@@ -76,11 +76,12 @@ impl Crew {
         }
     }
 
-    /// Has worker `number` count `text`.
+    /// Asks worker `number` to count `text`.
     ///
     /// # Errors
     ///
-    /// If there is no answer. The chunk may have been counted nevertheless; the node may have the counts.
+    /// Fails if there is no reply. The worker may still have counted the chunk and archived the
+    /// counts.
     pub async fn count(
         &self,
         number: u32,

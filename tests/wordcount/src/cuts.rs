@@ -1,4 +1,4 @@
-//! The node that the launcher has cut off from the others, from the cut until it is back: [`Cuts`].
+//! [`Cuts`] tracks a node that the launcher has cut off from the others, until the node is back.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,13 +10,13 @@ use tokio::time::Instant;
 
 use super::protocol::{Control, Standing};
 
-/// How long a node is cut off at least.
+/// Minimum duration of a cut.
 pub(super) const CUT_TIME_MIN: Duration = Duration::from_secs(3);
 
-/// How long it may take until that is noticed, and until the node is back afterwards.
+/// Timeout for the other nodes to detect the cut, and for the node to return after it is healed.
 const NOTICE_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Which node is cut off. One at a time.
+/// The state of the injected partitions. At most one node is cut off at a time.
 #[derive(Debug, Default)]
 pub(super) struct Cuts {
     addresses: BTreeMap<usize, SocketAddr>,
@@ -34,28 +34,28 @@ struct Parted {
 }
 
 impl Cuts {
-    /// Where a node listens.
+    /// Records a node's listen address.
     pub(super) fn listens(&mut self, node: usize, address: SocketAddr) {
         self.addresses.insert(node, address);
     }
 
-    /// A node has ended. If it was cut off, it will not be back.
+    /// Records that a node has exited. If it was cut off, its return is no longer awaited.
     pub(super) fn ended(&mut self, node: usize) {
         self.parted = self.parted.filter(|parted| parted.node != node);
     }
 
-    /// How many there were.
+    /// Returns the number of cuts so far.
     pub(super) fn count(&self) -> u32 {
         self.count
     }
 
-    /// Since when something is waited for, and how long that may take.
+    /// Returns the start time and the timeout of the current wait, if any.
     pub(super) fn waits_for(&self) -> Option<(Instant, Duration)> {
         let parted = self.parted?;
         Some((parted.healed_at.unwrap_or(parted.since), NOTICE_TIME_MAX))
     }
 
-    /// When it is time to heal the cut, or something is wrong.
+    /// Returns when to heal the cut, or else when the current wait times out.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let (since, max) = self.waits_for()?;
         let is_to_be_healed = self
@@ -64,7 +64,8 @@ impl Cuts {
         Some(since + if is_to_be_healed { CUT_TIME_MIN } else { max })
     }
 
-    /// A node is cut off from all that have not ended. Returns what to tell whom; nothing while another one is cut off.
+    /// Cuts `node` off from all nodes that have not exited. Returns the control message for each
+    /// node, or nothing if another node is already cut off.
     pub(super) fn cut(&mut self, node: usize, ended: &BTreeSet<usize>) -> Vec<(usize, Control)> {
         let Some(&address) = self.addresses.get(&node).filter(|_| self.parted.is_none()) else {
             return Vec::new();
@@ -87,7 +88,7 @@ impl Cuts {
         controls
     }
 
-    /// Whether the others have noticed, and it has taken long enough.
+    /// Returns whether the cut has been detected and has lasted for its minimum duration.
     pub(super) fn is_time_to_heal(&self) -> bool {
         self.parted.is_some_and(|parted| {
             let is_long = parted.since.elapsed() >= CUT_TIME_MIN;
@@ -95,7 +96,7 @@ impl Cuts {
         })
     }
 
-    /// The cut is healed. Returns the node that was cut off, if one was.
+    /// Marks the cut as healed. Returns the node that was cut off, if any.
     pub(super) fn heal(&mut self) -> Option<usize> {
         let parted = self.parted.as_mut()?;
         let node = parted.node;
@@ -103,13 +104,13 @@ impl Cuts {
             return None;
         }
         if !parted.is_noticed {
-            // Whoever was not missed was never away.
+            // No node detected the cut, so none will report that the node is back.
             self.parted = None;
         }
         Some(node)
     }
 
-    /// Whether what `observer` sees of another node comes from the cut.
+    /// Records `observer`'s view of another node, and returns whether the cut explains it.
     pub(super) fn explains(
         &mut self,
         observer: usize,

@@ -1,6 +1,8 @@
-//! Where the nodes live: all on loopback, or each in a network namespace of its own, as on a machine of its own.
+//! Where the nodes run: all on loopback, or each in its own network namespace, which simulates a
+//! separate machine.
 //!
-//! The launcher speaks with its nodes over pipes in both cases, so a node that is cut off can still be told to stop.
+//! In both cases the launcher controls the nodes over pipes, so it can still stop a node that is
+//! cut off.
 
 use std::{
     io,
@@ -14,10 +16,10 @@ use super::{
 };
 use crate::netns::Lab;
 
-/// Where nodes in namespaces listen.
+/// The listen port of nodes in namespaces.
 const PORT: u16 = 7946;
 
-/// What a person can ask for.
+/// The value of `--hosts`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum HostKind {
     /// All on loopback.
@@ -27,7 +29,7 @@ pub enum HostKind {
     Netns,
 }
 
-/// There is no such kind.
+/// The host kind is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownHosts;
 
@@ -44,7 +46,7 @@ impl FromStr for HostKind {
 }
 
 impl HostKind {
-    /// What this machine lacks for it, if anything.
+    /// Returns the prerequisite that this machine lacks for this kind, if any.
     pub fn missing(self) -> Option<String> {
         match self {
             Self::Loopback => None,
@@ -53,7 +55,7 @@ impl HostKind {
     }
 }
 
-/// Hosts that are there until they are dropped.
+/// The hosts of a run. Dropping this value removes their namespaces.
 #[derive(Debug)]
 pub struct Hosts(Option<Bench>);
 
@@ -61,16 +63,16 @@ pub struct Hosts(Option<Bench>);
 #[derive(Debug)]
 struct Bench {
     lab: Lab,
-    /// Whose cable is pulled.
+    /// The node whose cable is unplugged.
     unplugged: Option<usize>,
 }
 
 impl Hosts {
-    /// Makes hosts for so many nodes.
+    /// Creates hosts for `nodes` nodes.
     ///
     /// # Errors
     ///
-    /// What `ip` said. Nothing is left then.
+    /// Fails if an `ip` command fails. No namespaces are left behind.
     pub fn new(kind: HostKind, nodes: u32) -> io::Result<Self> {
         match kind {
             HostKind::Loopback => Ok(Self(None)),
@@ -82,7 +84,7 @@ impl Hosts {
         }
     }
 
-    /// How a node is started on its host.
+    /// Returns the command that starts a node on its host.
     pub fn command(&self, node: usize, command: &NodeCommand) -> NodeCommand {
         let Some(Bench { lab, .. }) = &self.0 else {
             return command.clone();
@@ -97,7 +99,7 @@ impl Hosts {
         }
     }
 
-    /// Where a node listens.
+    /// Returns a node's listen address.
     pub fn listen(&self, node: usize) -> SocketAddr {
         match &self.0 {
             Some(Bench { lab, .. }) => (lab.addr(node), PORT).into(),
@@ -105,11 +107,12 @@ impl Hosts {
         }
     }
 
-    /// Cuts a node off from the others: pulls its cable, or has the nodes do what `controls` say. Without controls it does nothing.
+    /// Cuts a node off from the others. In namespaces it unplugs the node's cable, and on loopback
+    /// it sends `controls` to the nodes. Does nothing if `controls` is empty.
     ///
     /// # Errors
     ///
-    /// What `ip` said, or that a word is too long for a frame.
+    /// Fails if an `ip` command fails, or if a control message is too long for a frame.
     pub async fn cut(
         &mut self,
         node: usize,
@@ -130,11 +133,11 @@ impl Hosts {
         Ok(())
     }
 
-    /// Ends that for `nodes`, which are all that are left.
+    /// Heals the cut. `nodes` lists all nodes that are still running.
     ///
     /// # Errors
     ///
-    /// As those of [`cut`](Self::cut).
+    /// Fails for the same reasons as [`cut`](Self::cut).
     pub async fn heal(&mut self, nodes: Vec<usize>, fleet: &mut Fleet) -> Result<(), HostsError> {
         match &mut self.0 {
             Some(bench) => {
@@ -152,12 +155,12 @@ impl Hosts {
     }
 }
 
-/// A cut was not made, or not healed.
+/// A cut could not be made or healed.
 #[derive(Debug)]
 pub enum HostsError {
     /// A cable could not be pulled or plugged in.
     Cable(io::Error),
-    /// A node could not be told.
+    /// A control message could not be sent to a node.
     Tell(ProtocolError),
 }
 

@@ -1,9 +1,11 @@
-//! Which files are counted: [`Input::find`].
+//! Selection of the input files, by [`Input::find`].
 //!
-//! Folders are taken recursively, entries sorted by name. In a folder only regular files count: symbolic links are not
-//! followed, and whatever is hidden (its name begins with a dot) is left out, as are sockets, pipes and devices. What is
-//! named by the user is taken even if it is hidden, and is an error if it is a link or no file or folder. A file that is
-//! named twice is counted twice.
+//! Directories are read recursively, with entries sorted by name. Within a directory, only regular
+//! files are counted. Symbolic links, sockets, pipes, devices and hidden entries (whose names start
+//! with a dot) are skipped.
+//!
+//! A path that the user names is included even if it is hidden. Naming a symbolic link, or anything
+//! else that is not a file or directory, is an error. A file that is named twice is counted twice.
 
 use std::{
     fmt, fs, io,
@@ -14,7 +16,7 @@ use std::{
 /// The files to count.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Input {
-    /// In the order in which they are read.
+    /// The files, in the order in which they are read.
     pub files: Vec<PathBuf>,
     /// The sum of their lengths when they were found, in bytes.
     pub bytes: u64,
@@ -25,7 +27,8 @@ impl Input {
     ///
     /// # Errors
     ///
-    /// The first thing that is missing, cannot be read, or is neither file nor folder; or that there is no file at all.
+    /// Fails on the first path that is missing, unreadable, or neither a file nor a directory. Also
+    /// fails if no file is found.
     pub fn find(paths: &[PathBuf]) -> Result<Self, InputError> {
         let mut input = Self::default();
         for path in paths {
@@ -39,8 +42,8 @@ impl Input {
         Ok(input)
     }
 
-    /// What is counted if the user names nothing: the sources and documents of the repository at `root`, which is
-    /// everything in it but what is hidden and what was built.
+    /// Returns the default input: the sources and documents of the repository at `root`, excluding
+    /// hidden entries and build output.
     ///
     /// # Errors
     ///
@@ -85,7 +88,7 @@ impl Input {
         Ok(())
     }
 
-    /// Opens the file once, so that one that cannot be read is found before any work is done.
+    /// Adds a file. Opens it once, so that an unreadable file is detected before any work starts.
     fn take_file(&mut self, path: PathBuf, length_bytes: u64) -> Result<(), InputError> {
         fs::File::open(&path).map_err(unreadable(&path))?;
         self.files.push(path);
@@ -99,7 +102,7 @@ fn is_hidden(path: &Path) -> bool {
         .is_some_and(|name| name.as_bytes().starts_with(b"."))
 }
 
-/// What a folder holds, sorted by name.
+/// Returns the entries of a directory, sorted by name.
 fn list(folder: &Path) -> Result<Vec<PathBuf>, InputError> {
     let mut paths = fs::read_dir(folder)
         .and_then(|entries| {
@@ -125,21 +128,21 @@ fn unreadable(path: &Path) -> impl Fn(io::Error) -> InputError {
 pub enum InputError {
     /// A file or folder is missing or cannot be read.
     Unreadable {
-        /// Which.
+        /// The unreadable path.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
     /// The user named something that is neither a regular file nor a folder.
     NeitherFileNorFolder {
-        /// What.
+        /// The path that the user named.
         path: PathBuf,
         /// Whether it is a symbolic link.
         is_link: bool,
     },
-    /// There is no regular file in what the user named.
+    /// The named paths contain no regular file.
     NoFiles {
-        /// What the user named.
+        /// The paths that the user named.
         paths: Vec<PathBuf>,
     },
 }
@@ -194,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_are_taken_recursively_and_sorted_without_links_and_hidden_things() {
+    fn directory_walk_is_sorted_and_skips_links_and_hidden_entries() {
         let scratch = temp_dir();
         write_file(scratch.path(), "b/two", b"22");
         write_file(scratch.path(), "b/.hidden", b"x");
@@ -208,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_user_names_is_taken_even_if_hidden_and_as_often_as_it_is_named() {
+    fn named_files_are_included_even_if_hidden_or_repeated() {
         let scratch = temp_dir();
         let hidden = write_file(scratch.path(), ".hidden", b"x");
         let input = Input::find(&[hidden.clone(), hidden]).unwrap();
@@ -216,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_input_is_named() {
+    fn input_errors_name_the_path() {
         let scratch = temp_dir();
         let link = scratch.path().join("link");
         std::os::unix::fs::symlink("nowhere", &link).unwrap();
@@ -232,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn the_repository_is_counted_without_what_was_built() {
+    fn repository_input_excludes_build_output() {
         let scratch = temp_dir();
         write_file(scratch.path(), "src/lib.rs", b"x");
         write_file(scratch.path(), "target/debug/x", b"x");

@@ -8,28 +8,28 @@ use super::tally::MalformedCounts;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum JobError {
-    /// A node said that it cannot go on.
+    /// A node reported a fatal error.
     NodeFailed {
-        /// Its name.
+        /// The node's name.
         name: String,
-        /// What it said.
+        /// The reported error.
         cause: String,
     },
-    /// A node ended that was not told to, and the job needs it.
+    /// A node that the job needs exited unexpectedly.
     NodeEnded {
-        /// Its name.
+        /// The node's name.
         name: String,
-        /// How it ended, as the operating system puts it.
+        /// The exit status, as described by the operating system.
         how: String,
     },
-    /// What was waited for did not happen.
+    /// An expected event did not happen in time.
     Overdue {
-        /// What it was.
+        /// A description of what did not happen.
         what: &'static str,
-        /// For how long.
+        /// The timeout that expired.
         waited: Duration,
     },
-    /// The coordinator's result makes no sense.
+    /// The coordinator's result cannot be decoded.
     Malformed(MalformedCounts),
 }
 

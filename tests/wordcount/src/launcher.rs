@@ -1,7 +1,7 @@
-//! The launcher: starts the node processes, kills one if it is told to, and compares the result.
+//! The launcher: starts the node processes, kills nodes on request, and verifies the result.
 //!
-//! It is no node and counts nothing itself, but for the plain count at the end. Bad input is found before any process
-//! is started.
+//! The launcher is not a cluster node, and counts nothing except the plain count at the end. It
+//! detects invalid input before it starts any process.
 
 use std::{
     fs::File,
@@ -41,7 +41,7 @@ use super::{
 /// How many workers a node has.
 const WORKERS: u32 = 2;
 
-/// How much longer a worker takes for a chunk when a person is to see it.
+/// Extra delay per chunk in interactive mode, so that the user can follow the work.
 const SLOW: Duration = Duration::from_millis(1500);
 
 /// How many of the most frequent words are shown.
@@ -50,12 +50,13 @@ const TOP_SHOWN: usize = 10;
 /// Exit code for bad input.
 const EXIT_BAD_INPUT: u8 = 2;
 
-/// Exit code after Ctrl-C: 128 and the number of the signal, as shells have it.
+/// Exit code after Ctrl-C: 128 plus the signal number, by shell convention.
 const EXIT_INTERRUPTED: u8 = 130;
 
-/// Does what the arguments of this process say. `command` starts a node.
+/// Runs the launcher with this process's arguments. `command` starts a node.
 ///
-/// The exit code is 0 if the count is exact, 1 if it is not or the job failed, 2 for bad input, 130 after Ctrl-C.
+/// The exit code is 0 if the count is exact, 1 if it is not or the job failed, 2 for bad input, 130
+/// after Ctrl-C.
 pub fn main(command: &NodeCommand) -> ExitCode {
     let (options, input, output) = match prepare() {
         Ok(Some((options, ..))) if options.interactive && !is_terminal() => {
@@ -101,10 +102,10 @@ pub fn main(command: &NodeCommand) -> ExitCode {
     }
 }
 
-/// Where the story goes.
+/// The writer for the job's log.
 type Out = Box<dyn Write>;
 
-/// What a person is told.
+/// An error to show to the user.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 fn is_terminal() -> bool {
@@ -115,7 +116,8 @@ fn complain(error: &dyn std::fmt::Display) {
     let _ = writeln!(io::stderr(), "cluster: {error}");
 }
 
-/// Everything that can be wrong with what the user wants, before anything is started. `None` is a call for help.
+/// Validates the arguments, input and output before anything is started. Returns `None` for
+/// `--help`.
 fn prepare() -> Result<Option<(Options, Input, Option<Output>)>, BoxError> {
     let options = match cli::parse(std::env::args_os().skip(1))? {
         Request::Run(options) => options,
@@ -134,14 +136,15 @@ fn prepare() -> Result<Option<(Options, Input, Option<Output>)>, BoxError> {
     Ok(Some((options, input, output)))
 }
 
-/// The sources and documents of this repository, or of the folder in which this runs if the repository has moved away.
+/// Returns the sources and documents of this repository, or of the working directory if the
+/// repository has moved.
 fn repository() -> Result<Vec<PathBuf>, InputError> {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     let root = root.canonicalize().unwrap_or_else(|_| ".".into());
     Input::repository(&root)
 }
 
-/// How a job ended that did not fail.
+/// How a job ended, if it did not fail.
 enum End {
     Exact,
     NotExact,
@@ -189,7 +192,7 @@ async fn launch(
         Counted(input.files.len() as u64, "file"),
         options.chaos
     ));
-    // Dropped after the fleet, so that nobody lives in them any more when they are removed.
+    // Dropped after the fleet, so that no process is left in a namespace when it is removed.
     let mut hosts = Hosts::new(options.hosts, options.nodes)?;
     let commands = (0..options.nodes as usize).map(|node| hosts.command(node, command));
     let mut fleet = Fleet::start(commands)?;
@@ -206,19 +209,19 @@ async fn launch(
         () = signals.any() => None,
     };
     if desk.take().is_some() {
-        // What follows is read below the last view.
+        // Print the remaining output below the last view.
         progress.tell_on(Story::on_stdout());
     }
     if ran.is_none() {
         progress.story().tell("interrupted: stopping the nodes");
     }
     let late_word = |node, event| {
-        // What is said from now on is told, and orders nothing.
+        // Events during shutdown are logged, but the resulting orders are ignored.
         let _ = progress.on_event(node, event);
     };
     let killed = tokio::select! {
         killed = fleet.stop(late_word) => killed,
-        // Whoever insists gets it: dropping the fleet kills what is left.
+        // Another signal aborts the shutdown: dropping the fleet kills the remaining nodes.
         () = signals.any() => return Ok(End::Interrupted),
     };
     drop((hosts, grant));
@@ -231,7 +234,7 @@ async fn launch(
     }
     match ran {
         None => Ok(End::Interrupted),
-        // A person may quit before the result is there.
+        // In interactive mode, the user may quit before the result arrives.
         Some(Ok(())) if !progress.is_done() => Ok(End::Interrupted),
         Some(Err(error)) => Err(error),
         Some(Ok(())) => {
@@ -239,7 +242,7 @@ async fn launch(
             let count = tokio::task::spawn_blocking(move || plain::count(&files));
             let plain = tokio::select! {
                 plain = count => plain??,
-                // The count cannot be stopped, and the runtime would wait for it.
+                // The count cannot be cancelled, and the runtime would wait for it.
                 () = signals.any() => std::process::exit(EXIT_INTERRUPTED.into()),
             };
             conclude(progress, options, input, output, &plain)
@@ -247,14 +250,15 @@ async fn launch(
     }
 }
 
-/// What a person sees and does.
+/// The interactive user interface.
 struct Desk {
     console: Console,
     board: Board,
 }
 
 impl Desk {
-    /// The next key that asks for something; draws meanwhile. Never, if nobody sits there. Cancel safe.
+    /// Waits for the next action from the keyboard, and redraws in the meantime. Never resolves if
+    /// `desk` is `None`. Cancel safe.
     async fn next(desk: &mut Option<Self>) -> Act {
         let Some(desk) = desk else {
             return std::future::pending().await;
@@ -272,8 +276,8 @@ impl Desk {
     }
 }
 
-/// Drives the nodes until the result is there and, if one was killed or cut off, that was noticed; or, if a person breaks
-/// things, until that one quits.
+/// Drives the nodes until the result has arrived and every kill or cut has been detected. In
+/// interactive mode, runs until the user quits.
 async fn run(
     (fleet, hosts): (&mut Fleet, &mut Hosts),
     progress: &mut Progress<Out>,
@@ -375,7 +379,7 @@ async fn kill(
     Ok(())
 }
 
-/// Does what a person asks for.
+/// Performs an action that the user requested.
 async fn obey(
     act: Act,
     (fleet, hosts): (&mut Fleet, &mut Hosts),
@@ -401,7 +405,7 @@ async fn obey(
     Ok(())
 }
 
-/// Compares the result with the plain count, writes it, and says what came of it.
+/// Compares the result with the plain count, writes the output file, and prints the report.
 fn conclude(
     mut progress: Progress<Out>,
     options: &Options,
@@ -462,11 +466,12 @@ fn conclude(
     })
 }
 
-/// Makes an authority and a gossip key for this cluster alone, and a certificate for each node. They live in memory.
+/// Generates a certificate authority (CA) and a gossip key for this cluster, and a certificate for
+/// each node. They are kept only in memory.
 ///
 /// # Errors
 ///
-/// Those of the operating system.
+/// Returns any error from the operating system.
 pub fn secrets(nodes: usize) -> Result<Vec<Secrets>, BoxError> {
     let mut gossip_key = [0; 32];
     File::open("/dev/urandom")?.read_exact(&mut gossip_key)?;

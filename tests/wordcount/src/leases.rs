@@ -1,4 +1,5 @@
-//! The lease of whoever coordinates: [`LeaseKind`] is what a person asks for, [`Right`] what a node is told, [`Grant`] what the launcher keeps for it.
+//! The coordinator's lease. [`LeaseKind`] is the user's choice of backend, [`Right`] is the lease
+//! configuration sent to a node, and [`Grant`] holds the launcher's resources for it.
 
 use std::{
     fmt, fs, io,
@@ -18,18 +19,18 @@ use treewarden::{
     supervisor::Child,
 };
 
-/// For how long a server is asked for a lease, to see whether it can be used.
+/// TTL of the trial lease that checks whether a server is usable.
 const TRIAL_TTL: Duration = Duration::from_secs(10);
 
-/// What a person can ask for.
+/// The value of `--lease`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum LeaseKind {
     /// Gossip alone decides who coordinates.
     #[default]
     None,
-    /// The nodes agree on it.
+    /// The nodes grant the lease through Raft.
     Raft,
-    /// A server grants it.
+    /// An external server grants the lease.
     Server(Server),
 }
 
@@ -38,7 +39,7 @@ pub enum LeaseKind {
 pub enum Server {
     /// etcd.
     Etcd(String),
-    /// PostgreSQL. The address may have a password.
+    /// PostgreSQL. The address may contain a password.
     Postgres(String),
 }
 
@@ -51,7 +52,7 @@ impl fmt::Debug for Server {
     }
 }
 
-/// Nobody grants leases by that name, or an address is missing or makes no sense.
+/// The lease backend is unknown, or its address is missing or invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownLease(String);
 
@@ -65,7 +66,7 @@ impl FromStr for LeaseKind {
     type Err = UnknownLease;
 
     fn from_str(text: &str) -> Result<Self, UnknownLease> {
-        // What stands behind may be a secret.
+        // The address may contain a password, so errors must not include it.
         let (kind, address) = match text.split_once('=') {
             Some((kind, address)) => (kind, Some(address)),
             None => (text, None),
@@ -95,7 +96,7 @@ impl FromStr for LeaseKind {
 }
 
 impl Server {
-    /// Sends nothing yet.
+    /// Creates the client without contacting the server.
     fn connect(&self) -> Result<Arc<dyn Lease>, Failure> {
         Ok(match self {
             Self::Etcd(address) => Arc::new(Etcd::new(Access::at(address))?),
@@ -107,14 +108,14 @@ impl Server {
 /// The lease that a node needs to coordinate.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Right {
-    /// Its name, another one for each word count: several may share a server.
+    /// The lease name. It is unique to each run, because several runs may share a server.
     pub name: String,
     from: Grantor,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Grantor {
-    /// The store of these nodes, each of which writes to a folder in `dir`.
+    /// A Raft store on these voters, each of which writes to a subdirectory of `dir`.
     Raft {
         voters: Vec<String>,
         dir: PathBuf,
@@ -123,11 +124,11 @@ enum Grantor {
 }
 
 impl Right {
-    /// Who grants the lease, and a child for the node's tree, if the node has a part in that.
+    /// Returns the lease backend and, for Raft, a child to add to the node's tree.
     ///
     /// # Errors
     ///
-    /// The addresses make no sense.
+    /// Fails if the addresses are invalid.
     pub fn connect(&self, node: &Arc<Node>) -> Result<(Arc<dyn Lease>, Option<Child>), Failure> {
         match &self.from {
             Grantor::Server(server) => Ok((server.connect()?, None)),
@@ -141,20 +142,21 @@ impl Right {
     }
 }
 
-/// What there has to be so that nodes get their lease. Dropped when they have ended.
+/// The resources that the nodes need to acquire the lease. Drop it after the nodes have exited.
 #[derive(Debug)]
 pub struct Grant {
-    /// What nodes are told; `None`: they need no lease.
+    /// The lease configuration for the nodes, or `None` if they need no lease.
     pub right: Option<Right>,
     _folder: Option<Folder>,
 }
 
 impl Grant {
-    /// For a cluster of these nodes. A server is asked once, to see whether it grants leases.
+    /// Prepares the lease for a cluster of `nodes`. If the backend is a server, checks it by
+    /// acquiring and releasing the lease once.
     ///
     /// # Errors
     ///
-    /// No folder can be made, or the server grants nothing.
+    /// Fails if the directory cannot be created, or if the server does not grant the lease.
     pub async fn prepare(kind: &LeaseKind, nodes: Vec<String>) -> Result<Self, GrantError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH);
         let run = format!(
@@ -189,7 +191,8 @@ impl Grant {
     }
 }
 
-/// How many of so many nodes vote: as many as there can be, and never two or four, which bear no more losses than one or three.
+/// Returns the number of voters: as many as possible, up to five. It is never two or four, which
+/// tolerate no more failures than one or three.
 fn voters(nodes: usize) -> usize {
     match nodes {
         5.. => 5,
@@ -208,14 +211,14 @@ async fn try_out(server: &Server, name: &str) -> Result<(), GrantError> {
     released.map_err(GrantError::Server)
 }
 
-/// Nodes would get no lease. Nothing was started.
+/// The nodes would be unable to acquire the lease. Nothing was started.
 #[derive(Debug)]
 pub enum GrantError {
-    /// There is no place for what the voters write.
+    /// The voters' data directory could not be created.
     Folder(io::Error),
-    /// The address makes no sense.
+    /// The server address is invalid.
     Address(Failure),
-    /// The server was asked, and this is what came.
+    /// The server failed to grant or release the trial lease.
     Server(LeaseError),
 }
 
@@ -246,7 +249,7 @@ impl std::error::Error for GrantError {
     }
 }
 
-/// A folder that is removed with all that is in it.
+/// A temporary directory that is removed with its contents on drop.
 #[derive(Debug)]
 struct Folder(PathBuf);
 
@@ -275,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_checked_and_what_is_wrong_says_no_password() {
+    fn address_is_validated_without_leaking_the_password() {
         let wrong = |text: &str| text.parse::<LeaseKind>().unwrap_err().to_string();
         assert!(wrong("etcd").contains("etcd=HOST:PORT"));
         assert!(wrong("etcd=").contains("--lease etcd"));

@@ -1,16 +1,18 @@
-//! Where every chunk is: [`Ledger`].
+//! [`Ledger`] tracks the delivery state of every chunk.
 //!
-//! Pure: the coordinator tells it what happened and asks it what to send next. Its promise is that each chunk counts
-//! exactly once, in whatever order answers, failures and deaths of nodes arrive, however late or doubled they are:
+//! The ledger does no I/O: the coordinator reports events to it and asks it what to send next. It
+//! guarantees that each chunk is counted exactly once, even if replies, failures and node deaths
+//! arrive late, twice or in any order:
 //!
-//! - A chunk is *open* until its first answer, whoever sends it. Later answers are known as such and not counted.
-//! - A delivery that failed puts its chunk back in line, unless the chunk was answered meanwhile or is with somebody else.
-//! - A chunk goes to another worker than the one that lost it, unless there is no other.
-//! - No worker has more than `in_flight_max` deliveries, and no chunk is asked for while one is waiting, so the number of
-//!   open chunks is bounded by the number of workers.
+//! - A chunk is *open* until its first reply from any worker. Later replies are ignored.
+//! - A failed delivery requeues its chunk, unless the chunk has been counted in the meantime or
+//!   another delivery of it is in flight.
+//! - A requeued chunk goes to a different worker than the one that lost it, if there is one.
+//! - No worker has more than `in_flight_max` deliveries, and no chunk is read while another is
+//!   queued. The number of open chunks is therefore bounded by the number of workers.
 //!
-//! It does not keep the chunks themselves, and knows nothing of time: when a failure is worth a pause of its node is
-//! decided by the coordinator.
+//! The ledger does not store the chunks' text and has no clock. The coordinator decides when a
+//! failure should pause a node.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -21,7 +23,7 @@ use std::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ChunkId(pub u64);
 
-/// A node that has joined, numbered by the coordinator. A node that comes back is another one.
+/// A node that has joined, numbered by the coordinator. A node that rejoins gets a new index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeIndex(pub usize);
 
@@ -31,20 +33,20 @@ pub const HOME: NodeIndex = NodeIndex(0);
 /// A worker of a node, numbered from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WorkerId {
-    /// Its node.
+    /// The worker's node.
     pub node: NodeIndex,
-    /// Its number there.
+    /// The worker's number on that node.
     pub number: u32,
 }
 
-/// One chunk on its way to one worker.
+/// One attempt to have a worker count a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Delivery {
-    /// Which chunk.
+    /// The chunk.
     pub chunk: ChunkId,
-    /// The how manieth attempt this is, from 1.
+    /// The attempt number, starting at 1.
     pub attempt: u32,
-    /// To whom.
+    /// The receiving worker.
     pub worker: WorkerId,
 }
 
@@ -53,25 +55,25 @@ pub struct Delivery {
 pub enum Reach {
     /// To any node.
     Anywhere,
-    /// Only to the node of the coordinator: it is too long for a frame.
+    /// Only to the coordinator's node, because the chunk is too long for a frame.
     Home,
 }
 
-/// What an answer is worth.
+/// Whether a reply should be added to the tally.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The first one for its chunk: add it.
+    /// This is the first reply for its chunk, so add it.
     Counts,
-    /// The chunk has been counted: drop it.
+    /// The chunk is already counted, so drop the reply.
     AlreadyCounted,
 }
 
-/// The chunk was tried as often as is allowed. It is not counted, so the job cannot be completed.
+/// A chunk used all its delivery attempts without being counted, so the job cannot be completed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GivenUp {
-    /// Which chunk.
+    /// The chunk.
     pub chunk: ChunkId,
-    /// How often it was tried.
+    /// The number of attempts made.
     pub attempts: u32,
 }
 
@@ -91,21 +93,22 @@ impl std::error::Error for GivenUp {}
 /// The bounds of a [`Ledger`].
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// How many deliveries one worker can have. At least 1.
+    /// Maximum deliveries in flight per worker. At least 1.
     pub in_flight_max: usize,
-    /// How often one chunk can be delivered. At least 1.
+    /// Maximum deliveries of one chunk. At least 1.
     pub attempts_max: u32,
 }
 
-/// Where every chunk is.
+/// The delivery state of every chunk.
 #[derive(Clone, Debug)]
 pub struct Ledger {
     limits: Limits,
     workers: BTreeMap<WorkerId, BTreeSet<Delivery>>,
     paused: BTreeSet<NodeIndex>,
-    /// Offered and not counted.
+    /// Chunks that are offered but not yet counted.
     open: BTreeMap<ChunkId, Open>,
-    /// Those of them that are with nobody; may hold numbers that have been counted meanwhile.
+    /// Open chunks with no delivery in flight. May also contain chunks that were counted after they
+    /// were queued.
     waiting: VecDeque<ChunkId>,
     offered: u64,
     is_complete: bool,
@@ -116,13 +119,13 @@ pub struct Ledger {
 struct Open {
     reach: Reach,
     attempts: u32,
-    /// How many deliveries of it have neither been answered nor failed.
+    /// Number of this chunk's deliveries that are in flight.
     out: u32,
     lost_by: Option<WorkerId>,
 }
 
 impl Ledger {
-    /// A ledger without workers and chunks.
+    /// Creates a ledger with no workers and no chunks.
     pub fn new(limits: Limits) -> Self {
         Self {
             limits: Limits {
@@ -139,24 +142,24 @@ impl Ledger {
         }
     }
 
-    // What is known.
+    // Queries.
 
-    /// How many chunks there are so far.
+    /// Returns the number of chunks offered so far.
     pub fn chunks(&self) -> u64 {
         self.offered
     }
 
-    /// How many of them are counted.
+    /// Returns the number of counted chunks.
     pub fn counted(&self) -> u64 {
         self.offered - self.open.len() as u64
     }
 
-    /// How many deliveries were not the first of their chunk.
+    /// Returns the number of deliveries after each chunk's first attempt.
     pub fn redeliveries(&self) -> u64 {
         self.redeliveries
     }
 
-    /// How many deliveries `node` has.
+    /// Returns the number of deliveries in flight to `node`.
     pub fn in_flight(&self, node: NodeIndex) -> usize {
         self.workers
             .iter()
@@ -165,12 +168,12 @@ impl Ledger {
             .sum()
     }
 
-    /// Whether there is nothing left to do but what `node` has.
+    /// Returns whether all input is read and `node` has all remaining chunks.
     pub fn waits_only_for(&self, node: NodeIndex) -> bool {
         self.is_complete && !self.open.is_empty() && self.open.len() <= self.in_flight(node)
     }
 
-    /// Whether all chunks of the input have been read, and those that are open are with workers.
+    /// Returns whether all input is read and all remaining chunks have been sent to workers.
     pub fn is_all_out(&self) -> bool {
         self.is_complete && !self.open.is_empty() && !self.has_waiting()
     }
@@ -180,7 +183,7 @@ impl Ledger {
         self.is_complete && self.open.is_empty()
     }
 
-    /// Whether the next chunk of the input is to be read: somebody has room, and no chunk is waiting.
+    /// Returns whether to read the next chunk: a worker has capacity, and no chunk is queued.
     pub fn wants_chunk(&self) -> bool {
         !self.is_complete
             && !self.has_waiting()
@@ -189,30 +192,31 @@ impl Ledger {
 
     // The nodes.
 
-    /// A node has joined, with `workers` workers.
+    /// Adds a node with `workers` workers.
     pub fn join(&mut self, node: NodeIndex, workers: u32) {
         for number in 1..=workers {
             self.workers.entry(WorkerId { node, number }).or_default();
         }
     }
 
-    /// Gives a node nothing more until [`resume`](Self::resume). What it has, it may still answer.
+    /// Stops deliveries to a node until [`resume`](Self::resume). Its replies are still accepted.
     pub fn pause(&mut self, node: NodeIndex) {
         self.paused.insert(node);
     }
 
-    /// Goes on with a node that was paused.
+    /// Resumes deliveries to a paused node.
     pub fn resume(&mut self, node: NodeIndex) {
         self.paused.remove(&node);
     }
 
-    /// What a node has goes to others. The node stays; it may still answer, and is given more unless it is paused.
+    /// Requeues a node's chunks for other workers. Replies from the node are still accepted, and it
+    /// gets more chunks unless it is paused.
     ///
-    /// Returns how many chunks it had that were not counted.
+    /// Returns the number of uncounted chunks that the node had.
     ///
     /// # Errors
     ///
-    /// If one of them may not be delivered again.
+    /// Fails if one of these chunks has no attempts left.
     pub fn recall(&mut self, node: NodeIndex) -> Result<usize, GivenUp> {
         let recalled: Vec<Delivery> = self
             .workers
@@ -228,13 +232,13 @@ impl Ledger {
         Ok(open)
     }
 
-    /// A node is dead. What it had goes to others.
+    /// Removes a dead node and requeues its chunks.
     ///
-    /// Returns how many chunks it had that were not counted.
+    /// Returns the number of uncounted chunks that the node had.
     ///
     /// # Errors
     ///
-    /// If one of them may not be delivered again.
+    /// Fails if one of these chunks has no attempts left.
     pub fn lose(&mut self, node: NodeIndex) -> Result<usize, GivenUp> {
         let recalled = self.recall(node);
         self.workers.retain(|worker, _| worker.node != node);
@@ -244,7 +248,8 @@ impl Ledger {
 
     // The chunks.
 
-    /// The next chunk of the input has been read. It waits, unless it is [counted](Self::count) at once.
+    /// Adds the next chunk of the input. It stays queued until it is delivered or
+    /// [counted](Self::count).
     pub fn offer(&mut self, reach: Reach) -> ChunkId {
         let chunk = ChunkId(self.offered);
         self.offered += 1;
@@ -261,13 +266,13 @@ impl Ledger {
         chunk
     }
 
-    /// There are no more chunks.
+    /// Marks the end of the input.
     pub fn complete(&mut self) {
         self.is_complete = true;
     }
 
-    /// What to send now, and to whom: the chunk that waits longest among those for which somebody has room, to `first`
-    /// if a worker of that node is among those, and to the one with the fewest deliveries otherwise.
+    /// Returns the next delivery: the longest-queued chunk for which an eligible worker has
+    /// capacity. Prefers workers on node `first`, and then the worker with the fewest deliveries.
     pub fn next_delivery(&mut self, first: Option<NodeIndex>) -> Option<Delivery> {
         self.waiting.retain(|chunk| self.open.contains_key(chunk));
         let (place, worker) =
@@ -288,13 +293,13 @@ impl Ledger {
         Some(delivery)
     }
 
-    /// A delivery was answered with counts.
+    /// Records a successful reply to a delivery.
     pub fn answered(&mut self, delivery: Delivery) -> Answer {
         self.close(delivery);
         self.count(delivery.chunk)
     }
 
-    /// A chunk is counted without an answer: its counts were there already.
+    /// Marks a chunk as counted without a reply, because its counts were already available.
     pub fn count(&mut self, chunk: ChunkId) -> Answer {
         match self.open.remove(&chunk) {
             Some(_) => Answer::Counts,
@@ -302,13 +307,13 @@ impl Ledger {
         }
     }
 
-    /// A delivery will not be answered, as far as is known. Its chunk goes to another, unless that is done already.
+    /// Records that a delivery is presumed to have failed, and requeues its chunk if necessary.
     ///
-    /// Returns whether the delivery was still waited for; if not, this is no news.
+    /// Returns whether the delivery was still in flight. If it was not, nothing changes.
     ///
     /// # Errors
     ///
-    /// If the chunk may not be delivered again.
+    /// Fails if the chunk has no attempts left.
     pub fn failed(&mut self, delivery: Delivery) -> Result<bool, GivenUp> {
         let is_news = self.close(delivery);
         if is_news {
@@ -323,7 +328,7 @@ impl Ledger {
             .is_some_and(|deliveries| deliveries.remove(&delivery))
     }
 
-    /// `delivery` has just been closed without an answer.
+    /// Requeues the chunk of a delivery that was just closed without a reply.
     fn put_back(&mut self, delivery: Delivery) -> Result<(), GivenUp> {
         let Some(open) = self.open.get_mut(&delivery.chunk) else {
             return Ok(());

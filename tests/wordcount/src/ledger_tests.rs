@@ -1,4 +1,4 @@
-//! The promise of the ledger, case by case and for random histories.
+//! Tests of the ledger's exactly-once guarantee, with specific cases and random histories.
 
 use std::collections::HashMap;
 
@@ -26,7 +26,7 @@ fn send(ledger: &mut Ledger) -> Delivery {
 }
 
 #[test]
-fn an_answer_counts_once_and_a_doubled_one_does_not() {
+fn duplicate_reply_is_not_counted() {
     let mut ledger = two_nodes(1);
     ledger.offer(Reach::Anywhere);
     ledger.complete();
@@ -61,7 +61,7 @@ fn the_only_worker_gets_its_chunk_again() {
 }
 
 #[test]
-fn what_a_dead_node_had_goes_to_others() {
+fn chunks_of_a_dead_node_are_reassigned() {
     let mut ledger = two_nodes(2);
     for _ in 0..4 {
         ledger.offer(Reach::Anywhere);
@@ -79,7 +79,7 @@ fn what_a_dead_node_had_goes_to_others() {
 }
 
 #[test]
-fn what_is_recalled_goes_to_others_and_the_node_may_still_answer() {
+fn recalled_chunk_is_reassigned_and_a_late_reply_still_counts() {
     let mut ledger = two_nodes(1);
     ledger.offer(Reach::Anywhere);
     let first = ledger.next_delivery(Some(FAR)).unwrap();
@@ -116,7 +116,7 @@ fn a_chunk_that_was_answered_while_it_waited_is_not_delivered_again() {
 }
 
 #[test]
-fn a_failure_that_is_told_twice_puts_the_chunk_back_once() {
+fn duplicate_failure_requeues_the_chunk_once() {
     let mut ledger = two_nodes(1);
     ledger.offer(Reach::Anywhere);
     let first = send(&mut ledger);
@@ -153,7 +153,7 @@ fn a_chunk_that_is_too_long_for_a_frame_stays_home() {
 }
 
 #[test]
-fn the_next_chunk_is_read_only_when_somebody_has_room_and_none_waits() {
+fn next_chunk_is_read_only_with_capacity_and_an_empty_queue() {
     let mut ledger = ledger(1);
     assert!(!ledger.wants_chunk(), "nobody is there");
     ledger.join(HOME, 1);
@@ -169,7 +169,7 @@ fn the_next_chunk_is_read_only_when_somebody_has_room_and_none_waits() {
 }
 
 #[test]
-fn a_job_can_wait_for_one_node_alone() {
+fn detects_when_one_node_has_all_remaining_chunks() {
     let mut ledger = two_nodes(1);
     ledger.offer(Reach::Anywhere);
     ledger.next_delivery(Some(FAR)).unwrap();
@@ -184,7 +184,7 @@ fn a_job_can_wait_for_one_node_alone() {
 }
 
 #[test]
-fn a_chunk_is_given_up_after_so_many_attempts() {
+fn chunk_is_given_up_after_the_maximum_attempts() {
     let mut ledger = two_nodes(1);
     ledger.offer(Reach::Anywhere);
     for _ in 0..2 {
@@ -210,7 +210,8 @@ impl Random {
     }
 }
 
-/// A random history: answers, failures, doubled and late ones, pauses, deaths and joins, until every chunk is counted.
+/// Runs a random history until every chunk is counted. It has replies and failures (some late or
+/// duplicated), pauses, node deaths and joins.
 fn run_history(seed: u64) {
     const IN_FLIGHT_MAX: usize = 3;
     let mut random = Random(seed);
@@ -224,7 +225,7 @@ fn run_history(seed: u64) {
     ledger.join(HOME, 1 + random.below(2) as u32);
     let mut read = 0;
     let mut counted: HashMap<ChunkId, u32> = HashMap::new();
-    // Deliveries that somebody may still answer, fail, or answer again after all.
+    // Deliveries that may still get a reply or a failure, possibly for the second time.
     let mut out: Vec<Delivery> = Vec::new();
     let mut steps = 0;
     while !ledger.is_finished() {

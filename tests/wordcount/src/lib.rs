@@ -1,24 +1,30 @@
 //! Counts words on a cluster while parts of it crash. The result is exact.
 //!
-//! A launcher starts several node processes, on loopback or each in its own network namespace. Each has a supervision
-//! tree of workers. One node, chosen as the cluster's singleton, also has the coordinator: it reads the files, hands
-//! chunks to the workers of all nodes, and adds up the answers.
+//! A launcher starts several node processes, on loopback or each in its own network namespace. Each
+//! has a supervision tree of workers. One node, chosen as the cluster's singleton, also has the
+//! coordinator: it reads the files, hands chunks to the workers of all nodes, and adds up the
+//! answers.
 //!
-//! If a worker crashes or a node dies, its chunks go to other workers. If the coordinator's own node dies, another one
-//! starts from the beginning of the input, and reuses the counts that the remaining nodes have kept. With `--lease` no
-//! two coordinate at the same time, and in any case the result of whoever comes too late is refused by its token.
+//! If a worker crashes or a node dies, its chunks go to other workers. If the coordinator's own
+//! node dies, a successor starts from the beginning of the input, and reuses the counts that the
+//! remaining nodes have kept. With `--lease`, two nodes never coordinate at the same time. With or
+//! without a lease, a superseded coordinator's result is rejected by its fencing token.
 //!
-//! | module | what |
-//! |---|---|
-//! | [`words`], [`tally`], [`plain`] | what a word is, how counts are added, and the plain count to compare with |
-//! | [`input`], [`chunk`], [`output`] | which files, how they are cut, and where the counts go |
-//! | [`ledger`], [`term`], [`archive`], [`chaos`] | pure: where every chunk is; what one coordinator knows; what nodes keep for the next one; what is broken when |
-//! | [`messages`], [`worker`], [`crew`], [`peers`], [`coordinator`] | the actors, and who drives them |
-//! | [`node`], [`neighbours`], [`node_process`] | one node, what it sees of the others, and its program |
-//! | [`leases`], [`results`] | who grants the lease of the coordinator, and what checks its token |
-//! | [`protocol`], [`processes`], [`hosts`], [`progress`], [`launcher`] | the processes, where they live, and who starts, kills and hears them |
-//! | [`cli`], [`story`], [`report`], [`board`], [`console`] | what a person types and sees |
-//! | [`netns`] | network namespaces as machines, also for tests and benchmarks |
+//! The modules are:
+//!
+//! - [`words`], [`tally`], [`plain`]: the definition of a word, the summing of counts, and the
+//!   single-threaded reference count.
+//! - [`input`], [`chunk`], [`output`]: selecting files, splitting them, and writing the counts.
+//! - [`ledger`], [`term`], [`archive`], [`chaos`]: sans-I/O state for chunk deliveries, one
+//!   coordinator's term, the counts cached for a successor, and the fault schedule.
+//! - [`messages`], [`worker`], [`crew`], [`peers`], [`coordinator`]: the actors and the code that
+//!   drives them.
+//! - [`node`], [`neighbours`], [`node_process`]: a node, its membership view, and its process.
+//! - [`leases`], [`results`]: the coordinator's lease, and the check of its fencing token.
+//! - [`protocol`], [`processes`], [`hosts`], [`progress`], [`launcher`]: starting, controlling and
+//!   monitoring the node processes.
+//! - [`cli`], [`story`], [`report`], [`board`], [`console`]: the user interface.
+//! - [`netns`]: network namespaces that simulate machines, also used by tests and benchmarks.
 #![forbid(unsafe_code)]
 
 pub mod archive;

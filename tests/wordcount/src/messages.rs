@@ -1,7 +1,7 @@
-//! What the coordinator and the nodes say to each other, through the cluster.
+//! The messages between the coordinator and the nodes' actors.
 //!
-//! The same messages go to actors on this node and on others. The nodes need no common disk: a chunk travels in its
-//! message.
+//! Local and remote actors receive the same messages. A message carries its chunk's text, so
+//! workers do not need a shared disk.
 
 use serde::{Deserialize, Serialize};
 use treewarden::{cluster::remote::RemoteMessage, runtime::Reply};
@@ -12,21 +12,22 @@ use super::{
     chaos::Fault,
 };
 
-/// What a worker is sent.
+/// A message to a worker.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum WorkerMsg {
-    /// Count the words of `text`; the answer is what [`count_chunk`](super::tally::count_chunk) makes of it.
+    /// Count the words of `text`, and reply with the output of
+    /// [`count_chunk`](super::tally::count_chunk).
     Count {
-        /// Which chunk it is, and for whom.
+        /// Identifies the chunk and the coordinator.
         ticket: Ticket,
         /// Whole words.
         text: Blob,
-        /// What is to happen before the answer.
+        /// The fault to inject before replying.
         fault: Fault,
-        /// Where the counts go, unless a younger coordinator is in office.
+        /// Receives the counts, or an error if a newer coordinator has taken over.
         reply: Reply<Result<Blob, Superseded>>,
     },
-    /// Crash: a person wants to see what happens.
+    /// Crash, at the user's request in interactive mode.
     Crash,
 }
 
@@ -35,30 +36,30 @@ impl RemoteMessage for WorkerMsg {
     const VERSION: u32 = 2;
 }
 
-/// A node works for a coordinator.
+/// A node's confirmation that it works for a coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enlisted {
-    /// How many workers it has. Their names are [`worker_name`] of 1 to that number.
+    /// The number of workers. Their names are [`worker_name`] of 1 up to this number.
     pub workers: u32,
-    /// The epoch of the coordinator for which it worked before; 0 if there was none.
+    /// The epoch of the node's previous coordinator, or 0 if there was none.
     pub former: u64,
 }
 
-/// What the foreman of a node is sent.
+/// A message to a node's foreman.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ForemanMsg {
-    /// Work for the coordinator of this epoch, and for no older one.
+    /// Work for the coordinator of this epoch, and reject older coordinators.
     Enlist {
         /// The epoch.
         epoch: u64,
-        /// Who is there, unless a younger coordinator is in office.
+        /// Receives the confirmation, or an error if a newer coordinator has taken over.
         reply: Reply<Result<Enlisted, Superseded>>,
     },
-    /// What has the node counted, from this chunk on?
+    /// Request a page of the node's archived counts.
     Counted {
-        /// The number of the first chunk that is of interest.
+        /// The number of the first chunk to return.
         from: u64,
-        /// Where the counts go.
+        /// Receives the page.
         reply: Reply<Page>,
     },
 }
@@ -71,7 +72,7 @@ impl RemoteMessage for ForemanMsg {
 /// The name of a foreman.
 pub const FOREMAN: &str = "foreman";
 
-/// The name of a worker, by its number from 1.
+/// Returns the name of a worker. Workers are numbered from 1.
 pub fn worker_name(number: u32) -> String {
     format!("worker-{number}")
 }

@@ -1,4 +1,4 @@
-//! What a node sees of the others: membership, told to the launcher and to the coordinator.
+//! Forwards a node's membership events to the launcher or to the coordinator.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -16,21 +16,22 @@ use super::{
     protocol::{Event, EventSink, Standing},
 };
 
-/// Who is told what becomes of the other nodes.
+/// The receiver of membership changes.
 #[derive(Clone, Copy)]
 pub enum Listener<'a> {
     /// The launcher.
     Launcher(&'a EventSink),
-    /// The coordinator of this node, which has this crew.
+    /// The coordinator on this node.
     Coordinator {
-        /// Where it hears of nodes.
+        /// The coordinator's channel for membership changes.
         peers: &'a mpsc::Sender<Peer>,
-        /// Its own crew; it is told last of those that are there at the beginning.
+        /// The local crew. It is reported after the members that are known at the start.
         home: &'a Crew,
     },
 }
 
-/// Tells what becomes of the other nodes, until membership ends. `membership` is a subscription from before.
+/// Reports the other nodes and their changes until the event stream ends. The caller subscribes to
+/// `membership` beforehand.
 pub async fn watch(node: &Arc<Node>, mut membership: Events, listener: Listener<'_>) {
     let mut neighbours = Neighbours {
         node,
@@ -64,7 +65,7 @@ pub async fn watch(node: &Arc<Node>, mut membership: Events, listener: Listener<
                 };
                 neighbours.is(&id, standing).await;
             }
-            // Suspicions of nodes that live are refuted all the time, and change nothing.
+            // Live nodes are often suspected and refute it, so suspicions are ignored.
             _ => {}
         }
     }
@@ -72,7 +73,7 @@ pub async fn watch(node: &Arc<Node>, mut membership: Events, listener: Listener<
 
 struct Neighbours<'a> {
     node: &'a Arc<Node>,
-    /// Every boot that was ever seen, by its number; a boot that is down never comes back.
+    /// The index of every boot seen so far. A boot that is down never returns.
     known: HashMap<NodeId, NodeIndex>,
     listener: Listener<'a>,
 }
@@ -117,7 +118,7 @@ impl Neighbours<'_> {
 
     async fn news(&self, node: NodeIndex, news: News) {
         if let Listener::Coordinator { peers, .. } = self.listener {
-            // Nobody hears it when the job is done.
+            // The receiver is gone once the job is done.
             let _ = peers.send(Peer { node, news }).await;
         }
     }

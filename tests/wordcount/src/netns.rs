@@ -1,10 +1,11 @@
-//! A laboratory of Linux network namespaces: [`Lab`]. Each node has one of its own, with one Ethernet card, plugged into a switch that lies in
-//! a namespace too. The machine's own network is not touched.
+//! [`Lab`]: a test network of Linux network namespaces. Each node has its own namespace with one
+//! Ethernet interface, connected to a switch in another namespace. The machine's own network is not
+//! changed.
 //!
-//! Needs root and iproute2; [`Lab::missing`] says what is not there. Everything is removed when the lab is dropped, and what a lab left behind
-//! whose process was killed, by the next one.
+//! It requires root and iproute2, which [`Lab::missing`] checks. Dropping the lab removes its
+//! namespaces. If its process is killed, the next lab removes them.
 //!
-//! What is not here: delays, and loss in part. `tc` could add them, where the kernel has netem.
+//! Latency and partial packet loss are not supported. `tc` could add them if the kernel has netem.
 
 use std::fs::File;
 use std::io;
@@ -16,29 +17,30 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-/// All namespaces of labs begin with this, followed by the process and the number of the lab.
+/// Prefix of every lab namespace's name. The process ID and the lab number follow it.
 const PREFIX: &str = "twlab";
 /// Each node has one address of 10.77.0.0/24.
 const NODES_MAX: usize = 250;
 
-/// Namespaces that are plugged together.
+/// A set of connected network namespaces.
 #[derive(Debug)]
 pub struct Lab {
     prefix: String,
     nodes: usize,
 }
 
-/// What has gone through a card since it exists, in bytes with all headers but for the preamble and check sum of Ethernet.
+/// The total bytes that an interface has transferred. It includes all headers, but not the Ethernet
+/// preamble and checksum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// In.
+    /// Bytes received.
     pub received_bytes: u64,
-    /// Out.
+    /// Bytes sent.
     pub sent_bytes: u64,
 }
 
 impl Lab {
-    /// What this machine lacks for a lab, if anything.
+    /// Returns the prerequisite that this machine lacks for a lab, if any.
     pub fn missing() -> Option<String> {
         // All probes of a process use one name, so they must not overlap.
         static PROBING: std::sync::Mutex<()> = std::sync::Mutex::new(());
@@ -51,10 +53,10 @@ impl Lab {
             .map(|error| format!("network namespaces (root and iproute2): {error}"))
     }
 
-    /// A lab with so many nodes, all of which reach each other.
+    /// Creates a lab of `nodes` nodes that can all reach each other.
     ///
     /// # Errors
-    /// What `ip` said. Nothing is left then.
+    /// Fails if an `ip` command fails. No namespaces are left behind.
     pub fn new(nodes: usize) -> io::Result<Self> {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         assert!(nodes <= NODES_MAX, "a lab has room for {NODES_MAX} nodes");
@@ -86,31 +88,32 @@ impl Lab {
         ])?;
         ip(&["-n", &switch, "link", "set", &port, "master", "main"])?;
         ip(&["-n", &switch, "link", "set", &port, "up"])?;
-        // Without IPv6 nothing goes over the wire but what the programs send, and ARP.
+        // Without IPv6, the only traffic is ARP and what the programs send.
         ip(&["-n", &home, "link", "set", "eth0", "addrgenmode", "none"])?;
         ip(&["-n", &home, "addr", "add", &addr, "dev", "eth0"])?;
         ip(&["-n", &home, "link", "set", "eth0", "up"])?;
         ip(&["-n", &home, "link", "set", "lo", "up"])
     }
 
-    /// How many nodes there are.
+    /// Returns the number of nodes.
     pub fn nodes(&self) -> usize {
         self.nodes
     }
 
-    /// Where a node is.
+    /// Returns a node's IP address.
     pub fn addr(&self, node: usize) -> Ipv4Addr {
         Ipv4Addr::new(10, 77, 0, node as u8 + 1)
     }
 
-    /// A port on the switch: whoever is plugged in reaches it, and whoever is [parted](Self::part) does not. The listener works in this process.
+    /// Binds a listener on the switch, for use in this process. Connected nodes can reach it, but
+    /// [partitioned](Self::part) nodes cannot.
     ///
     /// # Errors
-    /// What `ip` said, or the operating system.
+    /// Fails if an `ip` command or a system call fails.
     pub fn listen(&self) -> io::Result<TcpListener> {
         let switch = self.switch();
         let addr = Ipv4Addr::new(10, 77, 0, NODES_MAX as u8 + 1);
-        // There already, if somebody listens.
+        // This fails harmlessly if an earlier listener has added the address.
         let _ = ip(&[
             "-n",
             &switch,
@@ -130,23 +133,25 @@ impl Lab {
             .unwrap_or_else(|_| Err(io::Error::other("the thread panicked")))
     }
 
-    /// The arguments that make `program`, which follows them, run at a node. The process that is started becomes the program.
+    /// Returns the command prefix that runs a program in a node's namespace. The program replaces
+    /// the started process.
     pub fn enter(&self, node: usize) -> [String; 4] {
         ["ip", "netns", "exec", &self.home(node)].map(str::to_owned)
     }
 
-    /// Parts some nodes from the others: they are plugged into another switch. Links stay up, packets are lost.
+    /// Partitions `nodes` from the others by moving them to a second switch. Their links stay up,
+    /// but packets between the two sides are lost.
     ///
     /// # Errors
-    /// What `ip` said.
+    /// Fails if an `ip` command fails.
     pub fn part(&self, nodes: &[usize]) -> io::Result<()> {
         self.plug_into(nodes, "other")
     }
 
-    /// Ends that.
+    /// Moves `nodes` back to the main switch.
     ///
     /// # Errors
-    /// What `ip` said.
+    /// Fails if an `ip` command fails.
     pub fn join(&self, nodes: &[usize]) -> io::Result<()> {
         self.plug_into(nodes, "main")
     }
@@ -159,29 +164,29 @@ impl Lab {
         Ok(())
     }
 
-    /// Pulls a node's cable, or plugs it in again. The node sees its card without carrier.
+    /// Unplugs or reconnects a node's cable. An unplugged interface reports no carrier.
     ///
     /// # Errors
-    /// What `ip` said.
+    /// Fails if an `ip` command fails.
     pub fn set_cable(&self, node: usize, plugged_in: bool) -> io::Result<()> {
         let state = if plugged_in { "up" } else { "down" };
         ip(&["-n", &self.switch(), "link", "set", &port(node), state])
     }
 
-    /// Loses what `from` sends to `to`, or no longer. The way back works.
+    /// Starts or stops dropping packets from `from` to `to`. The reverse direction is unaffected.
     ///
     /// # Errors
-    /// What `ip` said.
+    /// Fails if an `ip` command fails.
     pub fn set_mute(&self, from: usize, to: usize, muted: bool) -> io::Result<()> {
         let deed = if muted { "add" } else { "del" };
         let (home, to) = (self.home(from), format!("{}/32", self.addr(to)));
         ip(&["-n", &home, "route", deed, "blackhole", &to])
     }
 
-    /// What has gone through a node's card.
+    /// Returns the traffic counters of a node's interface.
     ///
     /// # Errors
-    /// When the counters cannot be read.
+    /// Fails if the counters cannot be read.
     pub fn traffic(&self, node: usize) -> io::Result<Traffic> {
         let text =
             run(Command::new("ip").args(["-n", &self.home(node), "-s", "link", "show", "eth0"]))?;
@@ -222,14 +227,14 @@ fn port(node: usize) -> String {
     format!("port{node}")
 }
 
-/// Labs of processes that are gone.
+/// Removes the namespaces of labs whose process has exited.
 fn remove_orphans() {
     for name in namespaces() {
         let owner = name
             .strip_prefix(PREFIX)
             .and_then(|rest| rest.split('-').nth(1));
         if owner.is_some_and(|pid| !std::path::Path::new("/proc").join(pid).exists()) {
-            // What ran in it is of no use to anybody any more.
+            // Kill the orphaned processes in the namespace.
             let pids = run(Command::new("ip").args(["netns", "pids", &name])).unwrap_or_default();
             for pid in pids.split_whitespace() {
                 let _ = run(Command::new("sh").args(["-c", "kill -KILL \"$1\"", "sh", pid]));
@@ -254,7 +259,7 @@ fn ip(arguments: &[&str]) -> io::Result<()> {
 }
 
 fn run(command: &mut Command) -> io::Result<String> {
-    // A Ctrl-C in the terminal is for the program, which then removes its labs, and not for `ip` at its work.
+    // Keep Ctrl-C from interrupting `ip`. The program handles the signal and removes its labs.
     command.process_group(0);
     let output = command.stdin(Stdio::null()).output()?;
     if !output.status.success() {

@@ -8,8 +8,8 @@
 //! └─ coordinator: works while this node is the one whose turn it is
 //! ```
 //!
-//! The coordinator is a child like any other: when it crashes or its node dies, the next one, here or on another node,
-//! begins with what the archives of the nodes hold.
+//! The coordinator is an ordinary child. When it crashes or its node dies, a successor on this or
+//! another node resumes from the nodes' archives.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -36,30 +36,31 @@ use super::{
     worker::{Foreman, Worker},
 };
 
-/// The cluster of all word counts; their keys keep them apart.
+/// The cluster name for every run. Each run's keys isolate it from other runs.
 pub(super) const CLUSTER: &str = "wordcount";
 
-/// Workers may crash so often within [`CRASH_PERIOD`], all together, before the node gives up. Chaos is not to reach it.
+/// Maximum total worker crashes within [`CRASH_PERIOD`] before the node fails. Injected crashes
+/// must stay below this limit.
 const CRASHES_MAX: u32 = 100;
 
-/// News of nodes that wait for the coordinator.
+/// Capacity of the coordinator's queue of membership changes.
 const PEERS_WAITING_MAX: usize = 64;
 
 /// See [`CRASHES_MAX`].
 const CRASH_PERIOD: Duration = Duration::from_secs(10);
 
-/// How long the next coordinator waits when the node of the last one was declared dead. Two at once would waste work, and do
-/// no other harm, so this is short.
+/// How long a successor waits after the previous coordinator's node is declared down. It is short
+/// because two concurrent coordinators only waste work.
 const MARGIN: Duration = Duration::from_secs(1);
 
 /// The name of the singleton.
 const COORDINATOR: &str = "coordinator";
 
-/// Starts the workers of a node, and returns the tree with the crew in it.
+/// Starts a node's workers and foreman, and returns their tree and crew.
 ///
 /// # Errors
 ///
-/// If a child does not start. Nothing is left then.
+/// Fails if a child does not start. Nothing is left running.
 pub async fn start(
     system: &System,
     workers: u32,
@@ -108,21 +109,21 @@ fn worker(number: u32, (archive, pace): (SharedArchive, Duration), events: Event
     })
 }
 
-/// What a coordinator needs. Cloning it is cheap, but for the names of the files.
+/// The dependencies of a coordinator. Cloning is cheap, except for the list of files.
 #[derive(Clone)]
 struct Coordination {
     node: Arc<Node>,
     home: Crew,
     job: Job,
-    /// Nobody is older than the node that the others joined.
+    /// Whether this node bootstraps the cluster, in which case no older node can exist.
     founds: bool,
-    /// The lease that whoever coordinates needs, and who grants it.
+    /// The name and backend of the coordinator's lease, if one is required.
     lease: Option<(String, Arc<dyn Lease>)>,
     events: EventSink,
 }
 
 impl Coordination {
-    /// Coordinates whenever it is this node's turn, until the node ends.
+    /// Runs a coordinator whenever this node holds the singleton, until the node stops.
     async fn run(self) -> Result<(), Failure> {
         type Term = Pin<Box<dyn Future<Output = Result<Outcome, Failure>> + Send>>;
 
@@ -163,7 +164,7 @@ impl Coordination {
         }
     }
 
-    /// One time in office.
+    /// Runs one coordinator term.
     async fn coordinate(self, epoch: u64) -> Result<Outcome, Failure> {
         let (peers, heard) = mpsc::channel(PEERS_WAITING_MAX);
         let listener = Listener::Coordinator {
@@ -193,11 +194,11 @@ fn coordinator(coordination: Coordination) -> Child {
     })
 }
 
-/// Runs a node until `stop` resolves or its sender is dropped, and does what `controls` say.
+/// Runs a node and applies `controls`, until `stop` resolves or its sender is dropped.
 ///
 /// # Errors
 ///
-/// If the node cannot be started, or its tree ends by itself.
+/// Fails if the node cannot be started, or if its tree stops unexpectedly.
 pub async fn run(
     settings: Settings,
     events: EventSink,
@@ -224,7 +225,7 @@ pub async fn run(
         config = config.plaintext_links_on_loopback();
     }
     let node = Arc::new(Node::start(&system, config).await?);
-    // Before anybody can be told of this node, so that nothing is missed.
+    // Subscribe before announcing this node's address, so that no event is missed.
     let membership = node.events();
     events(Event::Listening(node.local_addr()));
 
@@ -255,7 +256,7 @@ pub async fn run(
         while let Some(control) = controls.recv().await {
             obey(control, &gate, &crew);
         }
-        // The input has ended, and `stop` says so.
+        // Standard input is closed, and `stop` will resolve.
         std::future::pending::<()>().await
     };
     let ended = tokio::select! {
@@ -276,11 +277,11 @@ fn obey(control: Control, gate: &Gate, crew: &Crew) {
         (Control::Crash(number), Crew::Here { workers, .. }) => {
             let worker = (number as usize).checked_sub(1);
             if let Some(worker) = worker.and_then(|index| workers.get(index)) {
-                // A worker whose mailbox is full has enough to do.
+                // Skip the crash if the worker's mailbox is full.
                 let _ = worker.try_tell(WorkerMsg::Crash);
             }
         }
-        // The second has been heard where the input is read.
+        // `GoOn` is handled by the thread that reads standard input.
         (Control::Crash(_), Crew::There { .. }) | (Control::GoOn, _) => {}
     }
 }

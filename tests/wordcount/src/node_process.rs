@@ -1,7 +1,8 @@
-//! The program of a node process: [`main`].
+//! [`main`], the entry point of a node process.
 //!
-//! It reads its settings and controls from its standard input, does what they say, and writes events to its standard output until its
-//! input ends. The input is read on a thread of its own, so that even a node whose runtime is stuck ends.
+//! The process reads its settings and control messages from standard input, and writes events to
+//! standard output. It exits when standard input is closed. A dedicated thread reads the input, so
+//! that the process exits even if its runtime is stuck.
 
 use std::{
     io,
@@ -18,13 +19,13 @@ use super::{
     protocol::{self, Control, Event, EventSink, Settings},
 };
 
-/// How long a node may take to stop in order after its input has ended.
+/// Timeout for a graceful shutdown after standard input is closed.
 const STOP_TIME_MAX: Duration = Duration::from_secs(4);
 
-/// How long work on other threads may take after everything else has ended.
+/// Timeout for the runtime's remaining threads after the node has stopped.
 const THREADS_TIME_MAX: Duration = Duration::from_millis(500);
 
-/// Controls that may wait before their sender does.
+/// Capacity of the queue of control messages.
 const CONTROLS_WAITING_MAX: usize = 16;
 
 /// Threads for the tasks of a node. Several nodes share one machine.
@@ -32,7 +33,7 @@ const THREADS: usize = 2;
 
 /// Runs a node until standard input ends.
 ///
-/// The exit code is 0 after an order to stop, and 1 if the node could not go on.
+/// The exit code is 0 after a requested stop, and 1 if the node failed.
 pub fn main() -> ExitCode {
     let settings: Settings = match protocol::read(&mut io::stdin().lock()) {
         Ok(settings) => settings,
@@ -66,8 +67,11 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// What comes on the input; the second resolves at its end. If the process has not ended some time after that, it is ended. `go_on` is told directly:
-/// whoever waits for it keeps a thread of the runtime.
+/// Reads standard input on a thread. Returns the control messages, and a receiver that resolves
+/// when the input is closed. If the process is still running `STOP_TIME_MAX` later, the thread
+/// exits it.
+///
+/// `Control::GoOn` goes directly to `go_on`, because its receiver is blocking a runtime thread.
 fn listen_to_input(
     go_on: std::sync::mpsc::Sender<()>,
 ) -> (mpsc::Receiver<Control>, oneshot::Receiver<()>) {
@@ -75,7 +79,7 @@ fn listen_to_input(
     let (controls, heard) = mpsc::channel(CONTROLS_WAITING_MAX);
     thread::spawn(move || {
         let mut input = io::stdin().lock();
-        // An error is as good as an end: nobody can order anything any more.
+        // Treat a read error as the end of the input: no more commands can arrive.
         while let Ok(control) = protocol::read(&mut input) {
             let is_heard = match control {
                 Control::GoOn => go_on.send(()).is_ok(),
@@ -94,9 +98,11 @@ fn listen_to_input(
     (heard, receiver)
 }
 
-/// Events go out one after the other. If nobody listens any more the input has ended, too, or soon will.
+/// Returns a sink that writes events to standard output, one at a time. Write errors are ignored,
+/// because they mean that standard input is closed too, or soon will be.
 ///
-/// Whoever halts is stopped here, between its last look at its right and what it does by it. No program can rule that out for itself.
+/// The sink blocks at `Event::Halt`. This pauses a coordinator between its last check of its lease
+/// and its use of the lease, which no program can prevent.
 fn events_to_stdout(goes_on: std::sync::mpsc::Receiver<()>) -> EventSink {
     let out = Mutex::new(io::stdout());
     let goes_on = Mutex::new(goes_on);
@@ -114,7 +120,7 @@ fn events_to_stdout(goes_on: std::sync::mpsc::Receiver<()>) -> EventSink {
     })
 }
 
-/// Panics that were ordered are told as events; printing them, too, would only be noise.
+/// Suppresses the messages of injected panics, which are already reported as events.
 fn keep_quiet_about_chaos() {
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {

@@ -1,4 +1,4 @@
-//! Where the counts go: [`Output`].
+//! [`Output`]: the file that receives the counts.
 
 use std::{
     fmt,
@@ -10,14 +10,15 @@ use std::{
 
 use super::tally::Tally;
 
-/// A file that was opened before the work, so that one that cannot be written is found then.
+/// An output file. It is opened before the job starts, so that an unwritable path fails early.
 ///
-/// What is in it stays until [`write`](Self::write). A file that was made for the job and was not written is removed.
+/// Existing contents are kept until [`write`](Self::write). A newly created file is removed if it
+/// is never written.
 #[derive(Debug)]
 pub struct Output {
     path: PathBuf,
     file: File,
-    /// Made by us, and still empty.
+    /// Whether `open` created the file and nothing has been written to it.
     is_to_remove: bool,
 }
 
@@ -26,7 +27,7 @@ impl Output {
     ///
     /// # Errors
     ///
-    /// If it cannot be written, or is an input. Nothing is changed then.
+    /// Fails without changing anything if the file is unwritable or is an input.
     pub fn open(path: &Path, inputs: &[PathBuf]) -> Result<Self, OutputError> {
         let failed = |error| OutputError::Unwritable {
             path: path.to_path_buf(),
@@ -59,11 +60,11 @@ impl Output {
         })
     }
 
-    /// Replaces what is in the file by the counts.
+    /// Replaces the file's contents with the counts.
     ///
     /// # Errors
     ///
-    /// Those of the file system; part may have been written.
+    /// Returns any file system error. The file may be partly written.
     pub fn write(mut self, tally: &Tally) -> Result<(), OutputError> {
         self.is_to_remove = false;
         let result = self.replace(tally);
@@ -74,7 +75,7 @@ impl Output {
     }
 
     fn replace(&mut self, tally: &Tally) -> io::Result<()> {
-        // A device or a pipe has no length.
+        // A device or a pipe cannot be truncated.
         if self.file.metadata()?.is_file() {
             self.file.set_len(0)?;
             self.file.rewind()?;
@@ -97,14 +98,14 @@ impl Drop for Output {
 pub enum OutputError {
     /// The file cannot be opened or written.
     Unwritable {
-        /// Which.
+        /// The output path.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// The file is one of those that are counted.
+    /// The output file is also an input file.
     IsInput {
-        /// Which.
+        /// The output path.
         path: PathBuf,
     },
 }
@@ -145,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_file_is_kept_until_the_counts_are_there() {
+    fn existing_contents_are_kept_until_the_counts_are_written() {
         let scratch = temp_dir();
         let path = write_file(
             scratch.path(),
@@ -159,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_was_made_for_nothing_is_removed() {
+    fn created_file_is_removed_if_never_written() {
         let scratch = temp_dir();
         let path = scratch.path().join("out");
         let output = Output::open(&path, &[]).unwrap();
@@ -169,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn an_input_and_what_cannot_be_written_are_refused() {
+    fn input_files_and_unwritable_paths_are_rejected() {
         let scratch = temp_dir();
         let input = write_file(scratch.path(), "in", b"x");
         let check = |path: &Path, expected: &str| {

@@ -1,4 +1,4 @@
-//! What a coordinator hears of the nodes, and how it enlists them.
+//! Membership changes as the coordinator receives them, and the enlisting of nodes.
 
 use tokio::task::AbortHandle;
 use treewarden::runtime::AskError;
@@ -10,46 +10,46 @@ use super::{
     messages::Enlisted,
 };
 
-/// What the coordinator hears of a node.
+/// A membership change of one node.
 #[derive(Debug)]
 pub struct Peer {
-    /// Which node.
+    /// The node.
     pub node: NodeIndex,
-    /// What is new.
+    /// The change.
     pub news: News,
 }
 
-/// What is new of a node.
+/// A change in a node's membership state.
 #[derive(Debug)]
 pub enum News {
-    /// It takes part.
+    /// The node has joined.
     Joined {
         /// Its name.
         name: String,
         /// Its workers.
         crew: Crew,
     },
-    /// It cannot be reached.
+    /// The node is unreachable.
     Unreachable,
-    /// It can be reached again.
+    /// The node is reachable again.
     Reachable,
-    /// It takes no part any more, and never will.
+    /// The node has permanently left the job.
     Lost,
 }
 
-/// A node that takes part.
+/// The coordinator's state for a node that has joined.
 pub(super) struct Known {
     pub(super) name: String,
     pub(super) crew: Crew,
     /// None until its foreman has answered for the first time.
     pub(super) workers: Option<u32>,
     pub(super) is_set_aside: bool,
-    /// Its foreman is being asked.
+    /// The pending request to the node's foreman.
     pub(super) asking: Option<AbortHandle>,
 }
 
 impl Known {
-    /// One that has just joined.
+    /// Creates the state for a node that has just joined.
     pub(super) fn new(name: String, crew: Crew) -> Self {
         Self {
             name,
@@ -61,11 +61,12 @@ impl Known {
     }
 }
 
-/// Has a node work for the coordinator of this epoch, and asks what it has counted for another one before, if `is_new`.
+/// Asks a node to work for the coordinator of `epoch`. If `is_new`, also fetches the counts that
+/// the node archived for earlier coordinators.
 ///
 /// # Errors
 ///
-/// If it does not answer.
+/// Fails if the node's foreman does not reply.
 pub(super) async fn enlist(
     crew: &Crew,
     epoch: u64,

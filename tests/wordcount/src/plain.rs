@@ -1,7 +1,7 @@
-//! The plain count: one thread, one file after the other, one byte after the other.
+//! The plain count: a single-threaded, byte-by-byte reference implementation.
 //!
-//! The distributed count is compared with it. So it shares no code with the path it checks, except the [`Tally`] that
-//! both end in: no chunks, and its own notion of white space.
+//! The distributed count is compared with it, so the two share no code except the final [`Tally`].
+//! The plain count uses no chunks and has its own definition of white space.
 
 use std::{
     fs::File,
@@ -15,7 +15,7 @@ use super::{input::InputError, tally::Tally};
 ///
 /// # Errors
 ///
-/// The first file that cannot be read.
+/// Fails on the first file that cannot be read.
 pub fn count(files: &[PathBuf]) -> Result<Tally, InputError> {
     let mut tally = Tally::default();
     let mut word = Vec::new();
@@ -43,7 +43,7 @@ pub fn count(files: &[PathBuf]) -> Result<Tally, InputError> {
             let read = bytes.len();
             reader.consume(read);
         }
-        // A word never goes on in the next file.
+        // A word never spans files.
         if !word.is_empty() {
             tally.add(&word, 1);
             word.clear();

@@ -1,8 +1,9 @@
 //! The node processes of one launcher: [`Fleet`].
 //!
-//! No process outlives the launcher. Each stops when its standard input ends, which it does when the launcher ends in
-//! whatever way, SIGKILL included; besides, dropping a fleet kills what is left of it. Each is in a process group of its
-//! own, so that a Ctrl-C in the terminal reaches the launcher alone, which then stops all in order.
+//! No node process outlives the launcher. A node stops when its standard input is closed, which
+//! happens however the launcher exits, even by SIGKILL. Dropping a fleet also kills its remaining
+//! processes. Each node has its own process group, so Ctrl-C reaches only the launcher, which then
+//! stops the nodes gracefully.
 
 use std::{
     ffi::OsString,
@@ -23,10 +24,10 @@ use tokio::{
 
 use super::protocol::{self, Event, ProtocolError};
 
-/// How long nodes may take to stop in order before they are killed.
+/// Timeout for a graceful shutdown, after which the nodes are killed.
 const STOP_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// Events that may wait to be heard before the nodes that send them wait.
+/// Capacity of the queue of events. When it is full, the nodes have to wait.
 const EVENTS_WAITING_MAX: usize = 64;
 
 /// How to start a node process: a program that runs a node.
@@ -34,22 +35,22 @@ const EVENTS_WAITING_MAX: usize = 64;
 pub struct NodeCommand {
     /// The program.
     pub program: PathBuf,
-    /// What stands behind its name.
+    /// The program's arguments.
     pub arguments: Vec<OsString>,
 }
 
-/// What is heard from a node.
+/// The result of reading from a node's standard output.
 #[derive(Debug)]
 pub enum Heard {
-    /// It says something.
+    /// The node sent an event.
     Event(Event),
-    /// It says nonsense. Nothing more is heard of it.
+    /// The node sent an invalid frame. No more of its output is read.
     Nonsense(ProtocolError),
-    /// It has ended, or closed its output.
+    /// The node has exited or closed its output.
     Ended,
 }
 
-/// Some node processes, numbered from 0.
+/// A set of node processes, numbered from 0.
 #[derive(Debug)]
 pub struct Fleet {
     nodes: Vec<NodeProcess>,
@@ -60,7 +61,7 @@ pub struct Fleet {
 struct NodeProcess {
     pid: u32,
     child: Child,
-    /// Open as long as the node shall run.
+    /// The node's standard input. Closing it stops the node.
     input: Option<ChildStdin>,
     is_heard: bool,
 }
@@ -70,7 +71,7 @@ impl Fleet {
     ///
     /// # Errors
     ///
-    /// If one cannot be started; those before it are stopped.
+    /// Fails if a process cannot be started. Those already started are stopped.
     pub fn start(commands: impl IntoIterator<Item = NodeCommand>) -> Result<Self, StartError> {
         let (sender, heard) = mpsc::channel(EVENTS_WAITING_MAX);
         let mut nodes = Vec::new();
@@ -104,11 +105,12 @@ impl Fleet {
         self.nodes[node].pid
     }
 
-    /// Tells a node what it is to be, or, later, what to do. One that has ended already does not hear it, and is heard to have ended.
+    /// Sends a node its settings or, after that, a control message. If the node has already exited,
+    /// the message is dropped, and `hear` reports the exit.
     ///
     /// # Errors
     ///
-    /// If the word is too long for a frame.
+    /// Fails if the message is too long for a frame.
     pub async fn tell(&mut self, node: usize, word: &impl Serialize) -> Result<(), ProtocolError> {
         let frame = protocol::encode(word)?;
         if let Some(input) = &mut self.nodes[node].input {
@@ -118,7 +120,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Waits for the next word of any node; for ever, once all have ended. Cancel safe.
+    /// Waits for the next output of any node. Never resolves once all have exited. Cancel safe.
     pub async fn hear(&mut self) -> (usize, Heard) {
         match self.heard.recv().await {
             Some((node, heard)) => {
@@ -129,11 +131,11 @@ impl Fleet {
         }
     }
 
-    /// Kills a node with SIGKILL, and returns the moment of the kill when it is dead.
+    /// Kills a node with SIGKILL and waits for it to exit. Returns the time of the kill.
     ///
     /// # Errors
     ///
-    /// Those of the operating system.
+    /// Returns any error from the operating system.
     pub async fn kill(&mut self, node: usize) -> io::Result<Instant> {
         let process = &mut self.nodes[node];
         let killed_at = Instant::now();
@@ -142,7 +144,7 @@ impl Fleet {
         Ok(killed_at)
     }
 
-    /// Stops a node's process (SIGSTOP) or has it go on (SIGCONT). One that has ended does not notice.
+    /// Pauses (SIGSTOP) or resumes (SIGCONT) a node's process. Does nothing if it has exited.
     pub fn pause(&self, node: usize, is_paused: bool) {
         let signal = if is_paused {
             Signal::STOP
@@ -157,14 +159,15 @@ impl Fleet {
         }
     }
 
-    /// How a node ended, whose end was heard: waits a little for its exit status.
+    /// Waits up to one second for the exit status of a node whose output has ended.
     pub async fn exit_status(&mut self, node: usize) -> Option<ExitStatus> {
         let wait = self.nodes[node].child.wait();
         let status = tokio::time::timeout(Duration::from_secs(1), wait).await;
         status.ok()?.ok()
     }
 
-    /// Tells all nodes to stop, hears them out, and kills those that take too long. Returns how many had to be killed.
+    /// Stops all nodes, passes their remaining events to `hear`, and kills those that do not exit
+    /// in time. Returns the number of killed nodes.
     pub async fn stop(mut self, mut hear: impl FnMut(usize, Event)) -> usize {
         let deadline = Instant::now() + STOP_TIME_MAX;
         for node in 0..self.nodes.len() {
@@ -182,7 +185,7 @@ impl Fleet {
         for node in &mut self.nodes {
             if timeout_at(deadline, node.child.wait()).await.is_err() {
                 killed += 1;
-                // Fails only if it has ended just now.
+                // This fails only if the process has just exited.
                 let _ = node.child.kill().await;
             }
         }
@@ -210,7 +213,7 @@ async fn listen(
     }
 }
 
-/// A node process could not be started. None is left.
+/// A node process could not be started. No node is left running.
 #[derive(Debug)]
 pub struct StartError {
     program: PathBuf,

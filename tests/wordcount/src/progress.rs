@@ -1,6 +1,7 @@
-//! What the launcher knows of a running job: [`Progress`].
+//! [`Progress`]: the launcher's state for a running job.
 //!
-//! Events of the nodes go in, lines of the story come out, and sometimes an [`Order`] that the launcher carries out.
+//! It takes the nodes' events, writes log lines, and may return an [`Order`] for the launcher to
+//! carry out.
 
 use std::{collections::BTreeSet, io::Write, net::SocketAddr, process::ExitStatus, time::Duration};
 
@@ -17,44 +18,44 @@ use super::{
     story::Story,
 };
 
-/// How long the survivors may take to notice a death, when everything is counted.
+/// Timeout for the survivors to detect a killed node, once all input is counted.
 const DETECTION_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// How long the other survivors may take when the first has declared the node down. It is only for the story: one that
-/// was itself taken for dead meanwhile has nothing to tell.
+/// How long to wait for the other survivors after the first has declared a node down. Their reports
+/// only complete the log. A survivor that was itself declared down in the meantime never reports.
 const AGREEMENT_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// The node that the others join.
 const FOUNDER: usize = 0;
 
-/// What the launcher is to do.
+/// An action for the launcher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
     /// Nothing.
     Nothing,
-    /// Tell the other nodes to join by way of this address.
+    /// Start the other nodes with this address as their seed.
     Invite(SocketAddr),
     /// Cut this node off from the others.
     Cut {
-        /// Which, from 0.
+        /// The node's index, from 0.
         node: usize,
         /// How many chunks are on it.
         chunks: usize,
     },
     /// Kill this node.
     Kill {
-        /// Which, from 0.
+        /// The node's index, from 0.
         node: usize,
         /// How many chunks are on it.
         chunks: usize,
     },
     /// Stop the process of this node (SIGSTOP).
     Halt(usize),
-    /// Have it go on, and tell it so.
+    /// Resume the process of this node, and send it `Control::GoOn`.
     GoOn(usize),
 }
 
-/// What became of the node that was killed.
+/// A killed node, and how long the survivors took to detect its death.
 #[derive(Clone, Debug)]
 pub struct Victim {
     node: usize,
@@ -72,7 +73,7 @@ impl Victim {
     }
 }
 
-/// What the launcher knows of a running job.
+/// The launcher's state for a running job.
 pub struct Progress<W> {
     story: Story<W>,
     nodes: u32,
@@ -90,7 +91,7 @@ pub struct Progress<W> {
 }
 
 impl<W: Write> Progress<W> {
-    /// A job that begins now.
+    /// Creates the state for a job that starts now.
     pub fn new(story: Story<W>, nodes: u32, input_bytes: u64) -> Self {
         let now = Instant::now();
         Self {
@@ -110,25 +111,25 @@ impl<W: Write> Progress<W> {
         }
     }
 
-    // What is known.
+    // Queries.
 
     /// The name of a node, by its number from 0.
     pub fn name(node: usize) -> String {
         format!("node-{}", node + 1)
     }
 
-    /// Where lines are told.
+    /// Returns the job's log.
     pub fn story(&mut self) -> &mut Story<W> {
         &mut self.story
     }
 
-    /// The rest is told as `story`.
+    /// Writes the rest of the log to `story`.
     pub fn tell_on(&mut self, story: Story<W>) {
         self.story.go_on_as(story);
     }
 
-    /// Whether the result is there and, if a node was killed, a survivor has declared it down and the others had the time
-    /// to do the same.
+    /// Returns whether the job is complete. The result must have arrived. Each killed node must
+    /// have been declared down by one survivor, and the others must have had time to do the same.
     pub fn is_complete(&self) -> bool {
         let is_noticed = |victim: &Victim| {
             let know = victim.seen_down_by.union(&self.ended).count();
@@ -143,7 +144,7 @@ impl<W: Write> Progress<W> {
             && self.victims.iter().all(is_noticed)
     }
 
-    /// When the job is complete, or something is wrong, if nothing is heard until then.
+    /// Returns when the job completes or times out, unless another event arrives first.
     pub fn deadline(&self) -> Instant {
         if let Some(until) = self.cuts.deadline() {
             return until;
@@ -162,7 +163,7 @@ impl<W: Write> Progress<W> {
         }
     }
 
-    /// What is wrong if the job is not complete at the [`deadline`](Self::deadline).
+    /// Returns the error for a job that is not complete at the [`deadline`](Self::deadline).
     pub fn overdue(&self) -> JobError {
         let (what, _, waited) = self.waits_for();
         JobError::Overdue { what, waited }
@@ -186,12 +187,12 @@ impl<W: Write> Progress<W> {
         }
     }
 
-    /// The nodes that were killed, in that order.
+    /// Returns the killed nodes, in the order of their kills.
     pub fn victims(&self) -> &[Victim] {
         &self.victims
     }
 
-    /// How many coordinators began to work, one after the other.
+    /// Returns the number of successive coordinators that started work.
     pub fn coordinators(&self) -> u32 {
         self.coordinators
     }
@@ -201,18 +202,18 @@ impl<W: Write> Progress<W> {
         self.restarts
     }
 
-    /// The result, once it has arrived, and what was refused.
+    /// Returns the accepted result, if any, and the number of rejected results.
     pub fn results(&self) -> &Results {
         &self.results
     }
 
-    // What happens.
+    // Events.
 
-    /// A node said something.
+    /// Handles an event from a node.
     ///
     /// # Errors
     ///
-    /// If the job cannot be completed after that.
+    /// Fails if the event means that the job cannot be completed.
     pub fn on_event(&mut self, node: usize, event: Event) -> Result<Order, JobError> {
         let from = Self::name(node);
         match event {
@@ -279,7 +280,7 @@ impl<W: Write> Progress<W> {
                 ));
                 return Ok(Order::Halt(node));
             }
-            // A coordinator that dies while it hands over is followed by another one, which begins again.
+            // If a coordinator dies while submitting, its successor submits the whole result again.
             Event::Counted {
                 epoch,
                 chunks,
@@ -340,7 +341,7 @@ impl<W: Write> Progress<W> {
         ));
     }
 
-    /// A result is whole. The first one counts: each is exact by itself.
+    /// Commits a fully received result. Every result is exact, so the first one is kept.
     fn on_done(&mut self, node: usize) {
         let totals = match self.results.commit(node) {
             Ok(Some(totals)) => totals,
@@ -398,7 +399,7 @@ impl<W: Write> Progress<W> {
                     after.as_millis()
                 ));
             }
-            // What the founder sees stands for all while all is well.
+            // Log only the founder's view of ordinary joins, to avoid duplicate lines.
             (Standing::Joined, _) if observer == FOUNDER => {
                 self.story.tell(format_args!("{name} joined"));
             }
@@ -412,7 +413,8 @@ impl<W: Write> Progress<W> {
         }
     }
 
-    /// A node is to be cut off from the others. Returns what to tell whom; nothing while another one is cut off.
+    /// Records that a node is being cut off from the others. Returns the control message for each
+    /// node, or nothing if another node is already cut off.
     pub fn on_cut(&mut self, node: usize, chunks: usize) -> Vec<(usize, Control)> {
         let controls = self.cuts.cut(node, &self.ended);
         if !controls.is_empty() {
@@ -425,7 +427,7 @@ impl<W: Write> Progress<W> {
         controls
     }
 
-    /// If it is time to heal the cut: the nodes to tell.
+    /// Heals the cut if it is due, and returns the nodes to notify.
     pub fn heal(&mut self) -> Option<Vec<usize>> {
         if !self.cuts.is_time_to_heal() {
             return None;
@@ -433,7 +435,7 @@ impl<W: Write> Progress<W> {
         self.heal_now()
     }
 
-    /// The cut is healed, whether it is time or not. Returns the nodes to tell; `None` if there is no cut.
+    /// Heals the cut immediately. Returns the nodes to notify, or `None` if there is no cut.
     pub fn heal_now(&mut self) -> Option<Vec<usize>> {
         let node = self.cuts.heal()?;
         let name = Self::name(node);
@@ -447,12 +449,12 @@ impl<W: Write> Progress<W> {
         self.cuts.count()
     }
 
-    /// Whether the result is there.
+    /// Returns whether a result has been accepted.
     pub fn is_done(&self) -> bool {
         self.done.is_some()
     }
 
-    /// The launcher has killed a node.
+    /// Records that the launcher has killed a node.
     pub fn on_kill(&mut self, node: usize, pid: u32, chunks: usize, killed_at: Instant) {
         self.story.tell(format_args!(
             "{} (process {pid}) was killed with SIGKILL, with {} in progress",
@@ -471,11 +473,11 @@ impl<W: Write> Progress<W> {
         });
     }
 
-    /// A node has ended. It was not told to, unless it is the one that was killed.
+    /// Records that a node has exited, which is unexpected unless the launcher killed it.
     ///
     /// # Errors
     ///
-    /// If the job cannot be completed without it.
+    /// Fails if the job cannot be completed without the node.
     pub fn on_end(&mut self, node: usize, status: Option<ExitStatus>) -> Result<(), JobError> {
         self.cuts.ended(node);
         self.standstill.is_over(node);

@@ -1,4 +1,4 @@
-//! What the launcher makes of what it hears.
+//! Tests of how the launcher handles the nodes' events.
 
 use super::*;
 use crate::{
@@ -38,7 +38,7 @@ fn finish(progress: &mut Written) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_job_is_complete_when_the_result_is_there_and_all_survivors_know_of_the_death() {
+async fn job_completes_once_all_survivors_detect_the_kill() {
     let mut progress = progress();
     feed(
         &mut progress,
@@ -74,7 +74,7 @@ async fn the_job_is_complete_when_the_result_is_there_and_all_survivors_know_of_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_survivor_that_has_nothing_to_tell_is_not_waited_for_much_longer() {
+async fn wait_for_a_silent_survivor_times_out() {
     let mut progress = progress();
     feed(
         &mut progress,
@@ -123,7 +123,7 @@ async fn each_phase_has_its_deadline() {
 }
 
 #[tokio::test]
-async fn the_end_of_a_node_is_the_end_of_the_job_before_the_work_begins_or_when_none_is_left() {
+async fn node_exit_fails_the_job_at_startup_or_if_no_node_is_left() {
     let mut progress = progress();
     assert!(progress.on_end(1, None).is_err(), "the work has not begun");
     let mut progress = self::progress();
@@ -141,7 +141,7 @@ async fn the_end_of_a_node_is_the_end_of_the_job_before_the_work_begins_or_when_
 }
 
 #[tokio::test]
-async fn a_result_counts_when_it_is_whole_and_only_the_first() {
+async fn only_the_first_complete_result_is_accepted() {
     let mut progress = progress();
     let begun = |found| Event::Begun { workers: 6, found };
     let counted = |chunks| Event::Counted {
@@ -155,7 +155,7 @@ async fn a_result_counts_when_it_is_whole_and_only_the_first() {
     feed(&mut progress, 0, begun(None));
     feed(&mut progress, 0, counted(1));
     feed(&mut progress, 0, result(b"half"));
-    // It dies before it is done, and another one follows; the third does not know that it is late.
+    // The first coordinator dies while submitting. A second and a third both submit results.
     feed(&mut progress, 1, begun(Some(5)));
     for node in [1, 2] {
         feed(&mut progress, node, counted(10 + node as u64));
@@ -173,14 +173,14 @@ async fn a_result_counts_when_it_is_whole_and_only_the_first() {
 }
 
 #[tokio::test]
-async fn a_node_that_fails_says_why() {
+async fn node_failure_includes_its_cause() {
     let failed = Event::Failed("the port is in use".into());
     let error = progress().on_event(1, failed).unwrap_err();
     assert_eq!(error.to_string(), "node-2 failed: the port is in use");
 }
 
 #[tokio::test]
-async fn restarts_are_counted_and_told() {
+async fn worker_restarts_are_counted() {
     let mut progress = progress();
     let restarted = Event::Restarted {
         worker: "worker-2".into(),
@@ -192,7 +192,7 @@ async fn restarts_are_counted_and_told() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_was_cut_off_is_healed_when_that_was_noticed_and_waited_for_until_it_is_back() {
+async fn cut_heals_after_detection_and_job_waits_for_the_rejoin() {
     let mut progress = progress();
     for node in 0..3u16 {
         let address = ([127, 0, 0, 1], 7001 + node).into();
@@ -235,7 +235,7 @@ async fn a_node_that_was_cut_off_is_healed_when_that_was_noticed_and_waited_for_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_result_may_take_long_as_long_as_something_of_it_comes() {
+async fn each_result_piece_resets_the_stall_timeout() {
     let mut progress = progress();
     let begun = Event::Begun {
         workers: 6,
@@ -264,8 +264,7 @@ async fn a_result_may_take_long_as_long_as_something_of_it_comes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_coordinator_stands_still_with_its_result_until_another_one_has_begun_and_comes_too_late()
-{
+async fn paused_coordinator_resumes_after_takeover_and_is_rejected() {
     let mut progress = progress();
     let counted = |epoch| Event::Counted {
         epoch,
@@ -278,7 +277,7 @@ async fn a_coordinator_stands_still_with_its_result_until_another_one_has_begun_
     says(0, Event::Office { epoch: 7 });
     assert_eq!(says(0, Event::Halt { epoch: 7 }), Order::Halt(0));
     assert_eq!(says(1, Event::Office { epoch: 8 }), Order::GoOn(0));
-    // One is enough.
+    // Only one coordinator is paused per job.
     assert_eq!(says(1, Event::Halt { epoch: 8 }), Order::GoOn(1));
     says(1, counted(8));
     says(1, Event::Done);
@@ -290,7 +289,7 @@ async fn a_coordinator_stands_still_with_its_result_until_another_one_has_begun_
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_was_followed_before_it_has_the_result_does_not_stand_still() {
+async fn superseded_coordinator_is_not_paused() {
     let mut progress = progress();
     let mut says = |node, event| progress.on_event(node, event).unwrap();
     says(0, Event::Office { epoch: 7 });

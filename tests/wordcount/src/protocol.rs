@@ -1,10 +1,10 @@
-//! What the launcher and a node process say to each other, through the node's standard input and output.
+//! The protocol between the launcher and a node process, over the node's standard input and output.
 //!
-//! In: one [`Settings`], and then [`Control`]s. The end of the input, however it comes about, is the order to stop, so a node
-//! never outlives its launcher. Out: [`Event`]s. Everything is a frame: four bytes of length, the lowest first, and that
-//! many bytes of postcard.
+//! The node receives one [`Settings`] followed by [`Control`]s, and sends [`Event`]s. It stops when
+//! its input is closed for any reason, so it never outlives its launcher. Each message is a frame:
+//! a four-byte little-endian length, followed by that many bytes in postcard encoding.
 //!
-//! This is not how nodes talk to each other; see [`messages`](super::messages) for that.
+//! For the protocol between nodes, see [`messages`](super::messages).
 
 use std::{
     fmt,
@@ -21,46 +21,46 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::{blob::Blob, chaos::Chaos, leases::Right};
 
-/// The longest frame. Only a word that long would need a longer one.
+/// Maximum frame size. Only a word of this length would need a larger frame.
 const FRAME_BYTES_MAX: u32 = 1 << 30;
 
-/// What a node is to be.
+/// A node's configuration.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Settings {
-    /// Its name in the cluster.
+    /// The node's name in the cluster.
     pub name: String,
-    /// Where it listens, UDP and TCP.
+    /// The listen address for UDP and TCP.
     pub listen: SocketAddr,
-    /// Nodes that it asks to let it in.
+    /// The addresses through which the node joins the cluster.
     pub seeds: Vec<SocketAddr>,
-    /// What keeps the cluster private.
+    /// The node's keys and certificates.
     pub secrets: Secrets,
-    /// Links are not encrypted.
+    /// Whether links are unencrypted.
     pub is_plaintext: bool,
-    /// How long a worker takes for a chunk beyond what it needs.
+    /// Extra delay that a worker adds to each chunk.
     pub pace: Duration,
-    /// How many workers it has.
+    /// The number of workers.
     pub workers: u32,
-    /// What it coordinates while it is its turn.
+    /// The job to run while this node is the coordinator.
     pub job: Job,
-    /// The lease that it needs for that; `None`: it needs none.
+    /// The lease that the coordinator needs, if any.
     pub lease: Option<Right>,
 }
 
-/// What a node is told while it runs.
+/// A command from the launcher to a running node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Control {
-    /// It is cut off from the nodes that listen at these addresses, besides those of before.
+    /// Block traffic with the nodes at these addresses, in addition to those already blocked.
     Cut(Vec<SocketAddr>),
-    /// It is cut off from nobody any more.
+    /// Unblock all traffic.
     Heal,
-    /// One of its workers is to crash, by its number from 1.
+    /// Crash the worker with this number. Workers are numbered from 1.
     Crash(u32),
-    /// The coordinator that [halts](Event::Halt) is to go on.
+    /// Resume the [halted](Event::Halt) coordinator.
     GoOn,
 }
 
-/// What keeps a cluster private. It goes to a node over its standard input, and is written nowhere.
+/// A node's keys and certificates. They are sent over its standard input and never stored on disk.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Secrets {
     /// The secret that all nodes of the cluster share.
@@ -79,20 +79,20 @@ impl fmt::Debug for Secrets {
     }
 }
 
-/// What a coordinator is to do.
+/// The description of a word count job.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Job {
     files: Vec<Blob>,
-    /// How long the files are together.
+    /// The total size of the files.
     pub input_bytes: u64,
-    /// How many nodes to wait for, its own included.
+    /// The number of nodes to wait for, including the coordinator's own.
     pub nodes: u32,
-    /// What is broken meanwhile.
+    /// The faults to inject.
     pub chaos: Chaos,
 }
 
 impl Job {
-    /// To count the words of `files`.
+    /// Creates a job that counts the words of `files`.
     pub fn new(files: &[PathBuf], input_bytes: u64, nodes: u32, chaos: Chaos) -> Self {
         let files = files
             .iter()
@@ -105,25 +105,25 @@ impl Job {
         }
     }
 
-    /// The files to count. They travel as bytes, because a path need not be UTF-8.
+    /// Returns the files to count. Paths are sent as bytes, because they need not be UTF-8.
     pub fn files(&self) -> Vec<PathBuf> {
         let path = |bytes: &Blob| std::ffi::OsString::from_vec(bytes.to_vec()).into();
         self.files.iter().map(path).collect()
     }
 }
 
-/// What one node thinks of another.
+/// One node's view of another node's membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Standing {
-    /// It takes part from now on.
+    /// The node has joined.
     Joined,
-    /// It can be reached again.
+    /// The node is reachable again.
     Back,
-    /// It cannot be reached, and might still be alive.
+    /// The node is unreachable, but might still be alive.
     Unreachable,
-    /// It is declared dead, for good.
+    /// The node has been permanently declared down.
     Down,
-    /// It left in order.
+    /// The node left gracefully.
     Left,
 }
 
@@ -139,96 +139,98 @@ impl fmt::Display for Standing {
     }
 }
 
-/// What happened on a node.
+/// An event that a node reports to the launcher.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// It listens, and can be a seed for others.
+    /// The node is listening, and can be a seed for others.
     Listening(SocketAddr),
-    /// It sees another node in a new light.
+    /// The node's view of another node has changed.
     Member {
         /// The name of the other node.
         name: String,
-        /// What is thought of it now.
+        /// The other node's new state.
         standing: Standing,
     },
     /// One of its workers crashed, and was restarted.
     Restarted {
         /// The name of the worker.
         worker: String,
-        /// Which incarnation began.
+        /// The number of the new incarnation.
         incarnation: u64,
-        /// How the one before ended.
+        /// The exit reason of the previous incarnation.
         reason: String,
     },
-    /// A coordinator is in office from now on. Whoever has a lower epoch comes too late with its result.
+    /// A coordinator's term has started. Results with a lower epoch are rejected from now on.
     Office {
         /// The epoch of its term, or the token of its lease.
         epoch: u64,
     },
-    /// A coordinator begins to work: the first when all nodes are there, one that follows with those that are left.
+    /// A coordinator starts work. The first one starts with all nodes, and a successor with the
+    /// remaining nodes.
     Begun {
         /// How many workers there are.
         workers: u32,
-        /// How many chunks the nodes had counted for another coordinator before; `None` for the first.
+        /// The number of chunks that the nodes counted for earlier coordinators, or `None` for the
+        /// first coordinator.
         found: Option<u64>,
     },
-    /// The coordinator: so much of the input is counted.
+    /// The coordinator reports its progress.
     Progress {
-        /// Of the input.
+        /// The bytes of input counted so far.
         bytes: u64,
     },
-    /// The coordinator: now is the time to kill this node.
+    /// The coordinator asks the launcher to kill a node.
     Kill {
         /// Its name.
         name: String,
         /// How many chunks are on it.
         chunks: usize,
     },
-    /// The coordinator: now is the time to cut this node off from the others.
+    /// The coordinator asks the launcher to cut a node off from the others.
     Cut {
         /// Its name.
         name: String,
         /// How many chunks are on it.
         chunks: usize,
     },
-    /// The coordinator: chunks of a dead node go to others.
+    /// The coordinator has reassigned the chunks of a dead or unreachable node.
     Moved {
-        /// Its name.
+        /// The node's name.
         name: String,
-        /// How many they are.
+        /// The number of reassigned chunks.
         chunks: usize,
     },
-    /// The coordinator: the result is there, and now is the time to stop this process. It hands nothing over before it is told to go on, and does not look
-    /// then whether it still may.
+    /// The coordinator has the result, and asks the launcher to pause its process. It submits
+    /// nothing until it is resumed, and then does not check whether it is still the coordinator.
     Halt {
-        /// By which right it coordinates.
+        /// The coordinator's epoch.
         epoch: u64,
     },
-    /// The coordinator: everything is counted; what follows is the result.
+    /// The coordinator has counted all input. The result follows.
     Counted {
-        /// By which right it hands the result over.
+        /// The coordinator's epoch, which is the fencing token of the result.
         epoch: u64,
         /// How many chunks there were.
         chunks: u64,
-        /// How many deliveries of this coordinator were not the first of their chunk.
+        /// The number of redeliveries by this coordinator.
         redeliveries: u64,
-        /// How many chunks had been counted for a coordinator before.
+        /// The number of chunks whose counts were reused from earlier coordinators.
         taken_over: u64,
-        /// How long the input was.
+        /// The size of the input.
         bytes: u64,
     },
-    /// The coordinator: part of the result, as [`Tally::encode`](super::tally::Tally::encode) makes it.
+    /// A piece of the result, from [`Tally::encode`](super::tally::Tally::encode).
     Result(Blob),
-    /// The coordinator: that was the result.
+    /// The coordinator has sent the whole result.
     Done,
-    /// The node could not do what it was to do, and ends.
+    /// The node has failed and is exiting.
     Failed(String),
 }
 
-/// Where the parts of a node say what happened. It blocks at [`Event::Halt`].
+/// The callback through which a node reports events. It blocks at [`Event::Halt`].
 pub type EventSink = Arc<dyn Fn(Event) + Send + Sync>;
 
-/// The other side said something that makes no sense, or cannot be heard any more. Nothing of the frame was taken.
+/// A frame is invalid, or the stream has failed. No part of the frame is returned.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum ProtocolError {
@@ -236,7 +238,7 @@ pub enum ProtocolError {
     Io(io::Error),
     /// A frame is longer than is allowed.
     TooLong(u32),
-    /// A frame does not hold what it should.
+    /// A message cannot be encoded or decoded.
     Malformed(postcard::Error),
 }
 
@@ -266,11 +268,11 @@ impl From<io::Error> for ProtocolError {
     }
 }
 
-/// One message as a frame.
+/// Encodes a message as a frame.
 ///
 /// # Errors
 ///
-/// If it is too long.
+/// Fails if the message is too long.
 pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, ProtocolError> {
     let body = postcard::to_allocvec(message).map_err(ProtocolError::Malformed)?;
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
@@ -283,21 +285,21 @@ pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, ProtocolError> {
     Ok(frame)
 }
 
-/// Writes one frame, and blocks until the other side has taken enough.
+/// Writes one frame, and blocks until the stream has accepted it.
 ///
 /// # Errors
 ///
-/// If the message is too long, or nobody listens any more.
+/// Fails if the message is too long, or if the stream is closed.
 pub fn write<T: Serialize>(out: &mut impl Write, message: &T) -> Result<(), ProtocolError> {
     out.write_all(&encode(message)?)?;
     Ok(out.flush()?)
 }
 
-/// Reads one frame, and blocks until it is there.
+/// Reads one frame, and blocks until it has arrived.
 ///
 /// # Errors
 ///
-/// If the stream ends, or what comes is no frame.
+/// Fails if the stream ends, or if the frame is invalid.
 pub fn read<T: DeserializeOwned>(input: &mut impl Read) -> Result<T, ProtocolError> {
     let mut length = [0; 4];
     input.read_exact(&mut length)?;
@@ -307,11 +309,12 @@ pub fn read<T: DeserializeOwned>(input: &mut impl Read) -> Result<T, ProtocolErr
     decode(length, &body)
 }
 
-/// Reads one frame; `None` at the end of the stream. Not cancel safe: part of a frame may have been taken.
+/// Reads one frame, or returns `None` at the end of the stream. Not cancel safe: part of a frame
+/// may have been consumed.
 ///
 /// # Errors
 ///
-/// If the stream ends within a frame, or what comes is no frame.
+/// Fails if the stream ends within a frame, or if the frame is invalid.
 pub async fn read_async<T: DeserializeOwned>(
     input: &mut (impl AsyncRead + Unpin),
 ) -> Result<Option<T>, ProtocolError> {
@@ -345,7 +348,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn settings_survive_with_paths_that_are_not_utf8() {
+    fn settings_round_trip_with_non_utf8_paths() {
         let odd = PathBuf::from(std::ffi::OsString::from_vec(b"/a/\xff".to_vec()));
         let job = Job::new(std::slice::from_ref(&odd), 7, 3, Chaos::All);
         let settings = Settings {
@@ -366,7 +369,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn events_follow_one_another_until_the_end_of_the_stream() {
+    async fn events_are_read_in_order_until_the_end_of_the_stream() {
         let mut stream = Vec::new();
         write(&mut stream, &Event::Progress { bytes: 1 }).unwrap();
         write(&mut stream, &Event::Result(vec![1, 2, 3].into())).unwrap();
@@ -379,7 +382,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_stream_that_ends_within_a_frame_or_is_no_stream_of_frames_is_an_error() {
+    async fn truncated_or_invalid_frames_are_errors() {
         let frame = encode(&Event::Progress { bytes: 300 }).unwrap();
         for cut in 1..frame.len() {
             let mut input = &frame[..cut];

@@ -1,4 +1,4 @@
-//! Whether a running job still goes on: [`Pulse`].
+//! [`Pulse`] detects a stalled job.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use tokio::time::Instant;
 /// How long the nodes may take to find each other.
 pub(super) const START_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// How long no chunk may be counted, and nothing of the result may come.
+/// Maximum time without a counted chunk or a piece of the result.
 pub(super) const STALL_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// What a job that is not done does at the moment, and when it was last seen to do it.
+/// The current stage of an unfinished job, and the time of its last progress.
 ///
-/// A large result takes longer to hand over than anything may stand still, so each piece of it is a sign of life like each
-/// chunk that is counted.
+/// Submitting a large result can take longer than the stall timeout. Each piece of the result
+/// therefore counts as progress, like each counted chunk.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pulse {
     stage: Stage,
@@ -28,7 +28,7 @@ enum Stage {
 }
 
 impl Pulse {
-    /// The nodes are started now.
+    /// Creates the state for nodes that are starting now.
     pub(super) fn new() -> Self {
         Self::at(Stage::Gathering)
     }
@@ -38,12 +38,12 @@ impl Pulse {
         Self { stage, last }
     }
 
-    /// A coordinator has begun, or something was counted.
+    /// Records that a coordinator has started, or that more input was counted.
     pub(super) fn counts(&mut self) {
         *self = Self::at(Stage::Counting);
     }
 
-    /// Something of the result has come.
+    /// Records that part of the result has arrived.
     pub(super) fn hands_over(&mut self) {
         *self = Self::at(Stage::HandingOver);
     }
@@ -53,7 +53,7 @@ impl Pulse {
         self.stage != Stage::Gathering
     }
 
-    /// What is wrong if nothing comes, since when nothing has come, and for how long that may be so.
+    /// Returns the message for a timeout, the time of the last progress, and the timeout.
     pub(super) fn waits_for(&self) -> (&'static str, Instant, Duration) {
         let (what, max) = match self.stage {
             Stage::Gathering => ("the nodes did not find each other", START_TIME_MAX),

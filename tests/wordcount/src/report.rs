@@ -1,23 +1,23 @@
-//! What came of a job: [`Report`], as text and as JSON.
+//! [`Report`]: the summary of a job, as text or JSON.
 
 use std::fmt;
 
 use serde::Serialize;
 
-/// What came of a job. As JSON it is one line, with these names.
+/// The summary of a job. Its JSON form is one line, with these field names.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Report {
     /// How many node processes were started.
     pub nodes: u32,
     /// How many files were counted.
     pub files: usize,
-    /// How long they are together.
+    /// The total size of the files.
     pub bytes: u64,
     /// How many words there are, with repetitions.
     pub words: u64,
     /// How many different words there are.
     pub distinct: usize,
-    /// Whether every count is that of a plain single-threaded count.
+    /// Whether every count matches a plain single-threaded count.
     pub exact: bool,
     /// How often a worker crashed and was restarted by its supervisor.
     pub actor_restarts: u64,
@@ -25,33 +25,35 @@ pub struct Report {
     pub nodes_killed: u32,
     /// How often a node was cut off from the others.
     pub partitions: u32,
-    /// From the kill until the first survivor declared the node down, in milliseconds; of several the longest.
+    /// Milliseconds from a kill until the first survivor declared the node down. This is the
+    /// maximum over all kills.
     pub node_down_detected_ms: Option<u64>,
-    /// From the kill until the first survivor could not reach the node any more, in milliseconds; of several the longest.
+    /// Milliseconds from a kill until the first survivor found the node unreachable. This is the
+    /// maximum over all kills.
     pub node_unreachable_ms: Option<u64>,
-    /// In how many chunks the input was cut.
+    /// The number of chunks in the input.
     pub chunks: u64,
-    /// How many deliveries of the last coordinator were not the first of their chunk.
+    /// The number of redeliveries by the last coordinator.
     pub chunks_redelivered: u64,
     /// How many coordinators there were, one after the other.
     pub coordinators: u32,
-    /// How many chunks had been counted for a coordinator before the last one.
+    /// The number of chunks whose counts the last coordinator reused from its predecessors.
     pub chunks_taken_over: u64,
-    /// How many results came too late, from coordinators that others had followed.
+    /// The number of rejected results from superseded coordinators.
     pub results_refused: u32,
     /// From the start of the processes until the last chunk was counted, in milliseconds.
     pub elapsed_ms: u64,
 }
 
 impl Report {
-    /// One line.
+    /// Returns the report as one line of JSON.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("numbers and truth values have a JSON form")
     }
 }
 
 impl fmt::Display for Report {
-    /// A few lines, the last without its end.
+    /// Writes a few lines, with no final line feed.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             words, distinct, ..
@@ -84,7 +86,7 @@ impl fmt::Display for Report {
     }
 }
 
-/// A length in bytes, for people.
+/// A size in bytes, displayed with a readable unit.
 pub struct Bytes(pub u64);
 
 impl fmt::Display for Bytes {
@@ -109,7 +111,7 @@ impl fmt::Display for Counted {
     }
 }
 
-/// A number with its thousands apart.
+/// A number displayed with thousands separators.
 pub struct Grouped(pub u64);
 
 impl fmt::Display for Grouped {
@@ -160,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn people_read_grouped_numbers() {
+    fn text_report_uses_thousands_separators_and_units() {
         assert_eq!(
             report().to_string(),
             "8,000,001 words, 400 different, in 1,200 files (52.3 MB)\n\
@@ -173,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn an_inexact_count_is_said_aloud() {
+    fn inexact_count_is_flagged_in_the_report() {
         let report = Report {
             exact: false,
             ..report()

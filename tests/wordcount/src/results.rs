@@ -1,7 +1,10 @@
-//! Where coordinators hand their results over: [`Results`]. It is the resource that the lease of the coordinator guards.
+//! [`Results`] receives the coordinators' results. It is the resource that the coordinator's lease
+//! protects.
 //!
-//! It knows nothing of leases and clocks. It remembers the highest token that it was shown, and refuses lower ones, so that a coordinator that stood still
-//! past the end of its lease changes nothing, however far it was. Whoever comes next shows its token before it reads anything.
+//! It uses no leases or clocks. It remembers the highest fencing token that it has seen, and
+//! rejects lower ones. A coordinator that was paused past the end of its lease therefore changes
+//! nothing, however much it had already submitted. A successor presents its token before it reads
+//! anything.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,30 +15,30 @@ use super::tally::{MalformedCounts, Tally};
 pub struct Totals {
     /// How many chunks there were.
     pub chunks: u64,
-    /// How many deliveries of the last coordinator were not the first of their chunk.
+    /// The number of redeliveries by the last coordinator.
     pub redeliveries: u64,
-    /// How many chunks had been counted for a coordinator before.
+    /// The number of chunks whose counts were reused from earlier coordinators.
     pub taken_over: u64,
-    /// How long the input was.
+    /// The size of the input.
     pub bytes: u64,
     /// From the start until the last chunk was counted.
     pub elapsed: Duration,
 }
 
-/// The token of a coordinator is lower than one that was shown before. Nothing of its result is left.
+/// A coordinator's fencing token is lower than one seen earlier. Its result is discarded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooLate {
-    /// Its token.
+    /// The rejected token.
     pub token: u64,
-    /// The highest one.
+    /// The highest token seen.
     pub highest: u64,
 }
 
-/// What was handed over, and the result that counts.
+/// The pending submissions and the accepted result.
 #[derive(Debug, Default)]
 pub struct Results {
     highest: u64,
-    /// What is on its way, by node.
+    /// Partly received results, by node.
     coming: BTreeMap<usize, Coming>,
     totals: Option<Totals>,
     tally: Tally,
@@ -50,18 +53,18 @@ struct Coming {
 }
 
 impl Results {
-    /// A coordinator begins. Returns whether nobody with a higher token has begun before.
+    /// Records a coordinator's token. Returns `false` if a higher token was seen earlier.
     pub fn show(&mut self, token: u64) -> bool {
         let is_highest = token >= self.highest;
         self.highest = self.highest.max(token);
         is_highest
     }
 
-    /// A coordinator has counted everything; the result follows in pieces.
+    /// Starts a coordinator's submission. The result follows in pieces.
     ///
     /// # Errors
     ///
-    /// It comes too late.
+    /// Fails if `token` is stale.
     pub fn begin(&mut self, node: usize, token: u64, totals: Totals) -> Result<(), TooLate> {
         self.coming.remove(&node);
         self.check(token)?;
@@ -75,11 +78,11 @@ impl Results {
         Ok(())
     }
 
-    /// A piece of it. Those of a result that was refused have no effect.
+    /// Adds a piece to a node's submission. Pieces of a rejected submission are ignored.
     ///
     /// # Errors
     ///
-    /// It is no piece of a result.
+    /// Fails if `counts` cannot be decoded.
     pub fn add(&mut self, node: usize, counts: &[u8]) -> Result<(), MalformedCounts> {
         match self.coming.get_mut(&node) {
             Some(coming) => coming.tally.absorb(counts),
@@ -87,11 +90,12 @@ impl Results {
         }
     }
 
-    /// The result is whole, and is accepted. `None`: there is one already, or nothing was handed over.
+    /// Accepts a node's complete submission. Returns `None` if a result was already accepted, or if
+    /// the node has no pending submission.
     ///
     /// # Errors
     ///
-    /// It comes too late: another coordinator has begun meanwhile.
+    /// Fails if a newer coordinator has started in the meantime.
     pub fn commit(&mut self, node: usize) -> Result<Option<Totals>, TooLate> {
         let Some(coming) = self.coming.remove(&node) else {
             return Ok(None);
@@ -120,12 +124,12 @@ impl Results {
         self.totals
     }
 
-    /// The counts of the result that was accepted; none before.
+    /// Returns the counts of the accepted result. They are empty until a result is accepted.
     pub fn tally(&self) -> &Tally {
         &self.tally
     }
 
-    /// How many came too late.
+    /// Returns the number of submissions rejected for a stale token.
     pub fn refused(&self) -> u32 {
         self.refused
     }
@@ -154,10 +158,11 @@ mod tests {
         assert!(results.show(7));
         results.begin(0, 7, TOTALS).unwrap();
         results.add(0, &count_chunk(b"early")).unwrap();
-        // It stands still past its lease, with the result half way. Another one begins, and has not written anything yet.
+        // The coordinator is paused past its lease, partway through its submission. A successor
+        // starts, but has not written anything yet.
         assert!(results.show(8));
         assert_eq!(results.commit(0), Err(too_late(7, 8)));
-        // It tries again with its old right.
+        // The first coordinator retries with its stale token.
         assert_eq!(results.begin(0, 7, TOTALS), Err(too_late(7, 8)));
         results.add(0, &count_chunk(b"early")).unwrap();
         assert_eq!(results.commit(0), Ok(None));

@@ -1,28 +1,30 @@
-//! The coordinator that is stopped with its result in hand, until another one has taken over: [`Standstill`]. It happens once in a job.
+//! [`Standstill`] tracks a coordinator that is paused just before it submits its result, until a
+//! successor takes over. This happens at most once per job.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long it may take until another one coordinates, and until the late result has come afterwards.
+/// Timeout for a successor to take over, and then for the stale result to arrive.
 const TIME_MAX: Duration = Duration::from_secs(60);
 
-/// How far it is.
+/// The stage of the injected pause.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) enum Standstill {
-    /// Nobody has been stopped.
+    /// No coordinator has been paused yet.
     #[default]
     Ahead,
-    /// This node stands still.
+    /// This node is paused.
     Stands(usize, Instant),
-    /// It goes on, and does not know yet that its time is over.
+    /// The node has resumed, and does not yet know that it was superseded.
     Late(usize, Instant),
-    /// Its result has come.
+    /// The node's stale result has arrived, or the node has exited.
     Over(usize),
 }
 
 impl Standstill {
-    /// A coordinator is about to hand its result over. Returns whether it is to be stopped before. Only one that nobody has followed yet is.
+    /// Returns whether to pause a coordinator that is about to submit its result. Only a
+    /// coordinator without a successor is paused.
     pub(super) fn halts(&mut self, node: usize, is_latest: bool) -> bool {
         let halts = is_latest && matches!(self, Self::Ahead);
         if halts {
@@ -31,7 +33,7 @@ impl Standstill {
         halts
     }
 
-    /// Another one coordinates. Returns the node that may go on now.
+    /// Records that a successor has taken over. Returns the node to resume.
     pub(super) fn relieved(&mut self) -> Option<usize> {
         let Self::Stands(node, _) = *self else {
             return None;
@@ -40,7 +42,7 @@ impl Standstill {
         Some(node)
     }
 
-    /// A result of this node was refused, or it has ended.
+    /// Records that this node's result was rejected, or that the node has exited.
     pub(super) fn is_over(&mut self, node: usize) {
         if let Self::Stands(stands, _) | Self::Late(stands, _) = *self
             && stands == node
@@ -49,7 +51,7 @@ impl Standstill {
         }
     }
 
-    /// Since when something is waited for, and how long that may take.
+    /// Returns the timeout message, start time and timeout of the current wait, if any.
     pub(super) fn waits_for(&self) -> Option<(&'static str, Instant, Duration)> {
         match *self {
             Self::Ahead | Self::Over(_) => None,
@@ -66,7 +68,7 @@ impl Standstill {
         }
     }
 
-    /// Whether what one node sees of another comes from that.
+    /// Returns whether the pause explains a change in `observer`'s view of another node.
     pub(super) fn explains(&self, observer: usize, other: Option<usize>) -> bool {
         match *self {
             Self::Ahead => false,

@@ -1,7 +1,8 @@
-//! What a person sees while a job runs: [`Story`].
+//! [`Story`]: the log that the user sees while a job runs.
 //!
-//! One line for each thing that happens, with the time since the start; below them, on a terminal, a bar that is drawn
-//! anew. Elsewhere the bar is a line for every tenth of the work. A reader who went away is no reason to fail.
+//! It has one line per event, with the time since the start. On a terminal, a progress bar is
+//! redrawn below the lines. Otherwise a line is written for every tenth of the work. Write errors,
+//! such as a closed pipe, are ignored.
 
 use std::{
     io::{self, IsTerminal, Write},
@@ -13,7 +14,7 @@ use super::report::Bytes;
 /// How wide the bar is, in characters.
 const BAR_WIDTH: u64 = 30;
 
-/// Writes the story of one job.
+/// Writes the log of one job.
 pub struct Story<W> {
     out: W,
     redraws: bool,
@@ -23,7 +24,7 @@ pub struct Story<W> {
 }
 
 impl Story<Box<dyn Write>> {
-    /// A story on standard output.
+    /// Creates a log on standard output.
     pub fn on_stdout() -> Self {
         let out = io::stdout();
         let redraws = out.is_terminal();
@@ -32,7 +33,7 @@ impl Story<Box<dyn Write>> {
 }
 
 impl<W: Write> Story<W> {
-    /// A story that began at `began`. `redraws` says whether `out` is a terminal.
+    /// Creates a log whose times are relative to `began`. Set `redraws` if `out` is a terminal.
     pub fn new(out: W, redraws: bool, began: Instant) -> Self {
         Self {
             out,
@@ -43,30 +44,30 @@ impl<W: Write> Story<W> {
         }
     }
 
-    /// The rest of the story goes to where `other` would go.
+    /// Switches to the output of `other`, and keeps the start time.
     pub fn go_on_as(&mut self, other: Self) {
         let began = self.began;
         *self = Self { began, ..other };
     }
 
-    /// When it began.
+    /// Returns the start time.
     pub fn began(&self) -> Instant {
         self.began
     }
 
-    /// Something happened.
+    /// Writes a line with a timestamp.
     pub fn tell(&mut self, text: impl std::fmt::Display) {
         let seconds = self.began.elapsed().as_secs_f64();
         self.put(&format!("{seconds:7.2}s  {text}\n"));
     }
 
-    /// Something to say after the end, without a time.
+    /// Removes the progress bar and writes a line without a timestamp.
     pub fn say(&mut self, text: impl std::fmt::Display) {
         self.bar.clear();
         self.put(&format!("{text}\n"));
     }
 
-    /// So much of the work is done.
+    /// Reports that `done_bytes` of `all_bytes` are counted.
     pub fn progress(&mut self, done_bytes: u64, all_bytes: u64) {
         let share = |parts: u64| match all_bytes {
             0 => parts,
@@ -108,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn every_line_has_its_time_and_every_tenth_a_line() {
+    fn lines_have_timestamps_and_progress_is_logged_every_tenth() {
         let text = story(false, |story| {
             story.tell("it begins");
             (0..=100).for_each(|done| story.progress(done, 100));
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn no_work_is_all_done() {
+    fn empty_input_shows_as_100_percent() {
         let text = story(false, |story| story.progress(0, 0));
         assert!(text.contains("100%"), "{text}");
     }

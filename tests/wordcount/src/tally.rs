@@ -1,7 +1,8 @@
 //! How often each word occurs: [`Tally`], and its form on the wire.
 //!
-//! A worker counts one chunk without copying a word and sends the counts back as one run of bytes ([`count_chunk`]);
-//! the coordinator adds such runs to its tally and copies a word only when it is new ([`Tally::absorb`]).
+//! A worker counts one chunk without copying a word and sends the counts back as one run of bytes
+//! ([`count_chunk`]); the coordinator adds such runs to its tally and copies a word only when it is
+//! new ([`Tally::absorb`]).
 
 use std::{
     collections::HashMap,
@@ -14,18 +15,19 @@ use hashbrown::HashTable;
 
 use super::words::words;
 
-/// In how many parts a tally grows, each for itself.
+/// The number of hash tables in a tally, each of which grows independently.
 ///
-/// A table that is full moves all that it holds to a greater one, and who adds a word waits for that. With all words of
-/// gigabytes of input in one table that took up to half a minute, in which the coordinator did nothing else.
+/// A full table moves all its entries to a larger one, which blocks the insert. With a single table
+/// and gigabytes of input, that blocks the coordinator for up to half a minute.
 const PARTS: usize = 256;
 
 /// How often each word occurs.
 ///
-/// The words are kept in memory, so that is what bounds the input: the words that differ, and about 60 bytes for each.
+/// The words are kept in memory, which limits the input. Each distinct word needs its own length
+/// plus about 60 bytes.
 #[derive(Clone, Debug)]
 pub struct Tally {
-    /// A word is in the part that its hash says.
+    /// The hash tables. A word's hash selects its table.
     parts: Vec<HashTable<Counted>>,
     hasher: RandomState,
     words: u64,
@@ -33,7 +35,7 @@ pub struct Tally {
 
 #[derive(Clone, Debug)]
 struct Counted {
-    /// Kept, so that a part grows without looking at its words, which lie all over the memory.
+    /// Cached so that a table can grow without reading its words, which are scattered in memory.
     hash: u64,
     word: Box<[u8]>,
     times: u64,
@@ -105,7 +107,7 @@ impl Tally {
     ///
     /// # Errors
     ///
-    /// If these are not such counts. The tally is unchanged then: half a chunk is never added.
+    /// Fails if `encoded` is malformed. The tally is then unchanged: a chunk is never partly added.
     pub fn absorb(&mut self, encoded: &[u8]) -> Result<(), MalformedCounts> {
         for entry in entries(encoded) {
             entry?;
@@ -135,7 +137,7 @@ impl Tally {
     ///
     /// # Errors
     ///
-    /// Those of `out`; part may have been written then.
+    /// Returns any error from `out`. The output may be partly written.
     pub fn write_to(&self, out: &mut dyn io::Write) -> io::Result<()> {
         for (word, count) in self.sorted() {
             write!(out, "{count}\t")?;
@@ -160,12 +162,14 @@ impl Tally {
     }
 }
 
-/// The part of a word with this hash. Within a part the table goes by the lowest bits and the highest seven.
+/// Returns the table index for a hash. It avoids the lowest bits and the highest seven, which the
+/// table itself uses.
 fn part(hash: u64) -> usize {
     (hash >> 32) as usize % PARTS
 }
 
-/// Counts the words of one chunk: for each different word its length, its bytes and its count, numbers as varints.
+/// Counts the words of one chunk. For each distinct word, encodes its length, its bytes and its
+/// count. The numbers are varints.
 pub fn count_chunk(text: &[u8]) -> Vec<u8> {
     let mut counts: HashMap<&[u8], u64> = HashMap::new();
     for word in words(text) {
@@ -231,7 +235,7 @@ fn decode_entry<'a>(input: &mut &'a [u8]) -> Result<(&'a [u8], u64), MalformedCo
     Ok((word, decode_number(input)?))
 }
 
-/// The bytes are not counts of a chunk. Nothing was added.
+/// The bytes are not valid encoded counts. Nothing was added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MalformedCounts;
 
@@ -270,13 +274,13 @@ mod tests {
     }
 
     #[test]
-    fn the_most_frequent_come_first_and_equals_by_their_bytes() {
+    fn top_sorts_by_frequency_and_then_by_bytes() {
         let tally = tally(b"c b b a c d");
         assert_eq!(tally.top(3), [(&b"b"[..], 2), (b"c", 2), (b"a", 1)]);
     }
 
     #[test]
-    fn pieces_of_a_tally_make_the_tally_again() {
+    fn tally_round_trips_through_encoded_pieces() {
         let text: Vec<u8> = (0..2000u32)
             .flat_map(|n| format!("w{} ", n % 700).into_bytes())
             .collect();
@@ -292,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_is_added_never_waits_for_more_than_a_small_part_of_the_others_to_be_moved() {
+    fn insert_rehashes_only_a_small_fraction_of_the_words() {
         let mut tally = Tally::default();
         let mut moved_max = 0;
         let words = 100_000_u32;
@@ -319,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_survive_at_every_length() {
+    fn varints_round_trip_at_every_length() {
         for number in (0..64).flat_map(|shift| [(1u64 << shift) - 1, 1 << shift, u64::MAX]) {
             let mut bytes = Vec::new();
             encode_number(&mut bytes, number);

@@ -1,9 +1,10 @@
-//! What one coordinator knows of the job in its time in office: [`Term`].
+//! [`Term`]: the state of the job during one coordinator's term.
 //!
-//! Pure. It joins the [`Ledger`] with the counts, and with what earlier coordinators had counted. Its promise is that the
-//! tally is exact when the term is [finished](Term::is_finished), by itself: whatever other coordinators did before, or do at
-//! the same time. Every chunk that it has read is added once, either from an answer to a delivery of its own or from an
-//! [`Entry`] whose number and print are those of the chunk. So two coordinators at once waste work, and nothing else.
+//! This module does no I/O. It combines the [`Ledger`] with the tally and with the counts of
+//! earlier coordinators. When the term is [finished](Term::is_finished), its tally is exact,
+//! regardless of what earlier or concurrent coordinators do. Every chunk that was read is added
+//! once, either from a reply to this term's delivery or from an [`Entry`] with the chunk's number
+//! and hash. Two concurrent coordinators therefore only waste work.
 
 use std::collections::BTreeMap;
 
@@ -14,23 +15,23 @@ use super::{
     tally::{MalformedCounts, Tally},
 };
 
-/// What becomes of a chunk that has been read.
+/// The state of a chunk that has just been read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Read {
-    /// It has to be counted.
+    /// The chunk has to be counted.
     Open(ChunkId),
-    /// It had been counted for an earlier coordinator, and is added.
+    /// The chunk's counts were reused from an earlier coordinator and added to the tally.
     Found,
 }
 
-/// One time in office.
+/// The state of one coordinator term.
 #[derive(Clone, Debug)]
 pub struct Term {
-    /// Where every chunk is.
+    /// The delivery state of every chunk.
     pub ledger: Ledger,
-    /// What earlier coordinators had counted, of chunks that are not read yet.
+    /// Counts from earlier coordinators for chunks that are not read yet, by chunk number and hash.
     found: BTreeMap<(u64, u64), Blob>,
-    /// The print and the length in the input of each open chunk.
+    /// The hash and the input size of each open chunk.
     open: BTreeMap<ChunkId, (u64, u64)>,
     tally: Tally,
     counted_bytes: u64,
@@ -38,7 +39,7 @@ pub struct Term {
 }
 
 impl Term {
-    /// A term that knows nothing.
+    /// Creates an empty term.
     pub fn new(limits: Limits) -> Self {
         Self {
             ledger: Ledger::new(limits),
@@ -50,7 +51,7 @@ impl Term {
         }
     }
 
-    /// The sum of what is counted.
+    /// Returns the counts so far.
     pub fn tally(&self) -> &Tally {
         &self.tally
     }
@@ -60,12 +61,12 @@ impl Term {
         self.counted_bytes
     }
 
-    /// How many chunks were added that earlier coordinators had counted.
+    /// Returns the number of chunks whose counts were reused from earlier coordinators.
     pub fn taken_over(&self) -> u64 {
         self.taken_over
     }
 
-    /// How many entries wait for their chunk to be read.
+    /// Returns the number of archive entries whose chunks are not read yet.
     pub fn found(&self) -> usize {
         self.found.len()
     }
@@ -75,16 +76,17 @@ impl Term {
         self.ledger.is_finished()
     }
 
-    /// The print of an open chunk.
+    /// Returns the hash of an open chunk.
     pub fn print(&self, chunk: ChunkId) -> Option<u64> {
         self.open.get(&chunk).map(|&(print, _)| print)
     }
 
-    /// A node has this entry. Returns whether a chunk that was open is counted by it, and nobody needs its text any more.
+    /// Records an entry from a node's archive. Returns `true` if the entry completes an open chunk,
+    /// whose text is then no longer needed.
     ///
     /// # Errors
     ///
-    /// If the counts make no sense. Nothing is added then.
+    /// Fails without adding anything if the counts are malformed.
     pub fn find(&mut self, entry: Entry) -> Result<bool, MalformedCounts> {
         let chunk = ChunkId(entry.chunk);
         if entry.chunk >= self.ledger.chunks() {
@@ -100,16 +102,16 @@ impl Term {
                 self.taken_over += 1;
                 Ok(true)
             }
-            // It is counted already, or belongs to another text.
+            // The chunk is already counted, or the entry is for a different text.
             _ => Ok(false),
         }
     }
 
-    /// The next chunk of the input has been read.
+    /// Records that the next chunk of the input has been read.
     ///
     /// # Errors
     ///
-    /// If the counts that were found for it make no sense. Nothing is added then.
+    /// Fails without adding anything if the chunk's archived counts are malformed.
     pub fn read(
         &mut self,
         reach: Reach,
@@ -130,17 +132,17 @@ impl Term {
         Ok(Read::Open(chunk))
     }
 
-    /// There are no more chunks.
+    /// Marks the end of the input.
     pub fn complete(&mut self) {
         self.ledger.complete();
         self.found.clear();
     }
 
-    /// A delivery was answered. Returns how much of the input is counted by it, if anything.
+    /// Records a reply. Returns the chunk's input size, or `None` if it was already counted.
     ///
     /// # Errors
     ///
-    /// If the counts make no sense. Nothing is added then, and the chunk is not counted.
+    /// Fails if the counts are malformed. Nothing is added, and the chunk stays open.
     pub fn answered(
         &mut self,
         delivery: Delivery,

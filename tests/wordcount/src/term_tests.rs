@@ -1,8 +1,9 @@
-//! Every history of a small job: whatever the order in which chunks are read, sent, counted and answered, in which workers
-//! fail, and in which the coordinator dies or is followed while it lives, each coordinator that finishes has the exact
-//! tally, and as long as there is one it can finish.
+//! An exhaustive check of a small job. It covers every order of reads, deliveries, counts, replies,
+//! worker failures, coordinator deaths and takeovers from a live coordinator. Every coordinator
+//! that finishes must have the exact tally, and the newest one must always be able to make
+//! progress.
 //!
-//! The histories are gone through one by one, without repeating a state.
+//! The search visits each state once.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -30,20 +31,20 @@ enum Stage {
 #[derive(Clone)]
 struct Coordinator {
     epoch: u64,
-    /// Where it is. It numbers the nodes from there.
+    /// The coordinator's node. Its node indexes are relative to this one.
     home: usize,
     term: Term,
     out: BTreeSet<(Delivery, Stage)>,
 }
 
-/// What may happen besides work.
+/// Limits on the faults in a history.
 #[derive(Clone, Copy)]
 struct Bounds {
-    /// How often a coordinator begins.
+    /// The maximum number of coordinator terms.
     terms_max: u64,
-    /// How many deliveries fail in all.
+    /// The maximum total number of failed deliveries.
     failures_max: u32,
-    /// Whether one that is followed may live on, and not know.
+    /// Whether a superseded coordinator may keep running, unaware of its successor.
     lives_on: bool,
 }
 
@@ -100,7 +101,7 @@ impl World {
         });
     }
 
-    /// All worlds that can come next.
+    /// Returns all possible next states.
     fn next(&self) -> Vec<World> {
         let mut worlds = Vec::new();
         for index in 0..self.coordinators.len() {
@@ -114,12 +115,12 @@ impl World {
                         world.begin(home, reaches_all);
                         worlds.push(world);
                     }
-                    // It has died, with all that was on its way to it.
+                    // The previous coordinator dies, and its pending replies are lost.
                     let mut world = self.clone();
                     let died = world.coordinators.pop().map(|old| old.home);
                     world.begin(home, reaches_all);
                     worlds.push(world);
-                    // Its node has died with it, and is started again with nothing.
+                    // Its node dies too, and restarts with an empty archive.
                     if let Some(died) = died.filter(|&died| died != home) {
                         let mut world = self.clone();
                         world.coordinators.pop();
@@ -165,7 +166,7 @@ impl World {
                 }),
             }
             if self.failures < self.bounds.failures_max {
-                // It may be answered all the same, later.
+                // A delivery that is reported as failed may still get a late reply.
                 for is_lost in [true, false] {
                     step(&|world| {
                         world.failures += 1;
@@ -191,7 +192,7 @@ impl World {
         };
         let archive = &mut self.archives[coordinator.node(delivery.worker.node)];
         if archive.admit(ticket.epoch).is_err() {
-            // A coordinator that hears that it is superseded ends.
+            // A coordinator stops when it learns that it is superseded.
             self.coordinators.remove(index);
             return;
         }
@@ -200,7 +201,7 @@ impl World {
         coordinator.out.insert((delivery, Stage::Counted));
     }
 
-    /// Tells worlds apart. The order of words in counts is not part of it.
+    /// Returns a key that identifies this state, ignoring the order of words in counts.
     fn key(&self) -> String {
         let archive = |archive: &Archive| {
             let page = archive.page(0);
@@ -231,8 +232,8 @@ impl World {
     }
 }
 
-/// Goes through all of them. Returns the epochs in which a coordinator finished, how many chunks such a one had taken over,
-/// and how many states there are.
+/// Explores all states. Returns the epochs in which a coordinator finished, the numbers of chunks
+/// that those coordinators reused, and the number of states.
 fn explore(bounds: Bounds) -> (BTreeSet<u64>, BTreeSet<u64>, usize) {
     let mut expected = Tally::default();
     for text in TEXTS {
@@ -278,14 +279,14 @@ fn in_every_history_every_coordinator_that_finishes_has_the_exact_tally() {
             lives_on,
         });
         println!("{states} states");
-        // The search has been where it should.
+        // Check that the search covered the expected cases.
         assert_eq!(finished_in, (1..=terms_max).collect());
         assert_eq!(taken_over, BTreeSet::from([0, 1, 2]));
     }
 }
 
 #[test]
-fn an_entry_counts_for_the_text_it_was_made_of_and_for_no_other() {
+fn archive_entry_is_used_only_if_its_hash_matches() {
     let mut term = Term::new(Limits {
         in_flight_max: 1,
         attempts_max: 1,

@@ -1,7 +1,7 @@
 //! What a word is: a maximal run of bytes that are not ASCII white space.
 //!
-//! Bytes, not characters: nothing is decoded, case is kept, and a zero byte is a letter like any other. It is what
-//! `tr -s ' \t\n\r\f\v' '\n'` does under `LC_ALL=C`.
+//! Words are bytes, not characters: nothing is decoded, case is kept, and a zero byte is an
+//! ordinary letter. This matches `tr -s ' \t\n\r\f\v' '\n'` under `LC_ALL=C`.
 
 /// Whether a byte separates words: space, tab, line feed, carriage return, form feed, vertical tab.
 ///

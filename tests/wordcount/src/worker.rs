@@ -1,4 +1,5 @@
-//! The actors of a node: [`Worker`]s that count, and a [`Foreman`] who knows how many they are.
+//! The actors of a node: [`Worker`]s that count words, and a [`Foreman`] that represents the node
+//! to the coordinator.
 
 use std::time::Duration;
 
@@ -12,13 +13,14 @@ use super::{
     tally::count_chunk,
 };
 
-/// How long a worker that was told so keeps a chunk in hand, if nobody kills its node.
+/// How long a worker holds a chunk for `Fault::Hold` if its node is not killed.
 const HOLD_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Counts the words of one chunk after the other.
+/// An actor that counts the words of one chunk at a time.
 ///
-/// It keeps nothing between two chunks, so a crash costs the chunk in its hands and no more; those behind it in the
-/// mailbox wait for the next incarnation. What it has counted goes into the archive of its node before it answers.
+/// It keeps no state between chunks, so a crash loses only the current chunk. The other chunks stay
+/// in the mailbox for the next incarnation. The worker stores its counts in the node's archive
+/// before it replies.
 #[derive(Debug, Default)]
 pub struct Worker {
     archive: SharedArchive,
@@ -26,7 +28,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// A worker of the node with this archive, which takes so much longer for a chunk than it needs.
+    /// Creates a worker that stores counts in `archive`, and adds a delay of `pace` to each chunk.
     pub fn new(archive: SharedArchive, pace: Duration) -> Self {
         Self { archive, pace }
     }
@@ -54,7 +56,7 @@ impl Actor for Worker {
         if !self.pace.is_zero() {
             tokio::time::sleep(self.pace).await;
         }
-        // The worst moment for a crash: the work is done, and nobody has heard of it.
+        // This is the worst moment for a crash: the work is done, but not yet stored or reported.
         match fault {
             Fault::None => {
                 self.archive.with(|archive| archive.keep(ticket, &counts));
@@ -80,7 +82,7 @@ impl Actor for Worker {
     }
 }
 
-/// Answers for its node even when all workers are busy.
+/// An actor that replies to the coordinator for its node, even when all workers are busy.
 #[derive(Debug)]
 pub struct Foreman {
     workers: u32,
@@ -88,7 +90,7 @@ pub struct Foreman {
 }
 
 impl Foreman {
-    /// The foreman of so many workers, and of the archive of their node.
+    /// Creates the foreman of a node with `workers` workers and this archive.
     pub fn new(workers: u32, archive: SharedArchive) -> Self {
         Self { workers, archive }
     }
@@ -148,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_worker_answers_with_the_counts_of_its_chunk_and_its_node_keeps_them() {
+    async fn worker_replies_with_counts_and_archives_them() {
         let archive = SharedArchive::default();
         let answer = count(&archive, b"a b a", Fault::None).await;
         let counts = answer.unwrap().unwrap();
@@ -162,7 +164,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_worker_that_crashes_with_a_chunk_in_hand_neither_answers_nor_keeps_anything() {
+    async fn crashed_worker_neither_replies_nor_archives() {
         for fault in [Fault::Panic, Fault::Fail] {
             let archive = SharedArchive::default();
             let answer = count(&archive, b"a", fault).await;
@@ -172,13 +174,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_worker_that_holds_a_chunk_crashes_if_nobody_kills_its_node() {
+    async fn worker_holding_a_chunk_crashes_if_its_node_is_not_killed() {
         let answer = count(&SharedArchive::default(), b"a", Fault::Hold).await;
         assert_eq!(answer, Err(AskError::CrashedWhileHandling));
     }
 
     #[tokio::test]
-    async fn a_node_works_for_the_youngest_coordinator_alone() {
+    async fn node_works_only_for_the_newest_coordinator() {
         let archive = SharedArchive::default();
         let foreman = System::new("test").spawn(Foreman::new(7, archive.clone()));
         let enlist = |epoch| foreman.ask(move |reply| ForemanMsg::Enlist { epoch, reply });

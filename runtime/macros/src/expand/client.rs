@@ -42,7 +42,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         quote! {
             #(#methods)*
 
-            #[doc = " The reference itself."]
+            #[doc = " Returns the underlying reference."]
             #vis fn actor_ref(&self) -> &#runtime::ActorRef<#message> {
                 &self.0
             }
@@ -108,7 +108,7 @@ fn tell(method: &Method, names: &Names) -> TokenStream {
     let try_tell = quote_spanned!(name.span()=> #this.0.try_tell(#made));
     let try_name = method.try_name();
     let try_doc = format!(
-        " [`{name}`](Self::{name}) without waiting: a message that is not accepted is handed back.",
+        " [`{name}`](Self::{name}) without waiting. The error contains a rejected message.",
     );
     quote! {
         #attributes

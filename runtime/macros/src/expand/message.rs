@@ -17,7 +17,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         cfgs,
         ..
     } = names;
-    let doc = format!(" What a `{}` is sent.", names.actor);
+    let doc = format!(" The messages of `{}`.", names.actor);
     let derive = names.derive.iter();
     let where_clause = &generics.where_clause;
     let variants = input.methods.iter().map(|method| variant(method, names));

@@ -33,7 +33,7 @@ impl Counter {
     }
 }
 
-/// What a `Counter` is sent.
+/// The messages of `Counter`.
 pub enum CounterMsg {
     /// Adds `n`.
     Add(u64),
@@ -90,7 +90,7 @@ impl CounterClient {
         self.0.tell(CounterMsg::Add(n))
     }
 
-    /// [`add`](Self::add) without waiting: a message that is not accepted is handed back.
+    /// [`add`](Self::add) without waiting. The error contains a rejected message.
     pub fn try_add(&self, n: u64) -> Result<(), TellError<CounterMsg>> {
         self.0.try_tell(CounterMsg::Add(n))
     }
@@ -100,7 +100,7 @@ impl CounterClient {
         self.0.tell(CounterMsg::Parse(text))
     }
 
-    /// [`parse`](Self::parse) without waiting: a message that is not accepted is handed back.
+    /// [`parse`](Self::parse) without waiting. The error contains a rejected message.
     pub fn try_parse(&self, text: String) -> Result<(), TellError<CounterMsg>> {
         self.0.try_tell(CounterMsg::Parse(text))
     }
@@ -130,7 +130,7 @@ impl CounterClient {
         self.0.ask(move |reply| CounterMsg::Take(n, reply))
     }
 
-    /// The reference itself.
+    /// Returns the underlying reference.
     pub fn actor_ref(&self) -> &ActorRef<CounterMsg> {
         &self.0
     }
