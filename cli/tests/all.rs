@@ -10,6 +10,5 @@ mod member;
 mod new;
 mod operate;
 mod store;
-mod store_postgres;
 mod usage;
 mod voters;

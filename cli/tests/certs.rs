@@ -1,4 +1,4 @@
-//! `treewarden certs`, as a person calls it.
+//! Tests of `treewarden certs`.
 
 use std::{fs, path::Path, process::Output};
 
@@ -17,7 +17,7 @@ fn certs(dir: &Path, args: &[&str]) -> Output {
 }
 
 #[test]
-fn it_makes_what_a_cluster_needs_and_adds_nodes_without_touching_what_is_there() {
+fn creates_credentials_and_adds_nodes_without_overwriting() {
     let scratch = temp_dir();
     let dir = &scratch.path().join("certs");
     let made = certs(dir, &["--nodes", "a,b", "--cluster", "prod"]);
@@ -51,7 +51,7 @@ fn it_makes_what_a_cluster_needs_and_adds_nodes_without_touching_what_is_there()
 
 #[cfg(unix)]
 #[test]
-fn what_is_private_is_readable_by_its_owner_alone() {
+fn private_keys_are_readable_only_by_their_owner() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = temp_dir();
     let dir = scratch.path().join("certs");
@@ -63,7 +63,7 @@ fn what_is_private_is_readable_by_its_owner_alone() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_before_anything_is_written() {
+fn invalid_arguments_are_rejected_before_writing_files() {
     let scratch = temp_dir();
     let dir = &scratch.path().join("certs");
     for (args, complaint) in [
@@ -94,7 +94,7 @@ fn what_makes_no_sense_is_refused_before_anything_is_written() {
 }
 
 #[test]
-fn certificates_that_do_not_fit_are_refused_with_the_file_that_is_wrong() {
+fn missing_or_mismatched_certificates_are_rejected() {
     let scratch = temp_dir();
     let dir = &scratch.path().join("certs");
     assert!(certs(dir, &["--nodes", "a,b"]).status.success());
@@ -127,21 +127,21 @@ fn certificates_that_do_not_fit_are_refused_with_the_file_that_is_wrong() {
 }
 
 #[test]
-fn what_was_not_finished_is_made_anew() {
+fn missing_certificate_is_reissued() {
     let scratch = temp_dir();
     let dir = &scratch.path().join("certs");
     assert!(certs(dir, &["--nodes", "a,b"]).status.success());
-    // As it is after a crash or on a full disk: the key was written, and the certificate was not.
+    // Simulate a crash or a full disk: the key was written, but the certificate was not.
     fs::remove_file(dir.join("b.pem")).unwrap();
     let again = certs(dir, &["--nodes", "a,b"]);
     assert!(again.status.success(), "{again:?}");
     Credentials::from_dir(dir, "b").unwrap();
 }
 
-/// `/dev/full` takes nothing.
+/// Every write to `/dev/full` fails.
 #[cfg(target_os = "linux")]
 #[test]
-fn output_that_cannot_be_written_is_a_failure_that_says_so() {
+fn stdout_write_error_is_reported_with_exit_code_one() {
     let full = fs::File::options().write(true).open("/dev/full").unwrap();
     let told = common::command()
         .arg("--help")
@@ -154,7 +154,7 @@ fn output_that_cannot_be_written_is_a_failure_that_says_so() {
 }
 
 #[test]
-fn a_folder_that_an_editor_has_saved_is_added_to_as_before() {
+fn files_saved_as_utf16_with_crlf_are_still_accepted() {
     let scratch = temp_dir();
     let dir = &scratch.path().join("certs");
     assert!(
@@ -170,7 +170,7 @@ fn a_folder_that_an_editor_has_saved_is_added_to_as_before() {
         let text = fs::read_to_string(dir.join(file)).unwrap();
         fs::write(dir.join(file), utf16(&text)).unwrap();
     }
-    // As if the certificate of a was to be renewed.
+    // Remove the certificate of node a, as for a renewal.
     fs::remove_file(dir.join("a.pem")).unwrap();
     let added = certs(dir, &["--nodes", "a,b"]);
     assert!(added.status.success(), "{added:?}");
@@ -181,7 +181,7 @@ fn a_folder_that_an_editor_has_saved_is_added_to_as_before() {
 }
 
 #[test]
-fn an_authority_that_cannot_sign_for_the_cluster_is_refused_with_its_file_and_exit_code_two() {
+fn unusable_ca_key_is_rejected_with_exit_code_two() {
     let (scratch, other) = (temp_dir(), temp_dir());
     let dir = &scratch.path().join("certs");
     for dir in [dir, other.path()] {

@@ -1,4 +1,4 @@
-//! `treewarden chaos` as somebody uses it: on nodes that are processes of their own.
+//! Tests of `treewarden chaos`, against nodes in separate processes.
 
 use std::{
     fs,
@@ -67,7 +67,7 @@ fn run_node() -> ! {
     std::process::exit(0);
 }
 
-/// A process that is killed with its test.
+/// A child process that is killed on drop.
 struct Process(Child);
 
 impl Drop for Process {
@@ -132,7 +132,7 @@ grace = "1m"
 "#;
 
 #[test]
-fn an_experiment_that_is_killed_in_the_middle_leaves_no_fault_behind_on_any_node() {
+fn killed_experiment_leaves_no_fault_on_any_node() {
     let nodes = [node(), node()];
     let scratch = temp_dir();
     let [a, b] = [&nodes[0].1, &nodes[1].1];
@@ -144,7 +144,7 @@ fn an_experiment_that_is_killed_in_the_middle_leaves_no_fault_behind_on_any_node
     let mut experiment = Process(experiment.expect("it starts"));
     let active = |addr: &str| metric(addr, "treewarden_faults_active{fault=\"hang\"}");
     until("both nodes have a fault", || active(a) + active(b) == 2.0);
-    // SIGKILL: it can't say goodbye.
+    // SIGKILL gives the experiment no chance to clean up.
     experiment.0.kill().expect("it runs");
     experiment.0.wait().expect("it ends");
     until("neither node has one", || active(a) + active(b) == 0.0);
@@ -194,7 +194,7 @@ fn an_experiment_is_planned_run_and_reported() {
 }
 
 #[test]
-fn what_nobody_feels_is_inconclusive_and_what_makes_no_sense_is_refused_before_anything_breaks() {
+fn ineffective_fault_is_inconclusive_and_bad_input_is_rejected() {
     let (_node, page) = node();
     let scratch = temp_dir();
     let unfelt = format!(
@@ -233,7 +233,7 @@ fn what_nobody_feels_is_inconclusive_and_what_makes_no_sense_is_refused_before_a
     }
 }
 
-/// What Linux says of a process: `T` if it was stopped.
+/// Returns the Linux state of a process, which is `T` if it is stopped.
 #[cfg(target_os = "linux")]
 fn state(process: &Process) -> String {
     let stat = fs::read_to_string(format!("/proc/{}/stat", process.0.id()));
@@ -244,7 +244,7 @@ fn state(process: &Process) -> String {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_paused_process_stands_still_and_goes_on_by_itself() {
+fn paused_process_stops_and_resumes_automatically() {
     let (node, page) = node();
     let start = ["act", "faults", "start", "pause for=5s last=true"];
     let started = common::command()
@@ -263,7 +263,7 @@ fn a_paused_process_stands_still_and_goes_on_by_itself() {
 }
 
 #[test]
-fn the_monkey_runs_an_experiment_while_people_are_at_work() {
+fn monkey_runs_experiments_within_its_time_window() {
     let (_node, page) = node();
     let scratch = temp_dir();
     let file =

@@ -32,7 +32,7 @@ impl Member {
         Self { child, lines }
     }
 
-    /// The next event of this kind. Reads to the end if there is none.
+    /// Returns the next event of this kind. Panics if the output ends first.
     fn event(&mut self, kind: &str) -> Value {
         self.lines
             .by_ref()
@@ -50,7 +50,7 @@ impl Drop for Member {
 }
 
 #[test]
-fn a_member_finds_another_through_the_environment_and_leaves_when_it_is_terminated() {
+fn member_joins_through_the_environment_and_leaves_on_sigterm() {
     let mut first = Member::start("first", "");
     let started = first.event("started");
     assert!(started["at_ms"].as_u64() > Some(0));
@@ -75,7 +75,7 @@ fn a_member_finds_another_through_the_environment_and_leaves_when_it_is_terminat
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_exit_code_two() {
+fn invalid_member_arguments_exit_with_code_two() {
     for arguments in [
         &["--node=a", "--bind=127.0.0.1:0"][..],
         &["--node=a", "--bind=127.0.0.1:0", "--plaintext", "--key=x"],
@@ -106,7 +106,7 @@ fn what_makes_no_sense_is_refused_with_exit_code_two() {
 }
 
 #[test]
-fn a_member_is_what_a_file_says_and_a_bad_file_is_refused_with_exit_code_two() {
+fn config_file_is_applied_and_invalid_files_exit_with_code_two() {
     let scratch = temp_dir();
     let dir = scratch.path();
     let (file, key) = (dir.join("node.toml"), dir.join("gossip.key"));
@@ -157,7 +157,7 @@ fn a_member_is_what_a_file_says_and_a_bad_file_is_refused_with_exit_code_two() {
 }
 
 #[test]
-fn a_seed_that_is_none_is_told_with_its_file_and_line() {
+fn invalid_seed_in_a_file_is_reported_with_its_line() {
     let scratch = temp_dir();
     let seeds = scratch.path().join("seeds");
     std::fs::write(&seeds, "# rack 1\n127.0.0.1\n").unwrap();

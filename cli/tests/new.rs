@@ -1,4 +1,4 @@
-//! `treewarden new`, as a person calls it.
+//! Tests of `treewarden new`.
 
 use std::{fs, path::Path, process::Output};
 
@@ -13,7 +13,7 @@ fn new(dir: &Path, args: &[&str]) -> Output {
 }
 
 #[test]
-fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left() {
+fn new_service_uses_the_git_revision_and_has_no_placeholders() {
     let scratch = temp_dir();
     let written = new(scratch.path(), &["my-shop", "--rev", "v1"]);
     assert!(written.status.success(), "{written:?}");
@@ -46,7 +46,7 @@ fn durable_service_uses_app_and_has_its_own_name() {
 #[test]
 fn container_listens_on_the_port_of_its_platform() {
     let scratch = temp_dir();
-    // The program of this name prints its variables.
+    // Name the service `printenv`, so that the entry point prints its environment variable.
     assert!(
         new(scratch.path(), &["printenv", "--durable"])
             .status
@@ -93,7 +93,7 @@ fn assert_has_no_placeholders(shop: &Path) {
 }
 
 #[test]
-fn what_is_there_stays_and_what_makes_no_sense_is_refused() {
+fn existing_paths_and_invalid_arguments_are_rejected() {
     let scratch = temp_dir();
     fs::create_dir(scratch.path().join("full")).unwrap();
     fs::write(scratch.path().join("full/notes"), "mine").unwrap();
@@ -147,7 +147,7 @@ fn a_service_that_cannot_be_written_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_service_in_the_folder_of_a_workspace_is_built_by_itself() {
+fn service_inside_a_workspace_gets_its_own_workspace() {
     let scratch = temp_dir();
     fs::write(scratch.path().join("Cargo.toml"), "[workspace]\n").unwrap();
     assert!(new(scratch.path(), &["shop"]).status.success());

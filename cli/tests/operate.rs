@@ -1,4 +1,5 @@
-//! `treewarden top`, `act`, `audit` and `check` as somebody uses them: on a service that runs, and on files as editors leave them.
+//! Tests of `treewarden top`, `act`, `audit` and `check`, against a running service and against
+//! files in the encodings that editors produce.
 
 use std::{
     io::Write,
@@ -33,7 +34,7 @@ fn treewarden(arguments: &[&str], answer: &str) -> Output {
         .spawn()
         .expect("the command starts");
     let mut stdin = child.stdin.take().expect("piped");
-    // It may have ended without asking.
+    // The command may have exited without prompting.
     let _ = stdin.write_all(answer.as_bytes());
     drop(stdin);
     child.wait_with_output().expect("it ends")
@@ -91,7 +92,7 @@ async fn a_child_is_stopped_only_after_it_was_confirmed() {
     let (text, code) = run(&stop, "yes\n").await;
     assert!(text.contains("was stopped by hand"), "{text}");
     assert_eq!((code, running().await), (Some(0), 0));
-    // There is no question when it makes no sense, and the answer says what does.
+    // An inapplicable action is rejected without a prompt, and the error lists the valid actions.
     let (text, code) = run(&stop, "yes\n").await;
     assert!(
         text.contains("/app/mail start") && code == Some(2),
@@ -178,21 +179,21 @@ async fn an_action_reaches_exactly_the_named_target() {
     );
 }
 
-/// A service that is as it should be, and where its page is.
+/// Returns a service with no audit findings, and its dashboard address.
 async fn sound() -> (Tree, String) {
     let (tree, page) = service().await;
     endure(&tree).await;
     (tree, page)
 }
 
-/// What the runbook says of trees that end too soon.
+/// Applies the runbook's fix for a tree that tolerates too few crashes.
 async fn endure(tree: &Tree) {
     let often = Supervisor::one_for_one("app").intensity(100, Duration::from_secs(10));
     tree.change(often).await.expect("it takes it");
 }
 
 #[tokio::test]
-async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mended() {
+async fn audit_fails_until_its_findings_are_accepted_or_fixed() {
     let mail = Child::actor("mail", |_| async { Ok(Idle) });
     let (tree, page) = service_with(mail).await;
     let (text, code) = run(&["audit", &page], "").await;
@@ -247,7 +248,7 @@ async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mende
 }
 
 #[tokio::test]
-async fn a_page_on_another_machine_is_asked_over_tls_and_acts_for_who_has_the_token() {
+async fn commands_reach_a_dashboard_over_tls_with_a_token() {
     let folder = temp_dir();
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("it signs");
     let (certificate, key) = (
@@ -282,13 +283,13 @@ async fn a_page_on_another_machine_is_asked_over_tls_and_acts_for_who_has_the_to
     let (text, code) = ask(&stop, Some(&certificate)).await;
     assert!(text.contains("was stopped by hand"), "{text}");
     assert_eq!(code, Some(0));
-    // Nobody vouches for it.
+    // Without the CA, the server's certificate is not trusted.
     let (text, code) = ask(&["top", "--once", &page], None).await;
     assert!(text.contains("no answer from https://localhost"), "{text}");
     assert_eq!(code, Some(1));
 }
 
-/// Whether the audit finds this one alone, or nothing.
+/// Asserts that the audit reports only `finding`, or nothing if it is `None`.
 async fn expect(page: &str, finding: Option<&str>) {
     let (text, code) = run(&["audit", page], "").await;
     match finding {
@@ -344,7 +345,7 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
 }
 
 #[tokio::test]
-async fn a_backup_is_made_and_restored_when_the_audit_asks_for_it() {
+async fn backup_and_drill_clear_the_backup_findings() {
     let (tree, page) = sound().await;
     let folder = temp_dir();
     let at = |name: &str| folder.path().join(name).display().to_string();
@@ -362,14 +363,14 @@ async fn a_backup_is_made_and_restored_when_the_audit_asks_for_it() {
     let (text, code) = run(&["store", "drill", &newest, "--scratch", &scratch], "").await;
     assert_eq!(code, Some(0), "{text}");
     expect(&page, None).await;
-    // Another backup does not forget it.
+    // A later backup keeps the record of the drill.
     let (text, code) = run(&["store", "backup", &data, &newest], "").await;
     assert_eq!(code, Some(0), "{text}");
     expect(&page, None).await;
 }
 
 #[tokio::test]
-async fn a_certificate_that_ends_soon_is_made_anew_and_the_node_restarted() {
+async fn renewal_and_restart_clear_the_certificate_expiry_finding() {
     let (tree, page) = sound().await;
     let folder = temp_dir();
     let certs = folder.path().join("certs").display().to_string();
@@ -407,7 +408,7 @@ async fn a_certificate_that_ends_soon_is_made_anew_and_the_node_restarted() {
 }
 
 #[tokio::test]
-async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
+async fn renewal_staggers_certificates_that_expire_together() {
     let (tree, page) = sound().await;
     let folder = temp_dir();
     let certs = folder.path().join("certs");
@@ -415,7 +416,7 @@ async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
     let issue = ["certs", &place, "--nodes=a,b", "--cluster=prod"];
     let (text, code) = run(&issue, "").await;
     assert_eq!(code, Some(0), "{text}");
-    // As if somebody had issued both in one go.
+    // Issue both certificates at once, so that they expire together.
     let read = |name: &str| std::fs::read_to_string(certs.join(name)).expect("it is there");
     let authority = Authority::from_pem(Issued {
         certificate: read("ca.pem"),
@@ -465,7 +466,7 @@ async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
 }
 
 #[tokio::test]
-async fn a_game_day_is_held_when_the_audit_asks_for_it() {
+async fn game_day_report_clears_the_game_day_finding() {
     let (tree, page) = sound().await;
     Chaos::attach(tree.system(), Settings::on());
     let folder = temp_dir();
@@ -500,7 +501,7 @@ story = "No letter has arrived since this morning."
 }
 
 #[test]
-fn a_file_is_checked_as_a_start_would_read_it() {
+fn check_validates_a_config_file_as_startup_does() {
     let folder = temp_dir();
     let certs = folder.path().join("certs").display().to_string();
     let made = treewarden(&["certs", &certs, "--nodes=a", "--cluster=prod"], "");
@@ -526,7 +527,7 @@ fn a_file_is_checked_as_a_start_would_read_it() {
         );
     }
     for (wrong, why) in [
-        // A field, what fields make together, and what only a start looks at.
+        // These cover an invalid field, invalid combinations, and errors found only at startup.
         (
             format!("{good}[links]\nasks_max = 0\n"),
             "links.asks_max: it is 0",
@@ -604,7 +605,7 @@ async fn entities_on_several_nodes_are_found_with_their_node() {
     let (tree, page) = service().await;
     let (_carts, child) = Kind::new("carts", |_: &String| Cart).child();
     tree.start_child(child).await.expect("it starts");
-    // As `treewarden-sharding` offers it.
+    // Add the actions that `treewarden-sharding` provides.
     let report = |_| async { Ok("a  256".to_owned()) };
     let locate = |order: ActionOrder| async move { Ok(format!("{} is on b", order.value)) };
     tree.system().actions().add(move || {

@@ -1,4 +1,4 @@
-//! `treewarden store` as a person uses it, beside a process that has the store open.
+//! Tests of `treewarden store`, including on a store that another process has open.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ fn store(args: &[&str]) -> Said {
 
 fn open(directory: &str) -> Store {
     let files = Files::at(directory).file_length(64 << 10);
-    // Nothing is written but what a test writes.
+    // Delay sealing, so that the store writes only when the test does.
     let options = StoreOptions::new().seal_after(Duration::from_secs(3600));
     options.open_blocking(files).unwrap()
 }
@@ -189,7 +189,7 @@ fn backups_and_restored_stores_are_private_and_a_drill_leaves_nothing() {
 }
 
 #[test]
-fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
+fn dump_filters_events_and_escapes_control_characters() {
     let directory = temp_dir();
     let data = path_in(&directory, "data");
     let live = open(&data);
@@ -231,7 +231,7 @@ fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
 }
 
 #[test]
-fn damage_is_named_and_what_is_whole_is_read_out() {
+fn corruption_is_reported_and_intact_events_are_dumped() {
     let directory = temp_dir();
     let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
     let live = open(&data);
@@ -284,7 +284,7 @@ fn damage_is_named_and_what_is_whole_is_read_out() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_what_to_do() {
+fn invalid_store_arguments_are_rejected_with_a_remedy() {
     let directory = temp_dir();
     let (data, missing, empty) = (
         path_in(&directory, "data"),
@@ -324,7 +324,7 @@ fn what_makes_no_sense_is_refused_with_what_to_do() {
 }
 
 #[test]
-fn a_store_without_its_newest_file_fails_its_check_and_leaves_its_backup_alone() {
+fn missing_newest_file_fails_check_and_keeps_the_backup_intact() {
     let directory = temp_dir();
     let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
     let live = open(&data);

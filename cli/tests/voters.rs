@@ -1,15 +1,15 @@
-//! `treewarden voters` as a person uses it, beside a process that votes.
+//! Tests of `treewarden voters`, against running voters.
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
-use treewarden_cluster::node::{Key, Preset};
-use treewarden_cluster::{Node, NodeConfig};
+use treewarden_cluster::Node;
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::{temp_dir, until_some};
 
 use crate::common;
@@ -36,7 +36,7 @@ async fn said(args: Vec<String>) -> Said {
     asked.await.unwrap()
 }
 
-/// A node whose settings name these voters.
+/// A node that is configured with a list of voters.
 struct Part {
     node: Arc<Node>,
     consensus: Consensus,
@@ -46,11 +46,7 @@ struct Part {
 impl Part {
     async fn start(name: &str, voters: &[&str], dir: &Path, seeds: &[&Self]) -> Self {
         let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback()
-            .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
+        let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let config = ConsensusConfig::new(voters.to_vec(), dir);
         let consensus = Consensus::new(node.clone(), config).unwrap();
@@ -85,7 +81,7 @@ async fn until(args: &[String], code: i32, wanted: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_operator_looks_at_a_voter_and_recovers_its_store_when_it_has_stopped() {
+async fn status_shows_a_voter_and_recover_works_once_it_is_stopped() {
     let scratch = temp_dir();
     let dir = scratch.path().join("consensus");
     let file = scratch.path().join("node.toml");
@@ -166,7 +162,7 @@ async fn an_operator_adds_replaces_and_removes_voters() {
     let all = ["a", "b", "c"];
     let b = Part::start("b", &all, &dir("b"), &[&a]).await;
     let c = Part::start("c", &all, &dir("c"), &[&a]).await;
-    // It has to be met first, which takes a moment.
+    // Retry until the voter has discovered node b.
     until(&at("a", &["add", "b"]), 0, "  b  follows").await;
     let two = said(at("a", &["status"])).await;
     assert_eq!(two.code, 1, "an even number is worth a look: {}", two.out);
@@ -175,7 +171,7 @@ async fn an_operator_adds_replaces_and_removes_voters() {
     assert_eq!(again.code, 1);
     assert!(again.error.contains("c votes already"), "{}", again.error);
 
-    // Any voter takes the order, and c is gone.
+    // Any voter accepts the command, even when the replaced voter c is down.
     c.stop().await;
     let d = Part::start("d", &["a", "b", "d"], &dir("d"), &[&a]).await;
     let voters = until(&at("b", &["replace", "c", "d"]), 0, "  d  follows").await;
@@ -195,7 +191,7 @@ async fn an_operator_adds_replaces_and_removes_voters() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_exit_code_two() {
+fn invalid_voters_arguments_exit_with_code_two() {
     let scratch = temp_dir();
     let file = scratch.path().join("node.toml");
     std::fs::write(&file, "cluster = \"test\"\nnode = \"a\"\n").unwrap();

@@ -15,23 +15,11 @@ mod matrix;
 mod needs;
 mod partition;
 mod pool;
-#[cfg(all(unix, feature = "process"))]
-mod process;
-#[cfg(all(target_os = "linux", feature = "process"))]
-mod process_group;
-#[cfg(all(target_os = "linux", feature = "process"))]
-mod process_inherited;
-#[cfg(all(unix, feature = "process"))]
-mod processes;
 mod properties;
-#[cfg(feature = "ractor")]
-mod ractor;
 mod reading;
 mod recycle;
 mod restart;
 mod schedules;
-#[cfg(all(target_os = "linux", feature = "process", feature = "signal"))]
-mod service_signal;
 mod setup;
 mod shutdown;
 mod siblings;

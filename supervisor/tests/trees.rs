@@ -143,11 +143,17 @@ async fn lookup_errors_name_the_actual_type() {
     assert!(tree.supervisor("/app").is_ok() && tree.actor::<Order>("/app").is_err());
     assert!(tree.supervisor("/apps").is_err());
     let error = tree.actor::<String>("a").expect_err("it takes orders");
-    assert!(error.to_string().contains("all::common::Order"), "{error}");
+    assert!(
+        error.to_string().contains("supervisor::common::Order"),
+        "{error}"
+    );
     let error = tree.actor::<Order>("sub").expect_err("it is no actor");
     assert!(error.to_string().ends_with("it is a supervisor"), "{error}");
     let error = tree.supervisor("a").expect_err("it is no supervisor");
-    assert!(error.to_string().contains("all::common::Order"), "{error}");
+    assert!(
+        error.to_string().contains("supervisor::common::Order"),
+        "{error}"
+    );
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,8 +1,10 @@
-//! Nodes with a part in a replicated store, as processes and within one: [`run`] and [`Part`]. Start them with [`Cluster`](crate::nodes::Cluster).
+//! Nodes of a Raft store, as separate processes ([`run`]) or in-process ([`Part`]). Start the
+//! processes with [`Cluster`](crate::nodes::Cluster).
 //!
-//! The first three nodes vote; the others are clients. A line of input is an order, and its answer a line of output:
+//! The first three nodes are voters, and the others are clients. Each input line is a command, and
+//! its reply is an output line:
 //!
-//! | order | answer |
+//! | command | reply |
 //! |---|---|
 //! | `acquire NAME OWNER MILLISECONDS` | the token |
 //! | `put KEY VALUE` | the revision |
@@ -23,22 +25,22 @@ use crate::nodes::{NodeSettings, Said, orders, say};
 /// The voters of each such cluster.
 pub const VOTERS: [&str; 3] = ["n00", "n01", "n02"];
 
-/// A node with its part in the store.
+/// A node with its handle to the Raft store.
 #[derive(Debug)]
 pub struct Part {
     /// The node.
     pub node: Arc<Node>,
-    /// Its part.
+    /// The handle to the Raft store.
     pub consensus: Consensus,
     tree: Tree,
 }
 
 impl Part {
-    /// Starts a node and its part, with its files below the folder of the certificates.
+    /// Starts a node and its Raft store, with its files under the certificate directory.
     ///
     /// # Errors
     ///
-    /// Why it can't be started.
+    /// Fails if the node or the store cannot start.
     pub async fn start(settings: &NodeSettings) -> Result<Self, Failure> {
         let system = System::new(settings.name.as_str());
         let config = NodeConfig::new("lab", &settings.name)
@@ -59,7 +61,7 @@ impl Part {
         })
     }
 
-    /// Stops it in order.
+    /// Shuts the store and the node down gracefully.
     pub async fn stop(self) {
         self.tree.shutdown().await;
         self.node.shutdown().await;
@@ -99,7 +101,7 @@ impl Part {
 ///
 /// # Errors
 ///
-/// Why it could not start.
+/// Fails if the node cannot start.
 pub fn run(settings: &str) -> Result<(), String> {
     let settings: NodeSettings =
         serde_json::from_str(settings).map_err(|error| format!("the settings: {error}"))?;

@@ -1,36 +1,24 @@
-//! The integration tests. They share one binary, because each binary takes seconds to link.
-#![allow(missing_docs)]
+//! The end-to-end tests, which need other programs, servers, a browser or root. `cargo e2e` runs
+//! them, and `.config/nextest.toml` limits how many run at once.
+#![cfg(target_os = "linux")]
 
-mod adopting;
-mod auction;
+mod app;
 mod cluster_wordcount;
 mod consensus;
+mod dual_stack;
 mod examples;
-mod fuzz_corpus;
-mod http;
+mod full_disk;
 mod http_shutdown;
-mod manifests;
-mod manual;
-mod membership_notices;
-mod membership_scale;
-mod membership_semantics;
-mod membership_versions;
+mod leases;
 mod namespaces;
+mod operate;
 mod operations;
 mod orders;
-mod otp_suite;
-mod partition_simulation;
+mod otp;
+mod postgres;
+mod processes;
 mod released_data;
-mod runtime_schedules;
-mod semantics;
 mod service;
-mod singleton_simulation;
-mod supervisor_shell;
-mod support;
 mod transfers;
 mod two_coordinators;
 mod wordcount_cli;
-
-/// Held by each test that runs many busy processes. Several unoptimized clusters at once starve a
-/// small machine.
-static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

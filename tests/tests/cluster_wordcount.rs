@@ -1,5 +1,4 @@
 //! The word count on real processes: exact whatever is killed, and nothing left behind.
-#![cfg(target_os = "linux")]
 
 use std::{
     ffi::OsString,
@@ -10,6 +9,7 @@ use std::{
 };
 
 use serde_json::Value;
+use treewarden_test_support::built;
 use treewarden_test_support::{TempDir, skip, temp_dir, until_blocking, write_file};
 use treewarden_tests::{
     netns::Lab,
@@ -17,9 +17,7 @@ use treewarden_tests::{
 };
 use treewarden_wordcount::{input::Input, plain};
 
-const WORDCOUNT: &str = env!("CARGO_BIN_EXE_wordcount");
-
-/// Text with everything that could go wrong: odd white space, bytes that are no text, files without an end of line.
+/// Generates text with edge cases: unusual white space, invalid UTF-8 and missing final newlines.
 fn text(scratch: &TempDir, bytes: usize) -> PathBuf {
     let spaces: [&[u8]; 7] = [b" ", b"\n", b"\t", b"\r\n", b"\x0b", b"\x0c", b"  \n\n"];
     let mut content = Vec::with_capacity(bytes);
@@ -62,7 +60,7 @@ fn json(output: &Output) -> Value {
     serde_json::from_str(last).unwrap_or_else(|_| panic!("no report in\n{text}\n{errors}"))
 }
 
-/// What the pipeline of the specification gives, as `count<TAB>word` lines; `None` where there are no such tools.
+/// Counts the words with coreutils, as `count<TAB>word` lines. Returns `None` without those tools.
 fn coreutils(files: &[PathBuf]) -> Option<Vec<u8>> {
     let script = r#"for f in "$@"; do cat "$f"; echo; done |
         tr -s ' \t\n\r\f\v' '\n' | grep -av '^$' | sort | uniq -c | sed -E 's/^ *([0-9]+) /\1\t/'"#;
@@ -80,7 +78,10 @@ fn check(name: &str, flags: &str, is_right: impl FnOnce(&Value)) {
     let scratch = temp_dir();
     let input = text(&scratch, 400_000);
     let counts = scratch.path().join("counts");
-    let run = Run::start(WORDCOUNT, arguments(flags, &input, &counts));
+    let run = Run::start(
+        &built("examples/cluster"),
+        arguments(flags, &input, &counts),
+    );
     let (mark, pid) = (run.mark(), run.pid());
     let output = run.finish();
     let report = json(&output);
@@ -178,7 +179,7 @@ fn the_next_coordinator_waits_for_the_lease_of_the_one_that_was_killed() {
 #[test]
 fn the_count_is_exact_while_a_node_is_cut_off() {
     check("partition", "--chaos partition", |report| {
-        // If the coordinator moves afterwards, because the machine is busy, there is another one.
+        // A busy machine may move the coordinator afterwards, which causes another partition.
         assert!(report["partitions"].as_u64() >= Some(1), "{report}");
         assert_eq!(report["nodes_killed"], 0);
         assert!(report["chunks_redelivered"].as_u64() >= Some(1), "{report}");
@@ -204,7 +205,7 @@ fn the_count_is_exact_while_workers_crash_and_a_node_is_killed() {
     });
 }
 
-/// Namespaces of labs of a process.
+/// Returns the network namespaces that a process has created.
 fn namespaces_of(pid: u32) -> Vec<String> {
     let listed = Command::new("ip").args(["netns", "list"]).output().unwrap();
     String::from_utf8_lossy(&listed.stdout)
@@ -214,7 +215,7 @@ fn namespaces_of(pid: u32) -> Vec<String> {
         .collect()
 }
 
-/// Whether nodes can live in namespaces here. If not, it is said.
+/// Returns whether network namespaces are available, and reports a skip otherwise.
 fn has_namespaces() -> bool {
     match Lab::missing() {
         None => true,
@@ -226,7 +227,7 @@ fn has_namespaces() -> bool {
 }
 
 #[test]
-fn the_count_is_exact_in_namespaces_whatever_breaks_and_they_are_removed() {
+fn count_is_exact_in_namespaces_under_all_faults() {
     if !has_namespaces() {
         return;
     }
@@ -237,12 +238,12 @@ fn the_count_is_exact_in_namespaces_whatever_breaks_and_they_are_removed() {
 }
 
 #[test]
-fn the_count_is_exact_in_namespaces_while_the_cable_of_a_node_is_pulled() {
+fn count_is_exact_in_namespaces_during_a_partition() {
     if !has_namespaces() {
         return;
     }
     check("cable", "--hosts netns --chaos partition", |report| {
-        // If the coordinator moves afterwards, because the machine is busy, there is another one.
+        // A busy machine may move the coordinator afterwards, which causes another partition.
         assert!(report["partitions"].as_u64() >= Some(1), "{report}");
         assert_eq!(report["nodes_killed"], 0);
         assert!(report["chunks_redelivered"].as_u64() >= Some(1), "{report}");
@@ -258,7 +259,10 @@ fn an_interrupt_removes_the_namespaces_and_the_nodes_in_them() {
     let input = text(&scratch, 30_000_000);
     let counts = scratch.path().join("counts");
     let flags = "--hosts netns --chaos none";
-    let mut run = Run::start(WORDCOUNT, arguments(flags, &input, &counts));
+    let mut run = Run::start(
+        &built("examples/cluster"),
+        arguments(flags, &input, &counts),
+    );
     let (mark, pid) = (run.mark(), run.pid());
     run.line_with("the work begins");
     assert_eq!(namespaces_of(pid).len(), 4, "three nodes and a switch");
@@ -271,7 +275,7 @@ fn an_interrupt_removes_the_namespaces_and_the_nodes_in_them() {
 
 #[test]
 fn namespaces_are_refused_with_exit_code_two_where_there_is_no_iproute2() {
-    let output = Command::new(WORDCOUNT)
+    let output = Command::new(built("examples/cluster"))
         .args(["--hosts", "netns"])
         .env("PATH", "/nowhere")
         .output()
@@ -288,7 +292,10 @@ fn namespaces_are_refused_with_exit_code_two_where_there_is_no_iproute2() {
 fn long_job(scratch: &TempDir) -> Run {
     let input = text(scratch, 30_000_000);
     let counts = scratch.path().join("counts");
-    let run = Run::start(WORDCOUNT, arguments("--chaos none", &input, &counts));
+    let run = Run::start(
+        &built("examples/cluster"),
+        arguments("--chaos none", &input, &counts),
+    );
     let mark = run.mark();
     until_blocking("three nodes and their launcher", || {
         survivors(&mark).len() == 4
@@ -329,7 +336,10 @@ fn a_launcher_that_is_killed_before_its_nodes_know_each_other_leaves_no_process_
     let scratch = temp_dir();
     let input = text(&scratch, 1000);
     let counts = scratch.path().join("counts");
-    let mut run = Run::start(WORDCOUNT, arguments("--chaos none", &input, &counts));
+    let mut run = Run::start(
+        &built("examples/cluster"),
+        arguments("--chaos none", &input, &counts),
+    );
     let mark = run.mark();
     until_blocking("a node", || survivors(&mark).len() >= 2);
     run.signal("KILL");

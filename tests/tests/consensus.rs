@@ -1,4 +1,5 @@
-//! Voters as processes: killed, all at once too, and cut off. What was answered is there afterwards, and tokens only rise.
+//! Kills and partitions voter processes. Acknowledged grants must survive, and fencing tokens must
+//! only increase.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -10,19 +11,22 @@ use treewarden_tests::nodes::{Cluster, Hosts, Said};
 use treewarden_tests::voters::VOTERS;
 
 const LIMIT: Duration = Duration::from_secs(60);
-/// The place of a node that is only a client.
+/// The index of a node that is only a client.
 const CLIENT: usize = VOTERS.len();
 
 struct Store {
     cluster: Cluster,
-    /// Grants that were answered: the lease, with its token.
+    /// The acknowledged grants: each lease with its fencing token.
     granted: BTreeMap<String, u64>,
     highest: u64,
 }
 
 impl Store {
     fn start(hosts: Hosts, name: &str) -> Self {
-        let command = vec![env!("CARGO_BIN_EXE_voter_node").to_owned()];
+        let command = vec![
+            env!("CARGO_BIN_EXE_test_node").to_owned(),
+            "voter".to_owned(),
+        ];
         let cluster = Cluster::new(hosts, command, name).expect("certificates can be made");
         let mut store = Self {
             cluster,
@@ -39,7 +43,7 @@ impl Store {
         store
     }
 
-    /// What a node has said since `since`, of which something is wanted.
+    /// Waits for output of the node, from log position `since` on, that `find` accepts.
     fn said<T>(&mut self, node: usize, since: usize, find: impl Fn(&Said) -> Option<T>) -> T {
         let of_node = |log: &[treewarden_tests::nodes::Record]| {
             let mut lines = log[since..].iter().filter(|line| line.node == node);
@@ -61,7 +65,7 @@ impl Store {
         })
     }
 
-    /// Takes a lease that nobody had, however often it has to ask.
+    /// Acquires a new lease, with retries.
     fn grant(&mut self, name: &str) {
         let begun = Instant::now();
         loop {
@@ -82,7 +86,7 @@ impl Store {
         }
     }
 
-    /// Whoever was granted a lease has it, with the same token, and nobody else gets it.
+    /// Asserts that each granted lease keeps its owner and token, and is refused to another owner.
     fn check(&mut self) {
         for (name, token) in self.granted.clone() {
             let begun = Instant::now();
@@ -99,7 +103,8 @@ impl Store {
         }
     }
 
-    /// Gives an order that is never obeyed, until it is refused for the expected reason: an election may come between.
+    /// Repeats a command that must fail until it has the expected error. An election may cause
+    /// other errors first.
     fn refused(&mut self, node: usize, order: &str, is_expected: impl Fn(&str) -> bool) {
         let begun = Instant::now();
         loop {
@@ -126,7 +131,7 @@ impl Store {
 }
 
 #[test]
-fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_voters() {
+fn acknowledged_grants_survive_killing_the_leader_and_all_voters() {
     let mut store = Store::start(Hosts::Loopback { nodes: CLIENT + 1 }, "consensus-killed");
     for round in 0..soak(1, 3) {
         store.grant(&format!("before-{round}"));
@@ -149,7 +154,7 @@ fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_vote
 }
 
 #[test]
-fn a_leader_whose_cable_is_pulled_grants_nothing_and_the_others_go_on() {
+fn partitioned_leader_grants_nothing_and_the_majority_continues() {
     if let Some(missing) = Lab::missing() {
         skip(&missing);
         return;
@@ -163,7 +168,7 @@ fn a_leader_whose_cable_is_pulled_grants_nothing_and_the_others_go_on() {
     };
     cable(&store, false);
     store.grant("without-it");
-    // It may wait for an election at first, and then knows that it is alone.
+    // The old leader may first wait for an election, and then reports that it has no majority.
     store.refused(leader, "acquire alone me 600000", |why| {
         why.contains("no majority of the voters") && why.contains("waiting for")
     });

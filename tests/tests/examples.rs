@@ -1,27 +1,17 @@
 //! The short examples, run as a user runs them.
-#![cfg(target_os = "linux")]
 
 use std::{net::TcpStream, thread};
 
 use treewarden_cli::certs::{self, Plan};
+use treewarden_test_support::built;
+use treewarden_test_support::run::Run;
 use treewarden_test_support::{temp_dir, until_blocking};
-use treewarden_tests::processes::Run;
 
-use crate::http::request;
-
-#[test]
-fn hello_counts_on_after_a_crash() {
-    let output = Run::start(env!("CARGO_BIN_EXE_hello"), [""; 0]).finish();
-    assert!(output.status.success());
-    assert_eq!(
-        String::from_utf8_lossy(&output.stdout),
-        "3 in incarnation 2\n"
-    );
-}
+use treewarden_test_support::http::request;
 
 #[test]
-fn the_macro_writes_an_actor_that_does_the_same() {
-    let output = Run::start(env!("CARGO_BIN_EXE_macro_example"), [""; 0]).finish();
+fn macro_example_restarts_its_actor() {
+    let output = Run::start(&built("examples/macro"), [""; 0]).finish();
     assert!(output.status.success());
     assert_eq!(
         String::from_utf8_lossy(&output.stdout),
@@ -31,7 +21,7 @@ fn the_macro_writes_an_actor_that_does_the_same() {
 
 #[test]
 fn placed_actors_outlive_the_death_and_the_leave_of_their_nodes() {
-    let output = Run::start(env!("CARGO_BIN_EXE_placement_example"), [""; 0]).finish();
+    let output = Run::start(&built("examples/placement"), [""; 0]).finish();
     assert!(output.status.success());
     assert_eq!(
         String::from_utf8_lossy(&output.stdout),
@@ -43,12 +33,12 @@ fn placed_actors_outlive_the_death_and_the_leave_of_their_nodes() {
 
 #[test]
 fn a_crash_in_the_tree_of_a_web_service_costs_no_request() {
-    let mut app = Run::start(env!("CARGO_BIN_EXE_embed"), ["127.0.0.1:0"]);
+    let mut app = Run::start(&built("examples/embed"), ["127.0.0.1:0"]);
     let line = app.line_with("serving on http://");
     let address = line.trim().rsplit('/').next().unwrap();
     assert!(request(address, "GET /").unwrap().ends_with("visit 1\n"));
     assert!(request(address, "POST /crash").unwrap().contains("202"));
-    // The count began anew; the service did not.
+    // The counter was restarted, but the service kept running.
     assert!(request(address, "GET /").unwrap().ends_with("visit 1\n"));
     let tree = request(address, "GET /tree").unwrap();
     assert!(tree.contains("1 restart,"), "{tree}");
@@ -56,7 +46,7 @@ fn a_crash_in_the_tree_of_a_web_service_costs_no_request() {
 
 #[test]
 fn sigterm_drains_a_web_service_before_its_tree_stops() {
-    let mut app = Run::start(env!("CARGO_BIN_EXE_embed"), ["127.0.0.1:0"]);
+    let mut app = Run::start(&built("examples/embed"), ["127.0.0.1:0"]);
     let line = app.line_with("serving on http://");
     let address = line.trim().rsplit('/').next().unwrap().to_string();
     let slow = {
@@ -88,10 +78,11 @@ fn sigterm_drains_a_web_service_before_its_tree_stops() {
     assert!(places.is_sorted(), "{text}");
 }
 
-/// Starts a node by hand on a port that the system chooses; the node, its address, and the command for the next one.
+/// Starts a node on a free port. Returns the process, its address, and the command that it prints
+/// for starting the next node.
 fn node(arguments: &[&str]) -> (Run, String, String) {
     let all = ["--listen", "127.0.0.1:0"].iter().chain(arguments);
-    let mut node = Run::start(env!("CARGO_BIN_EXE_node"), all);
+    let mut node = Run::start(&built("examples/node"), all);
     let line = node.line_with(" listens on ");
     let address = line.split([' ', ';']).nth(3).unwrap().to_string();
     let command = node.line_with("cargo run --example node");
@@ -141,7 +132,7 @@ fn nodes_with_certificates_greet_each_other_and_the_oldest_calls_the_roll() {
 fn a_node_that_cannot_be_started_says_why_in_one_line() {
     let (_running, address, _) = node(&[]);
     let check = |arguments: &[&str], expected: &str| {
-        let output = Run::start(env!("CARGO_BIN_EXE_node"), arguments).finish();
+        let output = Run::start(&built("examples/node"), arguments).finish();
         let errors = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(2), "{errors}");
         assert!(errors.contains(expected), "{errors}");
@@ -157,7 +148,7 @@ fn a_node_that_cannot_be_started_says_why_in_one_line() {
 
 #[test]
 fn overload_serves_every_checkout_at_ten_times_the_load() {
-    let output = Run::start(env!("CARGO_BIN_EXE_overload_example"), [""; 0]).finish();
+    let output = Run::start(&built("examples/overload"), [""; 0]).finish();
     assert!(output.status.success());
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(

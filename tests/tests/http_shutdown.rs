@@ -1,5 +1,4 @@
 //! A web server in a tree, under load, when its process gets `SIGTERM`.
-#![cfg(unix)]
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -27,7 +26,7 @@ async fn a_web_service() -> Result<(), Failure> {
     };
     let router = Router::new().route("/", get(work));
     let farewell = Farewell {
-        // Longer than a busy machine keeps the clients, or this process, from running.
+        // Longer than any scheduling delay of the clients or this process on a busy machine.
         quiet: Duration::from_secs(5),
         at_most: DEADLINE / 2,
     };
@@ -37,7 +36,7 @@ async fn a_web_service() -> Result<(), Failure> {
     });
     let system = System::new("web");
     let app = Supervisor::one_for_one("app").child(server.shutdown(Shutdown::Timeout(DEADLINE)));
-    // The signal may come as soon as the server answers, so it is listened for first.
+    // The signal may arrive as soon as the server responds, so its handler is installed first.
     let signal = async { terminated().await.map_err(Failure::from) };
     let started = async { app.start(&system).await.map_err(Failure::from) };
     let (_, tree) = tokio::try_join!(biased; signal, started)?;
@@ -46,7 +45,7 @@ async fn a_web_service() -> Result<(), Failure> {
     Ok(())
 }
 
-/// Asks, and returns the answer's head; the body is `done`.
+/// Sends a request, and returns the response in lower case.
 fn ask(stream: &mut TcpStream, path: &str) -> io::Result<String> {
     write!(stream, "GET {path} HTTP/1.1\r\nhost: test\r\n\r\n")?;
     let mut answer = Vec::new();
@@ -60,7 +59,7 @@ fn ask(stream: &mut TcpStream, path: &str) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&answer).to_lowercase())
 }
 
-/// Asks again and again, as long as the load balancer sends it here. Half of the clients keep their connection.
+/// Sends requests while the load balancer routes to this server. `keeps` reuses the connection.
 fn client(address: SocketAddr, is_sent_here: &AtomicBool, keeps: bool) -> io::Result<usize> {
     let mut answers = 0;
     while is_sent_here.load(Ordering::SeqCst) {
@@ -77,7 +76,7 @@ fn client(address: SocketAddr, is_sent_here: &AtomicBool, keeps: bool) -> io::Re
 }
 
 #[test]
-fn a_web_server_under_load_breaks_no_connection_when_the_service_is_terminated() {
+fn sigterm_under_load_breaks_no_http_connection() {
     if std::env::var_os(SERVE).is_some() {
         return a_web_service().expect("the service shuts down cleanly");
     }

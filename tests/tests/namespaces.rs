@@ -1,5 +1,5 @@
-//! Nodes as processes, most of them in network namespaces: each has its own card, addresses and links, as machines have. That needs root and
-//! iproute2, and is skipped without.
+//! Runs nodes as processes, mostly in network namespaces with separate interfaces and addresses.
+//! Those tests need root and iproute2, and are skipped otherwise.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use treewarden_tests::nodes::{Cluster, Hosts, Record, Said};
 const LIMIT: Duration = Duration::from_secs(60);
 const NODES: usize = 5;
 
-/// Five nodes that know each other; none where there are no namespaces.
+/// Starts a cluster of five nodes. Returns `None` if namespaces are unavailable.
 fn five(name: &str) -> Option<Cluster> {
     if let Some(missing) = Lab::missing() {
         skip(&missing);
         return None;
     }
     let hosts = Hosts::Netns(Lab::new(NODES).expect("namespaces can be made"));
-    let command = vec![env!("CARGO_BIN_EXE_lab_node").to_owned()];
+    let command = vec![env!("CARGO_BIN_EXE_test_node").to_owned(), "lab".to_owned()];
     let mut cluster = Cluster::new(hosts, command, name).expect("certificates can be made");
     for node in 0..NODES {
         cluster.start(node).expect("a node can be started");
@@ -44,7 +44,7 @@ fn five_nodes_join_by_address_are_cut_and_agree_again_when_it_heals() {
     let lab = cluster.hosts().lab().expect("they are in namespaces");
     lab.part(&minority).expect("the switch obeys");
     let begun = cluster.log().len();
-    // The three declare the two down, and the two themselves.
+    // The majority declares the minority down, and the minority downs itself.
     let decided = cluster.watch_until(LIMIT, |log| {
         let since = &log[begun..];
         let by_the_others = (0..3).all(|node| {
@@ -102,7 +102,8 @@ fn on_loopback_a_killed_node_is_known_to_be_gone_and_its_work_is_begun_elsewhere
     let command = [
         "env",
         "TREEWARDEN_ENDLESS_SUSPICION=1",
-        env!("CARGO_BIN_EXE_lab_node"),
+        env!("CARGO_BIN_EXE_test_node"),
+        "lab",
     ];
     let command = command.map(str::to_owned).into();
     let hosts = Hosts::Loopback { nodes: 3 };

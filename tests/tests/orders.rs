@@ -2,11 +2,9 @@
 //!
 //! Customers use only the HTTP API, and repeat every request that fails. Meanwhile processes are
 //! killed and restarted, and in the cluster a node is added, so that ranges move.
-#![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -15,13 +13,12 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use treewarden_base::sync::MutexExt;
+use treewarden_test_support::built;
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::{TempDir, free_port, soak, temp_dir, until_blocking};
 
-use crate::http;
+use treewarden_test_support::http;
 
-const ORDERS: &str = env!("CARGO_BIN_EXE_orders");
-const COUNTER: &str = env!("CARGO_BIN_EXE_counter_example");
 const CUSTOMERS: u64 = 4;
 const ITEMS: u64 = 3;
 const CENTS_PER_ITEM: u64 = 500;
@@ -52,7 +49,7 @@ impl Deployment {
 
     fn cluster(program: &str) -> Self {
         let dir = temp_dir();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden_command"));
+        let mut command = Command::new(built("treewarden"));
         command.args(["dev", "--nodes", "3", "--port", &free_port().to_string()]);
         command.arg("--dir").arg(dir.path()).args(["--", program]);
         // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
@@ -330,7 +327,10 @@ fn kill_repeatedly(shop: &mut Deployment, some_orders: &dyn Fn()) {
 
 #[test]
 fn books_balance_in_a_directory_despite_kills() {
-    sell_during(Deployment::single(ORDERS, None), kill_repeatedly);
+    sell_during(
+        Deployment::single(&built("examples/orders"), None),
+        kill_repeatedly,
+    );
 }
 
 #[test]
@@ -338,31 +338,33 @@ fn books_balance_on_postgres_despite_kills() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let shop = Deployment::single(ORDERS, Some((server, "orders_example")));
+    let shop = Deployment::single(&built("examples/orders"), Some((server, "orders_example")));
     sell_during(shop, kill_repeatedly);
 }
 
 #[test]
 fn books_balance_on_a_cluster_despite_kills_and_range_moves() {
-    let _alone = crate::CLUSTER.blocking_lock();
-    sell_during(Deployment::cluster(ORDERS), |shop, some_orders| {
-        for (round, key) in ('1'..='3').cycle().take(soak(1, 12)).enumerate() {
-            shop.press(key);
-            shop.wait_for(" has exited ", round + 1);
-            some_orders();
-            shop.press(key);
-            shop.wait_for("all 3 nodes are ready", round + 2);
-        }
-        shop.press('a');
-        shop.wait_for("all 4 nodes are ready", 1);
-    });
+    sell_during(
+        Deployment::cluster(&built("examples/orders")),
+        |shop, some_orders| {
+            for (round, key) in ('1'..='3').cycle().take(soak(1, 12)).enumerate() {
+                shop.press(key);
+                shop.wait_for(" has exited ", round + 1);
+                some_orders();
+                shop.press(key);
+                shop.wait_for("all 3 nodes are ready", round + 2);
+            }
+            shop.press('a');
+            shop.wait_for("all 4 nodes are ready", 1);
+        },
+    );
 }
 
 #[test]
 fn counter_example_keeps_counting_after_a_restart() {
     let on_postgres = Server::shared().map(|server| Some((server, "counter_example")));
     for database in [None].into_iter().chain(on_postgres) {
-        let mut counter = Deployment::single(COUNTER, database);
+        let mut counter = Deployment::single(&built("examples/counter"), database);
         let client = counter.client();
         let add = || client.send("POST", "/counters/alice", &Value::Null);
         assert_eq!(add(), (200, json!(1)));
@@ -370,15 +372,4 @@ fn counter_example_keeps_counting_after_a_restart() {
         counter.spawn();
         assert_eq!(add(), (200, json!(2)));
     }
-}
-
-#[test]
-fn examples_of_app_stay_short() {
-    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/examples");
-    let read = |file: &str| std::fs::read_to_string(examples.join(file)).unwrap();
-    assert!(read("10_counter.rs").lines().count() <= 40);
-    assert!(read("../src/transfers/account.rs").lines().count() <= 60);
-    let orders = read("orders/main.rs");
-    let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
-    assert!(setup.filter(|line| !line.is_empty()).count() <= 30);
 }

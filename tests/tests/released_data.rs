@@ -16,7 +16,7 @@ use treewarden_tests::samples::{app, cluster, dump, regions, store};
 /// The releases that have a `data` directory.
 const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
 
-const APP_NODE: &str = env!("CARGO_BIN_EXE_app_node");
+const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
 /// Unpacks the samples with these names into one directory for each release.
 fn unpack(samples: &[&str]) -> Vec<TempDir> {
@@ -128,8 +128,7 @@ async fn released_regions_open_and_converge() {
 #[test]
 fn released_voters_volumes_and_ranges_open() {
     for dir in unpack(&["cluster"]) {
-        let node = env!("CARGO_BIN_EXE_durable_node");
-        cluster::verify(&dir.path().join("cluster"), node).unwrap();
+        cluster::verify(&dir.path().join("cluster"), NODE).unwrap();
     }
 }
 
@@ -139,7 +138,7 @@ fn verify_app(deployment: Deployment) {
     }
     for dir in unpack_app(deployment) {
         let sample = dir.path().join(deployment.to_string());
-        app::verify(&sample, deployment, APP_NODE).unwrap();
+        app::verify(&sample, deployment, NODE).unwrap();
     }
 }
 
@@ -167,7 +166,7 @@ fn released_app_continues_on_a_cluster_with_postgresql() {
 fn released_service_backups_restore() {
     for deployment in Deployment::APPS {
         for dir in unpack_app(deployment) {
-            app::verify_backup(&dir.path().join(deployment.to_string()), APP_NODE).unwrap();
+            app::verify_backup(&dir.path().join(deployment.to_string()), NODE).unwrap();
         }
     }
 }

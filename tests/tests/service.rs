@@ -1,13 +1,13 @@
 //! The order service, run as its users run it.
-#![cfg(target_os = "linux")]
 
 use std::thread;
 
+use treewarden_test_support::built;
+use treewarden_test_support::run::Run;
 use treewarden_test_support::soak;
 use treewarden_test_support::until_blocking;
-use treewarden_tests::processes::Run;
 
-use crate::http;
+use treewarden_test_support::http;
 
 struct Shop {
     run: Run,
@@ -20,7 +20,7 @@ struct Answer {
 }
 
 impl Answer {
-    /// A number that follows `"name":`.
+    /// Returns the number that follows `"name":`.
     fn number(&self, name: &str) -> u64 {
         let key = format!("\"{name}\":");
         let at = self
@@ -34,9 +34,10 @@ impl Answer {
 
 impl Shop {
     fn open() -> Shop {
-        // No load balancer sends requests, so nobody has to notice that it leaves.
+        // There is no load balancer, so the shutdown needs no notice period.
         let settings = ["SHOP__NOTICE=0s", "SHOP__BANK_TAKES=5ms"];
-        let service = [env!("CARGO_BIN_EXE_service"), "127.0.0.1:0"];
+        let program = built("examples/service");
+        let service = [&*program, "127.0.0.1:0"];
         let mut run = Run::start("env", settings.iter().chain(&service));
         let line = run.line_with("serving on http://");
         let address = line.trim().rsplit('/').next().unwrap().to_string();
@@ -47,7 +48,7 @@ impl Shop {
         ask(&self.address, request)
     }
 
-    /// Waits until it is known of each of these orders that it was paid.
+    /// Waits until each of these orders is reported as paid.
     fn settle(&self, orders: &[u64]) {
         for order in orders {
             until_blocking("the order is settled", || {
@@ -57,7 +58,7 @@ impl Shop {
         }
     }
 
-    /// What is left of the tea.
+    /// Returns the remaining stock of tea.
     fn stock(&self) -> u64 {
         self.ask("GET /products").number("stock")
     }
@@ -88,7 +89,7 @@ fn a_cart_is_filled_paid_and_becomes_an_order() {
         404,
         "it is empty"
     );
-    // What makes no sense is refused, and what is not there is not sold.
+    // An invalid quantity is rejected, and a product that is not in stock is not sold.
     assert_eq!(shop.ask("POST /carts/8/1/0").status, 400);
     shop.ask("POST /carts/8/1/1");
     shop.ask("POST /carts/8/99/1");
@@ -148,7 +149,7 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
         "everybody was answered"
     );
     assert!(paid > 0);
-    // What is pending is found out in the end; then the books agree.
+    // Once the pending orders are settled, the stock and the charges must match.
     shop.settle(&pending);
     assert_eq!(shop.stock(), before - orders);
     shop.run.signal("TERM");
@@ -163,7 +164,7 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
 fn a_crash_in_the_middle_leaves_an_order_that_is_settled_and_charged_once() {
     let shop = Shop::open();
     let before = shop.stock();
-    // The payments crash while a checkout is under way; whatever happens, the customer learns it.
+    // The payment actor crashes during a checkout. The customer must always learn the outcome.
     let mut orders = Vec::new();
     for cart in 0..20 {
         shop.ask(&format!("POST /carts/{cart}/1/1"));
@@ -253,7 +254,7 @@ fn an_order_after_a_restart_has_a_number_that_was_not_used_before() {
 }
 
 #[test]
-fn the_health_of_the_shop_says_what_it_can_do() {
+fn shop_is_degraded_but_ready_while_the_bank_is_down() {
     let shop = Shop::open();
     let ready = shop.ask("GET /readyz");
     assert_eq!(ready.status, 200, "{}", ready.text);
@@ -263,7 +264,7 @@ fn the_health_of_the_shop_says_what_it_can_do() {
         shop.ask("POST /carts/1/1/1");
         shop.ask("POST /carts/1/checkout");
         let ready = shop.ask("GET /readyz");
-        // All nodes have the same bank: this one is as good as the others.
+        // All nodes use the same bank, so this node stays ready.
         assert_eq!(ready.status, 200, "{}", ready.text);
         ready.text.contains("degraded") && ready.text.contains("bank")
     });
@@ -271,7 +272,7 @@ fn the_health_of_the_shop_says_what_it_can_do() {
 
 #[test]
 fn an_address_that_cannot_be_listened_on_is_an_error_in_one_line() {
-    let output = Run::start(env!("CARGO_BIN_EXE_service"), ["nowhere"]).finish();
+    let output = Run::start(&built("examples/service"), ["nowhere"]).finish();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{errors}");
     assert!(
@@ -281,8 +282,8 @@ fn an_address_that_cannot_be_listened_on_is_an_error_in_one_line() {
 }
 
 #[test]
-fn what_treewarden_new_writes_serves_logs_and_ends_in_order() {
-    let service = env!("CARGO_BIN_EXE_my-service");
+fn generated_service_serves_logs_and_shuts_down_gracefully() {
+    let service = &*built("my-service");
     let settings = [
         "MY_SERVICE__LISTEN=127.0.0.1:0",
         "MY_SERVICE__OPERATE=127.0.0.1:0",

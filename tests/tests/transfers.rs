@@ -52,7 +52,6 @@ fn start(dir: &TempDir, count: usize) -> Nodes {
 
 #[test]
 fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let dir = temp_dir();
     let mut nodes = start(&dir, 5);
     if soak(false, true) {

@@ -1,15 +1,16 @@
-//! The word count while its coordinator is stopped past its lease, with the result in its hand: two nodes believe to coordinate, and one commits.
-#![cfg(target_os = "linux")]
+//! Pauses the word count's coordinator past its lease, just before it commits the result. Two nodes
+//! then act as coordinator, and only one may commit.
 
 use std::fs;
 
 use serde_json::Value;
+use treewarden_test_support::built;
+use treewarden_test_support::run::{Run, survivors};
 use treewarden_test_support::{free_port, skip, temp_dir, until_blocking, write_file};
-use treewarden_tests::processes::{Run, survivors};
 
 use treewarden_test_support::process::{Process, installed, quoted};
 
-use crate::http;
+use treewarden_test_support::http;
 
 fn only_the_higher_token_commits(lease: &str) {
     let scratch = temp_dir();
@@ -21,7 +22,7 @@ fn only_the_higher_token_commits(lease: &str) {
     );
     let flags = ["--chaos", "pause", "--lease", lease, "--json", "--input"].map(Into::into);
     let arguments = flags.into_iter().chain([input.into_os_string()]);
-    let run = Run::start(env!("CARGO_BIN_EXE_wordcount"), arguments);
+    let run = Run::start(&built("examples/cluster"), arguments);
     let (mark, pid) = (run.mark(), run.pid());
 
     let output = run.finish();
@@ -50,18 +51,18 @@ fn of_two_coordinators_only_the_one_with_the_higher_token_commits() {
 }
 
 #[test]
-fn the_same_holds_without_a_lease_as_long_as_clocks_are_right() {
+fn only_the_higher_token_commits_without_a_lease() {
     only_the_higher_token_commits("none");
 }
 
-/// Its port is open before its only member leads.
+/// Returns whether etcd has a leader. Its port opens before that.
 fn is_healthy(port: u16) -> bool {
     http::request(("127.0.0.1", port), "GET /health")
         .is_ok_and(|answer| answer.contains(r#""health":"true""#))
 }
 
 #[test]
-fn the_same_holds_with_a_lease_from_etcd() {
+fn only_the_higher_token_commits_with_an_etcd_lease() {
     let Some(etcd) = installed("/usr/bin/etcd") else {
         return skip("etcd");
     };

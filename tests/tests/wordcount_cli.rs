@@ -1,16 +1,14 @@
 //! Bad input of the word count: one line with the cause, exit code 2, and nothing was started.
-#![cfg(target_os = "linux")]
 
 use std::{fs, os::unix::fs::PermissionsExt};
 
+use treewarden_test_support::built;
+use treewarden_test_support::run::{Run, survivors};
 use treewarden_test_support::{temp_dir, write_file};
-use treewarden_tests::processes::{Run, survivors};
-
-const WORDCOUNT: &str = env!("CARGO_BIN_EXE_wordcount");
 
 fn check(line: &str, expected: &str) {
     check_run(
-        Run::start(WORDCOUNT, line.split_whitespace()),
+        Run::start(&built("examples/cluster"), line.split_whitespace()),
         line,
         expected,
     );
@@ -88,9 +86,10 @@ fn a_folder_and_a_file_that_may_not_be_read_are_refused() {
         ("folder", "below: Permission denied"),
     ] {
         let input = scratch.path().join(input).display().to_string();
+        let program = built("examples/cluster");
         let command = prefix
             .split_whitespace()
-            .chain([WORDCOUNT, "--input", &input]);
+            .chain([&*program, "--input", &input]);
         check_run(Run::start("env", command), &input, expected);
     }
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o700)).unwrap();
@@ -112,7 +111,7 @@ fn output_that_cannot_be_written_is_refused_before_the_work() {
 fn a_server_that_grants_no_leases_is_told_before_the_work() {
     let scratch = temp_dir();
     let file = write_file(scratch.path(), "in", b"x");
-    // It takes connections, and says nothing.
+    // This server accepts connections and never responds.
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();
     let line = format!(
@@ -124,7 +123,7 @@ fn a_server_that_grants_no_leases_is_told_before_the_work() {
 
 #[test]
 fn help_is_no_error() {
-    let output = Run::start(WORDCOUNT, ["--help"]).finish();
+    let output = Run::start(&built("examples/cluster"), ["--help"]).finish();
     assert!(output.status.success());
     assert!(String::from_utf8_lossy(&output.stdout).contains("--chaos MODE"));
 }

@@ -1,4 +1,5 @@
-//! Actors behind axum and tonic: what fails becomes an answer, and what a request says reaches the actors.
+//! Tests actors behind axum and tonic: errors become responses, and the request context reaches the
+//! actors.
 #![cfg(all(feature = "axum", feature = "tonic"))]
 
 use std::{future::poll_fn, time::Duration};
@@ -26,7 +27,7 @@ use treewarden::{
     supervisor::{PartitionSupervisor, Partitions, Workers},
 };
 
-/// Does what it is told, and says what it has heard of the request.
+/// An actor that sleeps, fails or reports its message context on request.
 struct Clerk;
 
 enum Msg {
@@ -113,7 +114,7 @@ async fn text(response: Response<Body>) -> String {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_without_an_answer_is_503_504_502_or_500() {
+async fn failed_ask_maps_to_503_504_502_or_500() {
     let clerk = clerk(Mailbox::bounded(1).overflow(Overflow::Refuse));
     let layer = RequestLayer::new().timeout(Duration::from_secs(5));
     let mut service = routes(clerk.clone()).layer(layer);
@@ -165,7 +166,7 @@ async fn a_request_brings_its_deadline_criticality_and_trace_to_the_actor() {
         format!("Some(700ms) Sheddable {TRACE}")
     );
 
-    // A caller can ask for less, and not for more.
+    // A caller can lower the timeout and the priority, but cannot raise them.
     let strict = layer.timeout(Duration::from_millis(500));
     let more = [("grpc-timeout", "9S"), ("priority", "u=0")];
     assert_eq!(heard(strict, &more).await, "Some(500ms) Default no trace");
@@ -182,7 +183,7 @@ async fn a_request_brings_its_deadline_criticality_and_trace_to_the_actor() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_that_is_too_late_is_not_begun_and_one_that_goes_on_is_given_up() {
+async fn expired_request_is_rejected_and_overdue_one_is_cancelled() {
     let layer = RequestLayer::new().timeout(Duration::from_secs(2));
     let forever = get(async || std::future::pending::<&str>().await);
     let mut service = Routes::new().route("/", forever).layer(layer);
@@ -202,7 +203,7 @@ async fn an_actor_that_is_a_tower_service_answers_as_well() {
         "/fail" => Msg::Fail(reply),
         _ => Msg::Heard(reply),
     });
-    // As it would stand in a stack of tower's layers: its answers are responses, its errors are those of asks.
+    // Adapts the actor to a tower stack: replies become responses, and ask errors pass through.
     #[derive(Clone)]
     struct Responses<S>(S);
     impl<S> Service<Request<Body>> for Responses<S>
@@ -236,7 +237,7 @@ async fn an_actor_that_is_a_tower_service_answers_as_well() {
 }
 
 #[tokio::test]
-async fn pools_routers_and_partitions_are_state() {
+async fn pools_routers_and_partitions_work_as_axum_state() {
     #[derive(Clone)]
     struct Shop {
         pool: Workers<Msg>,
@@ -279,7 +280,7 @@ async fn pools_routers_and_partitions_are_state() {
     tree.shutdown().await;
 }
 
-/// A service of gRPC whose health is what the clerk says.
+/// A gRPC health service that forwards each check to the actor.
 struct Grpc(Clerks);
 
 #[tonic::async_trait]
@@ -311,7 +312,7 @@ impl Health for Grpc {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_grpc_service_gets_the_same_from_the_layer() {
+async fn layer_passes_context_and_maps_errors_for_grpc() {
     let clerk = clerk(Mailbox::bounded(1).overflow(Overflow::Refuse));
     let layer = RequestLayer::new().timeout(Duration::from_secs(5));
     let client = HealthClient::new(layer.layer(HealthServer::new(Grpc(clerk.clone()))));
@@ -333,7 +334,7 @@ async fn a_grpc_service_gets_the_same_from_the_layer() {
         check("", None).await.message(),
         "Some(5s) Sheddable no trace"
     );
-    // Too late before it has begun.
+    // The deadline has expired before the request starts.
     assert_eq!(
         check("", Some(Duration::ZERO)).await.code(),
         Code::DeadlineExceeded
@@ -362,7 +363,7 @@ async fn a_grpc_service_gets_the_same_from_the_layer() {
 }
 
 #[tokio::test]
-async fn what_a_request_said_is_there_for_work_of_other_kinds() {
+async fn request_context_is_available_outside_actors() {
     let route = get(async || match MessageContext::inherited() {
         Some(context) => format!("{:?}", context.criticality()),
         None => "nothing".to_owned(),

@@ -1,17 +1,12 @@
-//! Children on other nodes, on running nodes of the loopback interface.
+//! Tests the placement of children on other nodes, with real nodes on loopback.
 
-use std::{
-    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
-    sync::Arc,
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use treewarden::{
     cluster::{
-        Node, NodeConfig,
+        Node,
         membership::{Metadata, NodeId},
-        node::{Key, Preset},
         remote::{Lane, RemoteMessage},
         singleton::SingletonConfig,
     },
@@ -19,8 +14,9 @@ use treewarden::{
     prelude::*,
     runtime::MonitorEvent,
 };
+use treewarden_test_node as test_node;
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// A generous timeout. Exceeding it indicates a hang.
 const LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Serialize, Deserialize)]
@@ -60,16 +56,7 @@ fn kinds() -> Kinds {
         .children_max(4)
 }
 
-/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
-/// one key the two clusters would become one.
-fn key() -> Key {
-    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
-    let mut bytes = [7; 32];
-    bytes[..8].copy_from_slice(&test.to_le_bytes());
-    Key::from_bytes(bytes)
-}
-
-/// A node with a host, and a keeper of items.
+/// A node with a host and a placement controller.
 struct Member {
     node: Arc<Node>,
     tree: Tree,
@@ -78,10 +65,7 @@ struct Member {
 impl Member {
     async fn start(name: &str, zone: &str, seeds: &[&Member], items: Vec<Item>) -> Self {
         let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(key())
-            .plaintext_links_on_loopback()
+        let config = test_node::config(name)
             .metadata(Metadata {
                 zone: zone.to_owned(),
                 ..Metadata::default()
@@ -89,7 +73,7 @@ impl Member {
             .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let keeper = KeeperConfig {
-            // Nothing is cut off or stopped here, and a busy machine is no reason to stop the work.
+            // These tests have no partitions or pauses, and a busy machine must not stop the work.
             singleton: SingletonConfig {
                 contact: Duration::from_secs(5),
                 ..SingletonConfig::new(Duration::from_millis(300))
@@ -112,14 +96,14 @@ impl Member {
         self.node.id()
     }
 
-    /// Waits until the group is on these nodes, as this one sees it.
+    /// Waits until the group's nodes, as this member sees them, satisfy `is_so`.
     async fn until_placed(&self, group: &str, is_so: impl Fn(&[NodeId]) -> bool) -> Vec<NodeId> {
         let expected = async || Some(placed_on(self, group)).filter(|on| is_so(on));
         treewarden_test_support::until_some(group, expected).await
     }
 }
 
-/// On which nodes the members of a group are, as one member sees it.
+/// Returns the nodes of a group's members, as `member` sees them.
 fn placed_on(member: &Member, group: &str) -> Vec<NodeId> {
     let found = member.node.groups().addresses(group);
     found.into_iter().map(|found| found.address.node).collect()
@@ -135,7 +119,7 @@ async fn start(
 }
 
 #[tokio::test]
-async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored_and_stopped() {
+async fn remote_child_is_started_supervised_monitored_and_stopped() {
     let a = Member::start("a", "", &[], Vec::new()).await;
     let b = Member::start("b", "", &[&a], Vec::new()).await;
     a.until_placed("~hosts", |on| on.len() == 2).await;
@@ -145,9 +129,9 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     assert_eq!(counter.ask(CounterMsg::Add).timeout(LIMIT).await, Ok(101));
     a.until_placed("counter", |on| on == [there.clone()]).await;
 
-    // It is restarted there, with the arguments that it was started with, and its references stay valid.
+    // The child restarts on that node with its original arguments, and references stay valid.
     let mut monitor = counter.monitor();
-    // On the lane of the monitor, which a message on another one can overtake.
+    // Uses the monitor's lane, because a message on another lane could overtake the monitor.
     let behind_monitor = counter.on(Lane::Control);
     behind_monitor.tell(CounterMsg::Crash).await.unwrap();
     let down = tokio::time::timeout(LIMIT, monitor.next()).await.unwrap();
@@ -163,7 +147,7 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     );
     assert_eq!(counter.ask(CounterMsg::Add).timeout(LIMIT).await, Ok(101));
 
-    // What was started with an id is not started again, nor what nobody knows, nor too much.
+    // The host rejects a duplicate ID, an unknown kind, bad arguments and too many children.
     let refusal = |started: Result<_, StartError>| match started {
         Err(StartError::Refused(refusal)) => refusal,
         other => panic!("{other:?}"),
@@ -180,7 +164,7 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     let too_many = refusal(start(&a, &there, "counter", "c5").await);
     assert_eq!(too_many, Refusal::TooMany { children_max: 4 });
 
-    // Who stops it waits for its end.
+    // `stop` waits until the child has exited.
     assert_eq!(
         placement::stop(&a.node, &there, "c1", LIMIT).await,
         Ok(true)
@@ -200,7 +184,7 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     gone.await.unwrap();
     a.until_placed("counter", |on| on.len() == 3).await;
 
-    // A node that is cordoned, or drains, takes nothing new, and its children go on.
+    // A cordoned or draining node accepts no new children, but keeps its existing ones.
     assert_eq!(
         placement::stop(&a.node, &there, "c4", LIMIT).await,
         Ok(true)
@@ -213,19 +197,19 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     assert_eq!(placement::drain(&b.node, Duration::ZERO).await, Ok(3));
     let draining = refusal(start(&a, &there, "counter", "c6").await);
     assert_eq!(draining, Refusal::Draining);
-    // All of it ends with the host.
+    // All children stop with the host.
     assert!(b.tree.shutdown().await.is_clean());
     a.until_placed("counter", |on| on.is_empty()).await;
 }
 
 #[tokio::test]
-async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_leaves() {
-    // By its hash, what has this name prefers a to b, and c to d.
+async fn item_is_replaced_after_a_crash_and_moved_before_a_drain_ends() {
+    // The hash of this name prefers a to b, and c to d.
     let items = || {
         let item = Item::new("users", "counter", &7_u64).unwrap();
         vec![item.replicas(2)]
     };
-    // Boots are of the millisecond: who starts in the same one may be taken for the older.
+    // Boot IDs have millisecond resolution, so the pause keeps the order of the nodes' ages.
     let pause = || tokio::time::sleep(Duration::from_millis(5));
     let a = Member::start("a", "north", &[], items()).await;
     pause().await;
@@ -244,7 +228,8 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
         })
         .await;
 
-    // Without a word, and it is the one who decides: what it had is placed again in its zone, once it is down.
+    // The controller's node stops without notice. Once it is down, its replica is placed again in
+    // the same zone.
     a.node.agent().shutdown().await;
     let second = b
         .until_placed("users", |on| {
@@ -256,7 +241,7 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
         "the other one stayed where it was"
     );
 
-    // In good order: it runs elsewhere before it ends here.
+    // During a drain, the new replica starts before the old one stops.
     let (leaves, stays) = match second.contains(&c.id()) {
         true => (&c, &d),
         false => (&d, &c),
@@ -284,7 +269,7 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
 }
 
 #[tokio::test]
-async fn of_what_is_said_of_a_node_at_the_same_time_nothing_is_lost() {
+async fn concurrent_cordon_and_drain_both_take_effect() {
     let a = Member::start("a", "", &[], Vec::new()).await;
     let said = tokio::join!(
         placement::cordon(&a.node, "new disk"),
@@ -297,7 +282,7 @@ async fn of_what_is_said_of_a_node_at_the_same_time_nothing_is_lost() {
 }
 
 #[tokio::test]
-async fn the_tree_around_a_keeper_goes_on_when_the_node_has_left() {
+async fn keepers_parent_tree_keeps_running_after_the_node_leaves() {
     let a = Member::start("a", "", &[], Vec::new()).await;
     a.node.leave().await.unwrap();
     let ended = tokio::time::timeout(Duration::from_millis(200), a.tree.wait()).await;
@@ -309,10 +294,7 @@ async fn the_tree_around_a_keeper_goes_on_when_the_node_has_left() {
 async fn two_items_of_one_name_are_refused_at_the_start() {
     let item = || Item::new("users", "counter", &7_u64).unwrap();
     let system = System::new("a");
-    let config = NodeConfig::new("test", "a")
-        .preset(Preset::Local)
-        .key(key())
-        .plaintext_links_on_loopback();
+    let config = test_node::config("a");
     let node = Arc::new(Node::start(&system, config).await.unwrap());
     let keeper = KeeperConfig::new(Duration::from_millis(300));
     let items = vec![item(), item().replicas(2)];

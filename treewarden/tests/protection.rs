@@ -1,4 +1,4 @@
-//! Policies as a system shows them.
+//! Tests protection policies in a running system.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -117,7 +117,7 @@ async fn a_child_is_not_restarted_while_the_breaker_that_it_needs_is_open() {
     tokio::time::sleep(Duration::from_secs(4)).await;
     let state = || tree.inspect().children[0].state.to_string();
     assert_eq!(state(), "waiting for card provider");
-    // It stays open for 5 s. Then somebody has to call, or it would never close.
+    // The breaker stays open for 5 s. The child then restarts, because only a call can close it.
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(state(), "running");
 }

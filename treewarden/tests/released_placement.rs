@@ -1,4 +1,5 @@
-//! Orders to start and stop children on other nodes, as the release gives and takes them; its messages are written out here.
+//! Tests that remote start and stop requests are compatible with the released version, whose
+//! messages are defined in this file.
 
 #![cfg(feature = "cluster")]
 
@@ -18,7 +19,7 @@ use treewarden::{
 
 const LIMIT: Duration = Duration::from_secs(30);
 
-/// Under which name a host takes orders.
+/// The name under which a host receives requests.
 const TARGET: &str = "~host";
 
 #[derive(Serialize, Deserialize)]
@@ -113,7 +114,7 @@ fn wanted(kind: &str, arguments: &[u8]) -> Start {
 }
 
 #[tokio::test]
-async fn a_host_of_today_obeys_orders_of_the_release_and_answers_in_its_words() {
+async fn current_host_serves_requests_of_the_release() {
     let node = start().await;
     let kinds = Kinds::new().actor::<Total, u64>("counter", |id, first| {
         Child::actor(id, move |_| async move { Ok(Counter(first)) })
@@ -160,7 +161,7 @@ async fn a_host_of_today_obeys_orders_of_the_release_and_answers_in_its_words() 
     node.shutdown().await;
 }
 
-/// Does what a host of the release did, as far as its answers show.
+/// A stub that replies like a host of the released version.
 struct Host(NodeId);
 
 impl Actor for Host {
@@ -188,7 +189,7 @@ impl Actor for Host {
 }
 
 #[tokio::test]
-async fn a_host_of_the_release_understands_orders_of_today_and_is_understood() {
+async fn released_host_serves_current_requests() {
     let node = start().await;
     let here = node.id();
     node.expose(TARGET, &node.system().spawn(Host(here.clone())))

@@ -1,24 +1,14 @@
-//! The tree of a singleton, on running nodes of the loopback interface.
+//! Tests the supervision tree of a singleton, with real nodes on loopback.
 
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use treewarden::cluster::node::{Key, Preset};
+use treewarden::cluster::Node;
 use treewarden::cluster::singleton::SingletonConfig;
-use treewarden::cluster::{Node, NodeConfig};
 use treewarden::prelude::*;
 use treewarden::singleton;
+use treewarden_test_node as test_node;
 use treewarden_test_support::until;
-
-/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
-/// one key the two clusters would become one.
-fn key() -> Key {
-    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
-    let mut bytes = [7; 32];
-    bytes[..8].copy_from_slice(&test.to_le_bytes());
-    Key::from_bytes(bytes)
-}
 
 /// A member whose tree has the singleton in it.
 struct Member {
@@ -28,7 +18,7 @@ struct Member {
 }
 
 impl Member {
-    /// Its work goes on until it is stopped.
+    /// Starts a member whose singleton runs until it is stopped.
     async fn start(name: &str, seeds: &[&Member]) -> Self {
         let until_it_fails = || async { tokio::time::sleep(Duration::from_secs(3600)).await };
         let worker = move || Child::future("worker", until_it_fails);
@@ -41,13 +31,9 @@ impl Member {
         worker: impl Fn() -> Child + Send + Sync + 'static,
     ) -> Self {
         let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(key())
-            .plaintext_links_on_loopback()
-            .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
+        let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        // Nothing is cut off or stopped here, and a busy machine is no reason to stop the work.
+        // These tests have no partitions or pauses, and a busy machine must not stop the work.
         let config = SingletonConfig {
             contact: Duration::from_secs(5),
             ..SingletonConfig::new(Duration::from_millis(200))
@@ -93,7 +79,7 @@ async fn the_tree_of_a_singleton_runs_on_one_member_and_moves_when_that_leaves()
 }
 
 #[tokio::test]
-async fn the_tree_around_a_singleton_goes_on_when_the_node_has_left() {
+async fn singletons_parent_tree_keeps_running_after_the_node_leaves() {
     let a = Member::start("a", &[]).await;
     a.until_works(true).await;
     a.node.leave().await.unwrap();
@@ -103,7 +89,7 @@ async fn the_tree_around_a_singleton_goes_on_when_the_node_has_left() {
 }
 
 #[tokio::test]
-async fn a_tree_that_is_still_starting_ends_as_well_before_the_node_leaves() {
+async fn starting_singleton_is_stopped_before_the_node_leaves() {
     let never_ready = || {
         let never_ready = |cx: TaskContext| async move {
             std::future::pending::<()>().await;

@@ -1,4 +1,4 @@
-//! Operations of several steps do not stay half done.
+//! Tests that `steps` runs multi-step operations to completion.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use treewarden::{
     steps,
 };
 
-/// Does what it is told.
+/// An actor that replies, sleeps or crashes on request.
 struct Clerk;
 
 enum Msg {
@@ -45,7 +45,7 @@ async fn office() -> (Tree, ActorRef<Msg>) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn work_goes_on_when_whoever_began_it_is_dropped() {
+async fn finish_continues_after_its_caller_is_dropped() {
     let (done, mut is_done) = tokio::sync::oneshot::channel();
     let deadline = Instant::now() + Duration::from_secs(60);
     let work = async move {
@@ -66,7 +66,7 @@ async fn work_goes_on_when_whoever_began_it_is_dropped() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_that_must_be_done_is_asked_for_until_there_is_room() {
+async fn insist_retries_until_the_mailbox_has_capacity() {
     let (_tree, clerk) = office().await;
     clerk.tell(Msg::Rest).await.unwrap();
     tokio::task::yield_now().await;
@@ -81,7 +81,7 @@ async fn a_step_that_must_be_done_is_asked_for_until_there_is_room() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_insists_when_nobody_will_answer_or_when_that_would_end_the_tree() {
+async fn insist_does_not_retry_after_a_crash_or_on_a_dead_actor() {
     let (tree, clerk) = office().await;
     let crashed = steps::insist(|| clerk.ask(Msg::Crash)).await;
     assert_eq!(crashed, Err(AskError::CrashedWhileHandling));

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
 use treewarden_runtime::{HealthProblem, System};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::{TempDir, until};
 
 pub(crate) const ABC: [&str; 3] = ["a", "b", "c"];
@@ -61,11 +61,7 @@ impl Part {
         dir: &Path,
         seeds: &[&Part],
     ) -> Result<Self, String> {
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback()
-            .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
+        let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(system, (options.node)(config)).await.unwrap());
         let config = ConsensusConfig::new(list.to_vec(), dir).timing(options.timing);
         let consensus = Consensus::new(node.clone(), config).unwrap();

@@ -1,15 +1,10 @@
 //! Tests of the operator actions that the dashboard and the CLI offer, on real loopback sockets.
 
-use treewarden_cluster::{Node, NodeConfig, membership::State, node::Preset};
-use treewarden_runtime::{Action, ActionOrder, System};
+use treewarden_cluster::{Node, NodeConfig, membership::State};
+use treewarden_runtime::{Action, ActionOrder};
+use treewarden_test_node as test_node;
+use treewarden_test_node::config;
 use treewarden_test_support::{temp_dir, until};
-
-fn config(name: &str) -> NodeConfig {
-    NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
-}
 
 fn offered(node: &Node, path: &str) -> Vec<Action> {
     node.system().actions_at(path)
@@ -26,7 +21,7 @@ async fn act(node: &Node, path: &str, verb: &str) -> (String, String) {
 
 #[tokio::test]
 async fn cordon_records_the_operator_and_uncordon_reverts_it() {
-    let node = Node::start(&System::new("a"), config("a")).await.unwrap();
+    let node = test_node::start_with("a", config("a")).await;
     act(&node, "node", "cordon").await;
     assert_eq!(node.agent().metadata().values["cordon"], "by eve");
     assert!(
@@ -42,9 +37,9 @@ async fn cordon_records_the_operator_and_uncordon_reverts_it() {
 
 #[tokio::test]
 async fn down_action_downs_a_member_and_is_then_not_offered() {
-    let first = Node::start(&System::new("a"), config("a")).await.unwrap();
+    let first = test_node::start_with("a", config("a")).await;
     let second = config("b").seeds([first.local_addr()]);
-    let second = Node::start(&System::new("b"), second).await.unwrap();
+    let second = test_node::start_with("b", second).await;
     until("the first sees the second", || first.member("b").is_some()).await;
     let (effect, _) = act(&first, "member/b", "down").await;
     assert!(effect.contains("which is alive now"), "{effect}");
@@ -72,7 +67,7 @@ async fn reload_action_previews_and_applies_changes() {
     };
     write("[metadata]\nroles = ['orders']\n");
     let config = NodeConfig::from_file(&file).unwrap().key(crate::key());
-    let node = Node::start(&System::new("a"), config).await.unwrap();
+    let node = test_node::start_with("a", config).await;
     write("[metadata]\nroles = ['mail']\n[links]\nasks_max = 7\n");
     let (effect, said) = act(&node, "node", "reload").await;
     let change = "metadata.roles: [\"orders\"] becomes [\"mail\"]";

@@ -3,20 +3,15 @@
 use std::time::Duration;
 
 use tracing::Level;
-use treewarden_cluster::{
-    Node, NodeConfig,
-    node::{ConsensusSettings, Key},
-};
-use treewarden_runtime::System;
+use treewarden_cluster::node::ConsensusSettings;
+use treewarden_test_node as test_node;
 use treewarden_testkit::LogCapture;
 
 async fn warned_of(is_used: bool) -> String {
     let log = LogCapture::start(Level::WARN);
-    let config = NodeConfig::new("test", "a")
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .consensus(ConsensusSettings::new(["a"], "nowhere").unwrap());
-    let node = Node::start(&System::new("a"), config).await.unwrap();
+    let config =
+        test_node::config("a").consensus(ConsensusSettings::new(["a"], "nowhere").unwrap());
+    let node = test_node::start_with("a", config).await;
     if is_used {
         let settings = node.consensus_settings().unwrap();
         assert_eq!(settings.voters(), ["a"]);

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
-use treewarden_cluster::node::Preset;
+use treewarden_cluster::Node;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
-use treewarden_cluster::{Node, NodeConfig};
-use treewarden_runtime::System;
+use treewarden_test_node::start;
 
 use crate::server::{Fault, Server};
 
@@ -17,15 +16,6 @@ const LIMIT: Duration = Duration::from_secs(30);
 const TTL: Duration = Duration::from_secs(2);
 /// The takeover margin. The settling period is set to zero separately.
 const MARGIN: Duration = Duration::from_secs(2);
-
-async fn start(name: &str, seeds: &[&Node]) -> Node {
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
-        .seeds(seeds.iter().map(|seed| seed.local_addr()));
-    Node::start(&System::new(name), config).await.unwrap()
-}
 
 fn elect(node: &Node, server: &Arc<impl Lease + 'static>) -> SingletonElection {
     elect_for(node, server, TTL)

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use treewarden_cluster::{
-    Node, NodeConfig,
+    Node,
     groups::{Address, GroupAskError, GroupRouteError, GroupRouter},
     membership::{CORDON, Metadata},
     node::Preset,
@@ -15,6 +15,7 @@ use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, Ejection, Failure, Mailbox, PeakEwma, Recipient, Reply,
     Routing, SpawnOptions, System,
 };
+use treewarden_test_node as test_node;
 
 /// A timeout against hangs. Nothing here should take nearly this long.
 const SAFETY_NET: Duration = Duration::from_secs(30);
@@ -101,10 +102,8 @@ impl Actor for Worker {
 /// busy machine does not make a member ineligible.
 async fn start(name: &str, zone: &str, seeds: &[&Node]) -> (Node, ActorRef<Work>) {
     let system = System::new(name);
-    let config = NodeConfig::new("test", name)
+    let config = test_node::config(name)
         .preset(Preset::Lan)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
         .metadata(Metadata {
             zone: zone.to_owned(),
             ..Metadata::default()

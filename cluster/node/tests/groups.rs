@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
-    Node, NodeConfig,
+    Node,
     groups::{Change, GroupError},
-    node::Preset,
     remote::RemoteMessage,
 };
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
+use treewarden_test_node as test_node;
 
 /// A timeout against hangs. Nothing here should take nearly this long.
 const SAFETY_NET: Duration = Duration::from_secs(30);
@@ -38,13 +38,8 @@ impl Actor for Greeter {
 }
 
 async fn start(name: &str, seeds: &[&Node]) -> (Node, ActorRef<Greet>) {
-    let system = System::new(name);
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
-        .seeds(seeds.iter().map(|seed| seed.local_addr()));
-    let node = Node::start(&system, config).await.unwrap();
+    let node = test_node::start(name, seeds).await;
+    let system = node.system();
     let greeter = system.spawn(Greeter(name.into()));
     (node, greeter)
 }

@@ -5,12 +5,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tracing::Level;
 use treewarden_cluster::{
-    Node, NodeConfig,
     membership::{BootUid, NodeId, NodeName},
-    node::Key,
     remote::{LinkCount, RemoteMessage},
 };
-use treewarden_runtime::System;
+use treewarden_test_node as test_node;
 use treewarden_testkit::LogCapture;
 
 #[derive(Serialize, Deserialize)]
@@ -24,10 +22,7 @@ impl RemoteMessage for Note {
 #[tokio::test]
 async fn log_explains_why_messages_were_not_sent() {
     let log = LogCapture::start(Level::WARN);
-    let config = NodeConfig::new("test", "a")
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback();
-    let node = Node::start(&System::new("a"), config).await.unwrap();
+    let node = test_node::start("a", &[]).await;
     let nowhere = NodeId {
         name: NodeName::new("nowhere").unwrap(),
         boot: BootUid(1),

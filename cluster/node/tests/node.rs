@@ -23,6 +23,7 @@ use treewarden_runtime::{
     Actor, AskError, Context, EventSink, ExitReason, Failure, MonitorEvent, Reply, System,
     SystemEvent,
 };
+use treewarden_test_node::config;
 use treewarden_test_support::soon;
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -51,13 +52,6 @@ impl Actor for Greeter {
         }
         Ok(())
     }
-}
-
-fn config(name: &str) -> NodeConfig {
-    NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
 }
 
 /// A node that exposes a greeter, and has found `seeds`.

@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
-    Node, NodeConfig,
+    Node,
     membership::{DownReason, Event, NodeId, State},
-    node::{Drained, Preset},
+    node::Drained,
     remote::{RemoteMessage, RemoteRef},
     singleton::{SingletonCommand, SingletonConfig},
     transport::Gate,
 };
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+use treewarden_test_node as test_node;
 use treewarden_test_support::soon;
 
 /// A timeout against hangs. Nothing here should take nearly this long.
@@ -55,10 +56,7 @@ impl Actor for Clerk {
 async fn start(name: &str, seeds: &[&Node]) -> (Node, Gate) {
     let system = System::new(name);
     let gate = Gate::new();
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
+    let config = test_node::config(name)
         .seeds(seeds.iter().map(|seed| seed.local_addr()))
         .gate(gate.clone());
     let node = Node::start(&system, config).await.unwrap();

@@ -6,11 +6,12 @@ use std::time::Duration;
 use treewarden_base::lease::Lease;
 use treewarden_cluster::agent::AgentError;
 use treewarden_cluster::membership::State;
-use treewarden_cluster::node::{NodeError, Preset, Rejoin};
+use treewarden_cluster::node::{NodeError, Rejoin};
 use treewarden_cluster::partition::LeaseMajority;
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
+use treewarden_test_node as test_node;
 use treewarden_test_support::until;
 
 use crate::server::{Fault, Server};
@@ -18,11 +19,7 @@ use crate::server::{Fault, Server};
 const LIMIT: Duration = Duration::from_secs(60);
 
 fn config(name: &str) -> NodeConfig {
-    NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
-        .rejoin(Rejoin::Never)
+    test_node::config(name).rejoin(Rejoin::Never)
 }
 
 async fn two(server: &Arc<Server>) -> [(Node, Gate); 2] {
@@ -32,7 +29,7 @@ async fn two(server: &Arc<Server>) -> [(Node, Gate); 2] {
             .gate(gate.clone())
             .partition_by_lease(server.clone())
             .seeds(seed.map(Node::local_addr));
-        (Node::start(&System::new(name), config).await.unwrap(), gate)
+        (test_node::start_with(name, config).await, gate)
     };
     let a = start("a", None).await;
     let b = start("b", Some(&a.0)).await;

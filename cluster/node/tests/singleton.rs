@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use treewarden_cluster::Node;
 use treewarden_cluster::membership::{Metadata, State};
-use treewarden_cluster::node::Preset;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
+use treewarden_test_node as test_node;
 
 const LIMIT: Duration = Duration::from_secs(30);
 const MARGIN: Duration = Duration::from_secs(2);
@@ -63,10 +63,7 @@ impl Log {
 /// Starts a node that takes part in the election. Its work takes a moment to stop.
 async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
     let system = System::new(name);
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback()
+    let config = test_node::config(name)
         .metadata(Metadata {
             roles: vec![role.to_owned()],
             ..Metadata::default()
@@ -171,11 +168,7 @@ async fn the_work_of_a_node_that_dies_begins_elsewhere_after_it_was_declared_dow
 
 #[tokio::test]
 async fn the_work_ends_with_a_node_that_is_dropped() {
-    let config = NodeConfig::new("test", "a")
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback();
-    let node = Node::start(&System::new("a"), config).await.unwrap();
+    let node = test_node::start("a", &[]).await;
     let mut election = node.singleton("work", SingletonConfig::new(MARGIN));
     let next = async |election: &mut SingletonElection| {
         tokio::time::timeout(LIMIT, election.next()).await.unwrap()
@@ -192,11 +185,7 @@ async fn the_work_ends_with_a_node_that_is_dropped() {
 
 #[tokio::test]
 async fn without_a_margin_the_work_begins_at_once() {
-    let config = NodeConfig::new("test", "a")
-        .preset(Preset::Local)
-        .key(crate::key())
-        .plaintext_links_on_loopback();
-    let node = Node::start(&System::new("a"), config).await.unwrap();
+    let node = test_node::start("a", &[]).await;
     let mut election = node.singleton("work", SingletonConfig::new(Duration::ZERO));
     let begun = tokio::time::timeout(LIMIT, election.next()).await.unwrap();
     assert!(matches!(begun, Some(SingletonCommand::Begin(_))));

@@ -13,11 +13,11 @@ use std::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use treewarden_cluster::{
-    Node, NodeConfig, groups::TOPIC_BYTES_MAX, node::Key, remote::RemoteMessage,
-    singleton::SingletonConfig,
+    Node, groups::TOPIC_BYTES_MAX, remote::RemoteMessage, singleton::SingletonConfig,
 };
-use treewarden_runtime::{Actor, Context, Dispatcher, Failure, Reply, System};
+use treewarden_runtime::{Actor, Context, Dispatcher, Failure, Reply};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::{until, until_async};
 
 use super::{
@@ -49,10 +49,7 @@ impl Actor for Idle {
 }
 
 async fn node() -> Arc<Node> {
-    let config = NodeConfig::new("test", "a")
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback();
-    Arc::new(Node::start(&System::new("a"), config).await.unwrap())
+    Arc::new(test_node::start("a", &[]).await)
 }
 
 /// Starts a host with one kind. Each child signals `begun`, and then waits for `let_in`.

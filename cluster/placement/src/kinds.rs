@@ -27,7 +27,10 @@ pub(super) struct Kind {
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
-/// # use treewarden::{cluster::remote::RemoteMessage, placement::Kinds, prelude::*};
+/// # use treewarden_cluster::remote::RemoteMessage;
+/// # use treewarden_placement::Kinds;
+/// # use treewarden_runtime::{Actor, Context, Failure, Reply};
+/// # use treewarden_supervisor::Child;
 /// # #[derive(Serialize, Deserialize)] enum CounterMsg { Total(Reply<u64>) }
 /// # impl RemoteMessage for CounterMsg { const NAME: &'static str = "counter"; const VERSION: u32 = 1; }
 /// # struct Counter { total: u64 }

@@ -13,7 +13,10 @@
 //!
 //! ```no_run
 //! # use std::{sync::Arc, time::Duration};
-//! # use treewarden::{cluster::Node, placement::{self, Item, KeeperConfig, Kinds}, prelude::*};
+//! # use treewarden_cluster::Node;
+//! # use treewarden_placement::{self as placement, Item, KeeperConfig, Kinds};
+//! # use treewarden_runtime::{Failure, System};
+//! # use treewarden_supervisor::Supervisor;
 //! # async fn run(system: System, node: Arc<Node>, kinds: Kinds) -> Result<(), Failure> {
 //! let items = vec![Item::new("sessions", "counter", &0_u64).map_err(Failure::msg)?.replicas(3)];
 //! let tree = Supervisor::one_for_one("app")

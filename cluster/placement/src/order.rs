@@ -50,7 +50,9 @@ pub enum StartError {
 /// ```no_run
 /// # use std::time::Duration;
 /// # use serde::{Deserialize, Serialize};
-/// # use treewarden::{cluster::{Node, membership::NodeId, remote::RemoteMessage}, placement, prelude::*};
+/// # use treewarden_cluster::{Node, membership::NodeId, remote::RemoteMessage};
+/// # use treewarden_placement as placement;
+/// # use treewarden_runtime::{Failure, Reply};
 /// # #[derive(Serialize, Deserialize)] enum CounterMsg { Total(Reply<u64>) }
 /// # impl RemoteMessage for CounterMsg { const NAME: &'static str = "counter"; const VERSION: u32 = 1; }
 /// # async fn run(node: &Node, there: &NodeId) -> Result<(), Failure> {

@@ -29,7 +29,10 @@ use treewarden_supervisor::{Child, ShutdownReport, Supervisor, TaskContext, Tree
 ///
 /// ```no_run
 /// # use std::{sync::Arc, time::Duration};
-/// # use treewarden::{cluster::{Node, singleton::SingletonConfig}, prelude::*, singleton};
+/// # use treewarden_cluster::{Node, singleton::SingletonConfig};
+/// # use treewarden_placement::singleton;
+/// # use treewarden_runtime::{Failure, System};
+/// # use treewarden_supervisor::{Child, Supervisor};
 /// # async fn run(system: System, node: Arc<Node>) -> Result<(), Failure> {
 /// let scheduler = singleton::child("scheduler", node, SingletonConfig::new(Duration::from_secs(3)), |term| {
 ///     println!("in office for epoch {}", term.epoch);

@@ -10,6 +10,7 @@ mod floods;
 mod health;
 mod input;
 mod lab;
+mod ledger;
 mod missing_stores;
 mod moves;
 mod names;

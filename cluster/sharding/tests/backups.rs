@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use treewarden_cluster::node::{Key, Preset};
-use treewarden_cluster::{Node, NodeConfig};
+use treewarden_cluster::Node;
 use treewarden_entities::{Entities, Kind};
 use treewarden_persistence::actor::PersistentOptions;
 use treewarden_persistence::backup::service::{BackupConfig, Backups, RestoreSource};
@@ -12,8 +11,8 @@ use treewarden_sharding::{Sharding, Stores, range_of};
 use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::temp_dir;
 
-use crate::durable::{Ledger, LedgerMsg};
 use crate::lab::{soon, until};
+use crate::ledger::{Ledger, LedgerMsg};
 use crate::missing_stores::{Disks, Raft};
 
 const KEY: u64 = 7;
@@ -44,12 +43,7 @@ impl Cluster {
         restore: Option<&RestoreSource>,
     ) -> Member {
         let (system, seed) = (System::new(name), seed.map(|seed| seed.node.local_addr()));
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .seeds(seed);
-        let config = config
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback();
+        let config = treewarden_test_node::config(name).seeds(seed);
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let sharding = Sharding::new(node.clone(), self.raft.config.clone()).unwrap();
         let add = |(kind, disks): (&str, Disks)| {

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Barrier, Notify};
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_entities::{Entity, EntityContext, Kind};
 use treewarden_runtime::{AskError, Failure, Reply, System};
 use treewarden_sharding::Sharding;
 use treewarden_supervisor::Supervisor;
+use treewarden_test_node as test_node;
 use treewarden_test_support::{soon, until};
 use treewarden_testkit::LogCapture;
 
@@ -72,11 +72,7 @@ async fn one_ask_of_a_cycle_across_nodes_times_out_and_a_slow_ask_does_not() {
     };
     let start = async |name: &str, seed: Option<SocketAddr>| {
         let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback()
-            .seeds(seed);
+        let config = test_node::config(name).seeds(seed);
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let sharding = Sharding::new(node.clone(), lab.config(&Arc::default())).unwrap();
         let asker = asker.clone();

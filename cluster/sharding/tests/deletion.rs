@@ -294,7 +294,7 @@ async fn unsupported_and_unanswered_requests_are_errors() {
     let config = config.delivery_timeout(Duration::from_millis(50));
     let sharding = Sharding::new(start_node("a", None).await, config).unwrap();
     let stores = Stores::new(|range| SimulatedDisk::seeded(range.into()).storage());
-    let make = |_: u64, _| async { Ok(crate::durable::Ledger("a")) };
+    let make = |_: u64, _| async { Ok(crate::ledger::Ledger("a")) };
     let kind = Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
     sharding.kind_with_stores(kind, &stores).unwrap();
     let counter = move |key: &u64| Counter::new(lab.record.clone(), "a".into(), *key);

@@ -10,15 +10,15 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
 use tracing::{Dispatch, dispatcher};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_cluster::transport::Gate;
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_entities::{Entities, Entity, EntityContext, Kind};
 use treewarden_leases::memory::Memory;
 use treewarden_runtime::{HealthProblem, Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_node as test_node;
 pub(crate) use treewarden_test_support::soon;
 use treewarden_test_support::until_some;
 
@@ -304,14 +304,9 @@ impl Lab {
             .unwrap();
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.node.local_addr()).collect();
         let (record, kind, own_gate) = (self.record.clone(), self.kind, gate.clone());
+        let node_config = test_node::config(name).gate(own_gate).seeds(seeds);
         let starting = runtime.spawn(async move {
             let system = System::new(name);
-            let node_config = NodeConfig::new("test", name)
-                .preset(Preset::Local)
-                .key(Key::from_bytes([7; 32]))
-                .plaintext_links_on_loopback()
-                .gate(own_gate)
-                .seeds(seeds);
             let node = Arc::new(Node::start(&system, node_config).await.unwrap());
             let sharding = Sharding::new(node.clone(), config).unwrap();
             let kind = Kind::new(kind, move |key: &u64| {
@@ -421,12 +416,8 @@ impl Drop for Part {
 
 /// Starts a node on the runtime of the test.
 pub(crate) async fn start_node(name: &str, seed: Option<&Node>) -> Arc<Node> {
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .seeds(seed.map(Node::local_addr));
-    Arc::new(Node::start(&System::new(name), config).await.unwrap())
+    let config = test_node::config(name).seeds(seed.map(Node::local_addr));
+    Arc::new(test_node::start_with(name, config).await)
 }
 
 /// Moves all ranges away. One drain returns at once while the node does not know its successor.

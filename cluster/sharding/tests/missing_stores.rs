@@ -15,8 +15,8 @@ use treewarden_sharding::{Sharding, ShardingConfig, range_of};
 use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::{TempDir, temp_dir};
 
-use crate::durable::{self, LedgerMsg};
 use crate::lab::{Lab, SAFETY_NET, soon, until};
+use crate::ledger::{self, LedgerMsg};
 
 const KEY: u64 = 7;
 
@@ -79,7 +79,7 @@ impl Part {
         let (disks, seed) = (disks.clone(), seed.map(|seed| seed.node.local_addr()));
         let storage = move |range| disks.get(range).storage();
         let (node, sharding, ledgers, tree) =
-            durable::start(config.clone(), name, seed, storage).await;
+            ledger::start(config.clone(), name, seed, storage).await;
         until(async || {
             let report = sharding.report();
             (report.has_session && report.unowned == 0).then_some(())

@@ -5,15 +5,15 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_entities::{Entity, EntityContext, Kind};
 use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_runtime::{AskError, Failure, System};
 use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::Supervisor;
+use treewarden_test_node as test_node;
 
 use crate::lab::{Lab, soon, until};
 
@@ -76,11 +76,7 @@ async fn reminders_and_remembered_entities_survive_a_cluster_restart() {
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     let start = async |name: &str, seed: Option<std::net::SocketAddr>| {
         let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback()
-            .seeds(seed);
+        let config = test_node::config(name).seeds(seed);
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let sharding = Sharding::new(node.clone(), lab.config(&Arc::default())).unwrap();
         let (disks, seen) = (disks.clone(), Trial::default());

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use treewarden_cluster::node::{Key, Preset};
-use treewarden_cluster::{Node, NodeConfig};
+use treewarden_cluster::Node;
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_entities::{Entities, Kind};
 use treewarden_runtime::System;
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::temp_dir;
 
 use crate::lab::{Counter, CounterMsg, Record, soon, until};
@@ -24,11 +24,7 @@ struct Part {
 
 async fn start(name: &'static str, dir: &std::path::Path, seeds: &[Part], record: &Record) -> Part {
     let system = System::new(name);
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
+    let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.node.local_addr()));
     let node = Arc::new(Node::start(&system, config).await.unwrap());
     let config = ConsensusConfig::new(VOTERS, dir.join(name));
     let consensus = Consensus::new(node.clone(), config).unwrap();

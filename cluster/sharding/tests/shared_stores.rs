@@ -16,8 +16,8 @@ use treewarden_runtime::{Failure, Reply};
 use treewarden_sharding::{RANGES, Sharding, ShardingConfig, Stores, range_of};
 use treewarden_supervisor::{Supervisor, Tree};
 
-use crate::durable::{Ledger, LedgerMsg, Written};
 use crate::lab::{Lab, SAFETY_NET, healthy, problem, soon, start_node, until};
+use crate::ledger::{Ledger, LedgerMsg, Written};
 use crate::missing_stores::{Disks, Raft};
 
 const KEY: u64 = 7;

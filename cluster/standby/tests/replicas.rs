@@ -7,16 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden_base::lease::Token;
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::Node;
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
 use treewarden_cluster::transport::Gate;
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_standby::{Replica, Role, TakeOverError};
 use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::lease_server::Server;
 use treewarden_test_support::{DEADLINE, TempDir, soon, temp_dir, until_async, until_some};
 
@@ -25,13 +25,10 @@ async fn node(name: &str, seeds: &[&Arc<Node>]) -> Arc<Node> {
 }
 
 async fn node_behind(gate: &Gate, name: &str, seeds: &[&Arc<Node>]) -> Arc<Node> {
-    let config = NodeConfig::new("test", name)
+    let config = test_node::config(name)
         .gate(gate.clone())
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
-    Arc::new(Node::start(&System::new(name), config).await.unwrap())
+    Arc::new(test_node::start_with(name, config).await)
 }
 
 async fn append(store: &Store, number: u8) {

@@ -1,22 +1,15 @@
 //! Nodes that are cut off from each other. Real sockets on loopback.
 
 use treewarden_chaos::{Chaos, Settings};
-use treewarden_cluster::{
-    Node, NodeConfig,
-    membership::State,
-    node::{Key, Preset},
-};
+use treewarden_cluster::{Node, membership::State};
 use treewarden_runtime::System;
+use treewarden_test_node as test_node;
 use treewarden_test_support::until;
 
 async fn start(name: &str, seeds: &[&Node]) -> (Chaos, Node) {
     let system = System::new(name);
     let chaos = Chaos::attach(&system, Settings::on());
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .seeds(seeds.iter().map(|seed| seed.local_addr()));
+    let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Node::start(&system, chaos.gated(config)).await;
     let node = node.expect("it starts");
     chaos.node(&node);

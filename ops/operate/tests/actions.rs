@@ -8,10 +8,9 @@ use treewarden_operate::{
     logs::{Logs, Scope},
 };
 use treewarden_runtime::System;
-use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
-use treewarden_test_support::until_async;
+use treewarden_supervisor::Tree;
 
-use crate::common::{Answer, Order, ask, browser::Browser, get, serve, shop, tell, worker};
+use crate::common::{Answer, Order, ask, get, serve, shop, tell, worker};
 
 /// Posts an action, with the header lines in `head` in addition to the standard ones.
 async fn order(addr: SocketAddr, head: &str, order: &Value) -> Answer {
@@ -264,72 +263,4 @@ async fn operator_changes_a_log_level_and_ends_the_change_early() {
     ] {
         assert!(act(wrong).await.is_err(), "{wrong}");
     }
-}
-
-const EVIL: &str = "<img src=x onerror=alert(1)>";
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn browser_resizes_a_pool_after_one_confirmation() {
-    let Some(browser) = Browser::start(1200).await else {
-        return;
-    };
-    let system = System::new("shop");
-    let operate = Operate::attach(&system);
-    let pool = Pool::new("pool", 2, |number| worker(&number.to_string()));
-    let evil = Child::future(EVIL, std::future::pending::<()>);
-    let app = Supervisor::one_for_one("app")
-        .child(pool.child())
-        .child(evil);
-    let tree = app.start(&system).await.expect("it starts");
-    let workers = pool.find::<Order>(&tree).expect("it is there").register();
-    let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/#below=/app")).await;
-    let click = async |selector: &str| {
-        let script = format!(
-            "const it = document.querySelector({selector:?}); it?.click(); return it != null"
-        );
-        until_async(selector, async || browser.run(&script).await == true).await;
-    };
-    click("[data-act='/app/pool']").await;
-    until_async("it says what it will do", async || {
-        browser
-            .text("#actions")
-            .await
-            .contains("Changes the number of workers")
-    })
-    .await;
-    let resize = "[...document.querySelectorAll('#actions button')].find((it) => it.textContent === 'resize').click()";
-    browser.run(resize).await;
-    browser
-        .run("document.querySelector('[name=value]').value = '3'")
-        .await;
-    browser
-        .run("document.querySelector('[name=by]').value = 'eve'")
-        .await;
-    assert_eq!(workers.count(), 2, "nobody has confirmed it yet");
-    click("#actions .do").await;
-    until_async("it is done", async || {
-        browser
-            .text("#actions")
-            .await
-            .contains("from 2 to 3 workers")
-    })
-    .await;
-    assert_eq!(workers.count(), 3);
-    until_async("it is written down", async || {
-        browser.text("#events").await.contains("resize 3, by eve")
-    })
-    .await;
-    // A user-supplied name is also rendered as text in the dialog.
-    browser
-        .run("document.querySelector('#actions .close').click()")
-        .await;
-    let evil = "[...document.querySelectorAll('[data-act]')].find((it) => it.dataset.act.includes('<img')).click()";
-    browser.run(evil).await;
-    until_async("it is opened", async || {
-        browser.text("#actions").await.contains(EVIL)
-    })
-    .await;
-    assert_eq!(browser.run("return document.images.length").await, 0);
-    assert_eq!(browser.complaints().await, Vec::<String>::new());
 }

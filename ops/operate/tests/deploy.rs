@@ -5,20 +5,9 @@ use std::{collections::BTreeSet, time::Duration};
 
 use serde_json::Value;
 use treewarden_operate::edge::Edge;
-use yaml_rust2::{Yaml, YamlLoader};
 
+use crate::common::manifest::{manifests, of_kind};
 use crate::common::read;
-
-pub(crate) fn manifests() -> Vec<Yaml> {
-    YamlLoader::load_from_str(&read("ops/operate/deploy/kubernetes.yaml")).expect("it is YAML")
-}
-
-pub(crate) fn of_kind<'a>(manifests: &'a [Yaml], kind: &str) -> &'a Yaml {
-    let found = manifests
-        .iter()
-        .find(|manifest| manifest["kind"].as_str() == Some(kind));
-    found.unwrap_or_else(|| panic!("there is no {kind}"))
-}
 
 #[test]
 fn objects_of_the_kubernetes_manifest_fit_together() {

@@ -280,7 +280,7 @@ async fn tracestate_is_forwarded_with_a_valid_traceparent() {
     let forwarded = async || {
         let (mut of_edge, mut of_layer) = Default::default();
         treewarden_operate::edge::trace_headers(&mut of_edge);
-        treewarden::http::outgoing_headers(&mut of_layer);
+        treewarden_runtime::http::outgoing_headers(&mut of_layer);
         assert_eq!(of_edge.get("tracestate"), of_layer.get("tracestate"));
         of_edge
             .get("tracestate")
@@ -288,7 +288,7 @@ async fn tracestate_is_forwarded_with_a_valid_traceparent() {
             .unwrap_or_default()
     };
     let routes = Router::new().route("/", get(forwarded));
-    let routes = routes.layer(treewarden::http::RequestLayer::new());
+    let routes = routes.layer(treewarden_runtime::http::RequestLayer::new());
     let (with_edge, _server) = serve(&Edge::new(), routes.clone()).await;
     let port = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let without_edge = port.local_addr().unwrap();

@@ -23,8 +23,7 @@ use serde::{Deserialize, Serialize};
 use tokio::{io::AsyncReadExt, io::AsyncWriteExt, net::TcpListener, net::TcpStream, time::timeout};
 use tracing_subscriber::layer::SubscriberExt;
 use treewarden_cluster::{
-    Node, NodeConfig,
-    node::{Key, Preset},
+    Node,
     remote::{RemoteMessage, RemoteRef},
 };
 use treewarden_operate::{
@@ -34,6 +33,7 @@ use treewarden_operate::{
 use treewarden_runtime::{
     Actor, ActorRef, Context, Failure, MessageContext, Observed, Reply, System,
 };
+use treewarden_test_node as test_node;
 use treewarden_test_support::DEADLINE;
 
 type Received = Arc<Mutex<Vec<ExportTraceServiceRequest>>>;
@@ -128,12 +128,7 @@ impl Actor for Desk {
 }
 
 async fn node(name: &str, seeds: &[&Node]) -> Node {
-    let config = NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .seeds(seeds.iter().map(|seed| seed.local_addr()));
-    let node = Node::start(&System::new(name), config).await.unwrap();
+    let node = test_node::start(name, seeds).await;
     for seed in seeds {
         let mut events = seed.events();
         while seed.member(name).is_none() {

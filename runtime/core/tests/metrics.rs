@@ -131,13 +131,13 @@ fn each_handler_is_counted_by_its_outcome_and_timed() {
     assert_eq!(
         books.read(),
         [
-            "actor.message.process.duration actor=all::metrics::Worker message=sleep: 1",
-            "actor.message.process.duration actor=all::metrics::Worker message=work: 11",
-            "actor.messages actor=all::metrics::Worker message=sleep outcome=cut: 1",
-            "actor.messages actor=all::metrics::Worker message=work outcome=failed: 1",
-            "actor.messages actor=all::metrics::Worker message=work outcome=handled: 9",
-            "actor.messages actor=all::metrics::Worker message=work outcome=panicked: 1",
-            "actor.starts actor=all::metrics::Worker: 4",
+            "actor.message.process.duration actor=runtime::metrics::Worker message=sleep: 1",
+            "actor.message.process.duration actor=runtime::metrics::Worker message=work: 11",
+            "actor.messages actor=runtime::metrics::Worker message=sleep outcome=cut: 1",
+            "actor.messages actor=runtime::metrics::Worker message=work outcome=failed: 1",
+            "actor.messages actor=runtime::metrics::Worker message=work outcome=handled: 9",
+            "actor.messages actor=runtime::metrics::Worker message=work outcome=panicked: 1",
+            "actor.starts actor=runtime::metrics::Worker: 4",
         ]
     );
 }

@@ -15,8 +15,6 @@ mod follow_projection;
 mod follow_states;
 mod formats;
 mod formats_of_parts;
-#[cfg(target_os = "linux")]
-mod full_disk;
 #[cfg(unix)]
 mod kill;
 #[cfg(unix)]
@@ -25,8 +23,6 @@ mod limits;
 mod metrics;
 mod old_files;
 mod outbox;
-#[cfg(all(unix, feature = "postgres"))]
-mod postgres;
 mod releasing;
 mod rows;
 mod second_process;

@@ -78,7 +78,9 @@ impl Address {
         self.allows_fsync_off
     }
 
-    pub(crate) fn parse_in(
+    /// Like [`parse`](Self::parse), with these environment variables and this home directory.
+    #[doc(hidden)]
+    pub fn parse_in(
         url: &str,
         environment: Environment<'_>,
         home: Option<PathBuf>,

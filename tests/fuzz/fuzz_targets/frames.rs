@@ -1,4 +1,4 @@
-//! See `treewarden_tests::fuzzing::frames`.
+//! See `treewarden_test_simulators::fuzzing::frames`.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| treewarden_fuzz::frames(data));

@@ -1,4 +1,4 @@
-//! See `treewarden_tests::fuzzing::groups`.
+//! See `treewarden_test_simulators::fuzzing::groups`.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| treewarden_fuzz::groups(data));

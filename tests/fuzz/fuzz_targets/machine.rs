@@ -1,4 +1,4 @@
-//! See `treewarden_tests::fuzzing::machine`.
+//! See `treewarden_test_simulators::fuzzing::machine`.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| treewarden_fuzz::machine(data));

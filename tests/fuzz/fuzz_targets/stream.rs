@@ -1,4 +1,4 @@
-//! See `treewarden_tests::fuzzing::stream`.
+//! See `treewarden_test_simulators::fuzzing::stream`.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| treewarden_fuzz::stream(data));

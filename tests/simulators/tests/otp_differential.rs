@@ -6,12 +6,8 @@
 //! `tests/otp/tw_driver.erl`. Time passes in whole seconds, and the shutdown timeouts of stubborn
 //! children are scaled down to milliseconds.
 //!
-//! ```text
-//! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-test-simulators --test all otp_differential
-//! ```
-//!
-//! If `erl` is missing, traces that were recorded from OTP are still replayed. They are in
-//! `tests/otp/recorded.txt`, which `TREEWARDEN_BLESS=1` regenerates.
+//! This test replays traces that were recorded from OTP, and `cargo e2e otp::` uses OTP itself. The
+//! traces are in `tests/otp/recorded.txt`, which `TREEWARDEN_BLESS=1` regenerates.
 //!
 //! [Planted bugs](../../planted/run) verify that the comparison detects mistakes.
 //!
@@ -21,51 +17,9 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use treewarden_test_simulators::supervision::{difference, generate, machine, otp};
-use treewarden_test_support::skip;
 
 const RECORDED: &str = "../otp/recorded.txt";
 const RECORDED_SCRIPTS: u64 = 150;
-
-fn number_from_environment(name: &str, default: u64) -> u64 {
-    std::env::var(name)
-        .ok()
-        .and_then(|value| value.parse().ok())
-        .unwrap_or(default)
-}
-
-#[test]
-fn random_scripts_agree_with_otp() {
-    let count = number_from_environment("TREEWARDEN_OTP_SCRIPTS", 500);
-    let seed = number_from_environment("TREEWARDEN_SEED", 1);
-    let Some(erlang) = otp::Erlang::find() else {
-        skip("Erlang with the source of its supervisor");
-        return;
-    };
-    println!(
-        "{count} scripts from seed {seed}; TREEWARDEN_OTP_SCRIPTS and TREEWARDEN_SEED choose others"
-    );
-    let scripts: Vec<_> = (0..count)
-        .map(|number| generate::script(seed.wrapping_add(number)))
-        .collect();
-    let traces = erlang.run(&scripts);
-    let mut differing = 0;
-    for (number, (script, otp)) in scripts.iter().zip(&traces).enumerate() {
-        if let Some(difference) = difference(
-            script,
-            ("the machine", &machine::trace(script)),
-            ("OTP", otp),
-        ) {
-            differing += 1;
-            if differing <= 3 {
-                println!(
-                    "=== seed {}:\n{difference}",
-                    seed.wrapping_add(number as u64)
-                );
-            }
-        }
-    }
-    assert_eq!(differing, 0, "{differing} of {count} scripts differ");
-}
 
 #[test]
 fn recorded_traces_of_otp_agree() {

@@ -20,7 +20,7 @@ usage: blackbox [options]
   --seed N          determines the operations, the victims and the damage (default: random)
   --nodes N         the initial number of nodes, 3 to 5 (default: 3)
   --slowdown N      multiplies the nodes' timeouts for a busy machine, 1 to 10 (default: 1)
-  --program PATH    the node program (default: durable_node or app_node, next to this program)
+  --program PATH    the node program (default: test_node, next to this program)
   --previous PATH   the node program of an earlier release, with which the cluster starts
 
 exit codes: 0 passed, 1 failed, 2 bad input
@@ -98,7 +98,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     if !(1..=10).contains(&plan.slowdown) {
         return Err("--slowdown must be between 1 and 10".into());
     }
-    let (deployment, name) = (plan.deployment, plan.deployment.program());
+    let (deployment, name) = (plan.deployment, "test_node");
     if plan.program.is_empty() {
         plan.program = this.with_file_name(name).display().to_string();
     }

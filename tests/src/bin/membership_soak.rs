@@ -1,12 +1,14 @@
-//! Random histories of the membership layer in the simulated network, one after the other, until so many events have been simulated.
+//! Runs random membership histories in the simulated network, up to a given number of events.
 //!
 //! ```sh
-//! cargo run --release -p treewarden-tests --bin membership_soak -- --events 1e9
+//! cargo run --release -p treewarden-tests --features tools --bin membership_soak -- --events 1e9
 //! ```
 //!
-//! An event is a step of a machine: a packet, a timer or a command. After each of them all invariants are checked, and at the end of each
-//! history all views have to be true. The first history that breaks anything ends the run, with its trace and the command that replays it
-//! alone. What is not here: the histories, which are `sim::Scenario`, and the planted bugs, which are `tests/planted`.
+//! An event is one step of a state machine: a packet, a timer or a command. All invariants are
+//! checked after each event, and all views must be correct at the end of each history. The first
+//! failure ends the run, and prints its trace and a command to replay it.
+//!
+//! The histories come from `sim::Scenario`. The planted bugs are in `tests/planted`.
 
 #![forbid(unsafe_code)]
 
@@ -75,7 +77,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     Ok(Some(plan))
 }
 
-/// A whole number, or one such as 1e9.
+/// Parses an integer, which may be written like `1e9`.
 fn events(text: &str) -> Result<u64, lexopt::Error> {
     let plain: Result<u64, _> = text.replace('_', "").parse();
     let number = plain.ok().or_else(|| {

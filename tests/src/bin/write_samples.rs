@@ -37,7 +37,7 @@ async fn main() -> Result<(), Failure> {
 
     regions::write(&dir.join("regions")).await?;
 
-    let node = std::env::current_exe()?.with_file_name("app_node");
+    let node = std::env::current_exe()?.with_file_name("test_node");
     for deployment in Deployment::APPS {
         app::write(
             &dir.join(deployment.to_string()),
@@ -46,7 +46,6 @@ async fn main() -> Result<(), Failure> {
         )?;
     }
 
-    let node = std::env::current_exe()?.with_file_name("durable_node");
     Ok(cluster::write(
         &dir.join("cluster"),
         &node.to_string_lossy(),

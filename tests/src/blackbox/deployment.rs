@@ -27,11 +27,11 @@ impl Deployment {
         Self::ClusterOnPostgres,
     ];
 
-    /// Returns the name of the node program.
-    pub fn program(self) -> &'static str {
+    /// Returns the subcommand of `test_node` that runs a node.
+    pub fn subcommand(self) -> &'static str {
         match self {
-            Self::Assembled => "durable_node",
-            _ => "app_node",
+            Self::Assembled => "assembled",
+            _ => "app",
         }
     }
 

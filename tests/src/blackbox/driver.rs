@@ -226,7 +226,7 @@ impl Driver {
             let mut command = vec!["env".into(), slowdown];
             command.extend(self.variables.iter().cloned());
             command.extend(self.fault_variables(node));
-            command.push(program.clone());
+            command.extend([program.clone(), self.deployment.subcommand().into()]);
             self.cluster.set_command(command);
             self.cluster
                 .start(node)

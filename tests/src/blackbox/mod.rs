@@ -1,6 +1,6 @@
 //! A black-box test of a durable sharded cluster, in the style of Jepsen.
 //!
-//! The driver starts real processes of `app_node` or `durable_node`, which use only the public
+//! The driver starts real processes of `test_node`, which use only the public
 //! API. Clients read and write through all nodes while the driver injects one fault after another.
 //! After each fault, every key must accept a write again and every replica must return. At the end,
 //! the driver kills all nodes, reads every key and checks that the recorded history is linearizable.
@@ -19,7 +19,6 @@
 //! | `machine` | sick disks and wrong clocks |
 //! | `database` | faults of PostgreSQL |
 //! | `effects` | the checks of an app's effects and idempotency keys |
-//! | `node/` | the code that the node programs share |
 //! | `checker` | the linearizability check |
 
 mod checker;

@@ -1,4 +1,4 @@
-//! The processes of a cluster from outside: [`Cluster`].
+//! [`Cluster`] starts, controls and observes the processes of a cluster.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
@@ -9,19 +9,19 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use treewarden_cli::certs;
+use treewarden_certs as certs;
 use treewarden_test_support::TempDir;
 
 use super::input::NodeSettings;
 use super::said::{Line, Said, now_us};
 use crate::netns::Lab;
 
-/// Where nodes are.
+/// The hosts that the nodes run on.
 #[derive(Debug)]
 pub enum Hosts {
     /// Each has a loopback address of its own. Links cannot be cut.
     Loopback {
-        /// How many there are.
+        /// The number of nodes.
         nodes: usize,
     },
     /// Each has a network namespace of its own.
@@ -29,7 +29,7 @@ pub enum Hosts {
 }
 
 impl Hosts {
-    /// How many there are.
+    /// Returns the number of nodes.
     pub fn nodes(&self) -> usize {
         match self {
             Self::Loopback { nodes } => *nodes,
@@ -53,16 +53,16 @@ impl Hosts {
     }
 }
 
-/// A line that a node has said.
+/// A line of a node's output.
 #[derive(Clone, Debug)]
 pub struct Record {
-    /// Which node.
+    /// The index of the node.
     pub node: usize,
-    /// Which process of that node, from 0.
+    /// The number of the node's process, starting at 0.
     pub process: usize,
-    /// When, by the machine's wall clock.
+    /// The wall-clock time in microseconds.
     pub at_us: u64,
-    /// What.
+    /// The reported event.
     pub said: Said,
 }
 
@@ -71,7 +71,7 @@ struct Process {
     input: Option<ChildStdin>,
 }
 
-/// Nodes that run as processes, and all that they have said. They end when it is dropped.
+/// Node processes and their output. Dropping the cluster kills the processes.
 pub struct Cluster {
     hosts: Hosts,
     port: u16,
@@ -87,12 +87,13 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// No node runs yet. `command` is the program of a node with its first arguments; its last one is the [settings](NodeSettings). `name`
-    /// is unique among the clusters of this process.
+    /// Creates a cluster without starting a node. `command` is the node program with its first
+    /// arguments, to which the [settings](NodeSettings) are appended. `name` must be unique among
+    /// the clusters of this process.
     ///
     /// # Errors
     ///
-    /// When certificates cannot be made, or no port is free.
+    /// Fails if the certificates cannot be created or no port is free.
     pub fn new(hosts: Hosts, command: Vec<String>, name: &str) -> io::Result<Self> {
         let nodes = hosts.nodes();
         let dir = TempDir::with_prefix(format!("treewarden-{name}-"))?;
@@ -105,7 +106,7 @@ impl Cluster {
         .map_err(io::Error::other)?;
         let port = match &hosts {
             Hosts::Netns(_) => 7946,
-            // Free at the first address a moment ago; the others are used by nobody else.
+            // The port is free on the first address, and no other program uses the other addresses.
             Hosts::Loopback { .. } => TcpListener::bind((hosts.ip(0), 0))?.local_addr()?.port(),
         };
         let (sender, inbox) = mpsc::channel();
@@ -124,7 +125,8 @@ impl Cluster {
         })
     }
 
-    /// Nodes that are started from now on send so many parcels of each kind to each other node in a second.
+    /// Sets how many parcels of each kind a node sends to each peer per second. This applies to
+    /// nodes that start from now on.
     pub fn with_traffic(mut self, parcels_per_s: u32) -> Self {
         self.parcels_per_s = parcels_per_s;
         self
@@ -156,12 +158,12 @@ impl Cluster {
         std::mem::take(&mut self.log)
     }
 
-    /// Where they are.
+    /// Returns the hosts of the nodes.
     pub fn hosts(&self) -> &Hosts {
         &self.hosts
     }
 
-    /// All that was said and [listened](Self::watch_until) to.
+    /// Returns the output [collected](Self::watch_until) so far.
     pub fn log(&self) -> &[Record] {
         &self.log
     }
@@ -172,7 +174,7 @@ impl Cluster {
         all.filter(|node| self.processes[*node].is_some()).collect()
     }
 
-    /// What a node is told that is started now: for one that a test runs itself.
+    /// Returns the settings for a node that starts now. A test can use them to run a node itself.
     pub fn settings(&self, node: usize) -> NodeSettings {
         let founds = self.started.iter().all(|processes| *processes == 0);
         let addr = |node| SocketAddr::from((self.hosts.ip(node), self.port));
@@ -191,11 +193,12 @@ impl Cluster {
         }
     }
 
-    /// Starts a process for a node. Its seeds are the first two other nodes; the very first process has none, and founds the cluster.
+    /// Starts a process for a node. Its seeds are the first three nodes, except itself. The very
+    /// first process has no seeds, and bootstraps the cluster.
     ///
     /// # Errors
     ///
-    /// When it cannot be started.
+    /// Fails if the process cannot be started.
     pub fn start(&mut self, node: usize) -> io::Result<()> {
         let settings = self.settings(node);
         let mut words = match self.hosts.lab() {
@@ -233,7 +236,7 @@ impl Cluster {
                     said,
                 };
                 if sender.send(record).is_err() {
-                    return; // nobody asks any more
+                    return; // the cluster was dropped
                 }
             }
         });
@@ -242,7 +245,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Its process, if it runs.
+    /// Returns the process ID of a running node.
     pub fn pid(&self, node: usize) -> Option<u32> {
         self.processes[node]
             .as_ref()
@@ -257,11 +260,11 @@ impl Cluster {
         Some(status)
     }
 
-    /// SIGKILL. Returns when, by the clock of the lines.
+    /// Sends SIGKILL, and returns the wall-clock time in microseconds.
     ///
     /// # Errors
     ///
-    /// When it does not run.
+    /// Fails if the node is not running.
     pub fn kill(&mut self, node: usize) -> io::Result<u64> {
         let mut process = self.processes[node].take().ok_or_else(|| not_there(node))?;
         let at_us = now_us();
@@ -270,11 +273,11 @@ impl Cluster {
         Ok(at_us)
     }
 
-    /// Sends a signal by name: `STOP`, `CONT`. Returns when, by the clock of the lines.
+    /// Sends a signal such as `STOP` or `CONT`, and returns the wall-clock time in microseconds.
     ///
     /// # Errors
     ///
-    /// When it does not run.
+    /// Fails if the node is not running.
     pub fn signal(&self, node: usize, name: &str) -> io::Result<u64> {
         let process = self.processes[node].as_ref();
         let pid = process.ok_or_else(|| not_there(node))?.child.id();
@@ -288,23 +291,23 @@ impl Cluster {
         }
     }
 
-    /// Writes a line to its input.
+    /// Writes a line to the node's standard input.
     ///
     /// # Errors
     ///
-    /// When it does not run.
+    /// Fails if the node is not running.
     pub fn order(&mut self, node: usize, order: &str) -> io::Result<()> {
         let process = self.processes[node].as_mut();
         let input = process.and_then(|process| process.input.as_mut());
         writeln!(input.ok_or_else(|| not_there(node))?, "{order}")
     }
 
-    /// Listens for so long.
+    /// Collects output for this long.
     pub fn watch(&mut self, time: Duration) {
         self.watch_until(time, |_| false);
     }
 
-    /// Listens until something holds, and says whether it did in time.
+    /// Collects output until the condition holds, and returns whether it did in time.
     pub fn watch_until(&mut self, time: Duration, holds: impl Fn(&[Record]) -> bool) -> bool {
         let deadline = Instant::now() + time;
         loop {
@@ -316,16 +319,17 @@ impl Cluster {
                 Ok(record) => self.log.push(record),
                 Err(_) => return false,
             }
-            // What came together is judged together.
+            // Takes all available records before it checks the condition again.
             self.log.extend(self.inbox.try_iter());
         }
     }
 
-    /// Listens until each node that runs believes that exactly those that run are alive, and finds them in the group if they have traffic. How long it took; otherwise the views that differ.
+    /// Waits until each running node sees exactly the running nodes as alive. With traffic, it must
+    /// also find them in the group. Returns the time that this took.
     ///
     /// # Errors
     ///
-    /// A line for each node that believes something else, or says nothing.
+    /// On a timeout, returns one line for each node that has a different view or does not reply.
     pub fn watch_until_all_agree(&mut self, time: Duration) -> Result<Duration, String> {
         let begun = Instant::now();
         loop {
@@ -344,7 +348,7 @@ impl Cluster {
         let running = self.running();
         let asked_at = self.log.len();
         for node in &running {
-            // One that has ended by itself says nothing, which is seen below.
+            // A node that has exited does not reply, which is reported below.
             let _ = self.order(*node, "view");
         }
         let view_of = |log: &[Record], node: usize| {
@@ -379,7 +383,7 @@ impl Cluster {
         found
     }
 
-    /// Where certificates lie.
+    /// Returns the directory of the certificates.
     pub fn dir(&self) -> PathBuf {
         self.dir.path().to_owned()
     }
@@ -394,7 +398,7 @@ impl Drop for Cluster {
     }
 }
 
-/// The name of a node. In alphabetical order up to a hundred.
+/// Returns the name of a node. The first hundred names sort in numerical order.
 pub fn node_name(node: usize) -> String {
     format!("n{node:02}")
 }

@@ -1,6 +1,6 @@
-//! Leases for the nodes of a cluster, from a server in the process that watches over them: [`Desk`], and [`Client`], which asks it.
+//! A lease server that runs in the test process ([`Desk`]), and its [`Client`] for the nodes.
 //!
-//! Each question has a connection of its own, so that a node that was cut off has nothing to mend.
+//! Each request uses a new connection, so a node needs no recovery after a partition.
 
 use std::fmt::Display;
 use std::io;
@@ -16,7 +16,7 @@ use treewarden::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden::leases::memory::Memory;
 use treewarden_wordcount::protocol::{self, ProtocolError};
 
-/// Whoever asks, and says nothing for so long, is not listened to any more.
+/// The server closes a connection that has not completed its request within this time.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -35,13 +35,13 @@ enum Question {
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Answer {
-    /// With the token, or that of the lease that was released.
+    /// Success, with the fencing token of the acquired or released lease.
     Done(u64),
     Held,
     Unavailable(String),
 }
 
-/// Grants leases to whoever connects. It ends when it is dropped.
+/// A lease server for any client. Dropping it stops the server.
 #[derive(Debug)]
 pub struct Desk {
     address: SocketAddr,
@@ -53,7 +53,7 @@ impl Desk {
     ///
     /// # Errors
     ///
-    /// If the listener is of no use.
+    /// Fails if the listener cannot be set up for tokio.
     pub fn open(listener: TcpListener) -> io::Result<Self> {
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
@@ -67,7 +67,7 @@ impl Desk {
                         let talk = answer(stream, leases.clone());
                         talks.spawn(async move { drop(timeout(SILENCE_MAX, talk).await) });
                     }
-                    // The connection was gone before it was taken, or there are too many files.
+                    // The connection closed before it was accepted, or no descriptor is free.
                     Err(_) => sleep(Duration::from_millis(10)).await,
                 }
                 while talks.try_join_next().is_some() {}
@@ -76,7 +76,7 @@ impl Desk {
         Ok(Self { address, task })
     }
 
-    /// Where it listens.
+    /// Returns the server's address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -108,7 +108,7 @@ async fn answer(mut stream: TcpStream, leases: Memory) -> Result<(), ProtocolErr
     Ok(())
 }
 
-/// Asks the [`Desk`] at this address.
+/// A client of the [`Desk`] at this address.
 #[derive(Debug)]
 pub struct Client(pub SocketAddr);
 
@@ -165,7 +165,7 @@ mod tests {
     const TTL: Duration = Duration::from_secs(60);
 
     #[tokio::test]
-    async fn the_desk_grants_a_lease_to_one_and_says_when_it_is_gone() {
+    async fn desk_grants_exclusive_leases_and_fails_once_dropped() {
         let desk = Desk::open(TcpListener::bind("127.0.0.1:0").unwrap()).unwrap();
         let (a, b) = (Client(desk.address()), Client(desk.address()));
         let token = a.acquire("work", "a", TTL).await.unwrap();

@@ -7,18 +7,18 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-/// What a node is told on its command line, as JSON.
+/// The settings of a node, passed as JSON on its command line.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NodeSettings {
-    /// Its name in the cluster `lab`.
+    /// The node's name in the cluster `lab`.
     pub name: String,
-    /// Where it listens.
+    /// The listen address.
     pub listen: SocketAddr,
-    /// Where others may be.
+    /// The addresses of the seed nodes.
     pub seeds: Vec<SocketAddr>,
-    /// The folder of certificates and the gossip key.
+    /// The directory of the certificates and the gossip key.
     pub dir: PathBuf,
-    /// How many parcels of each kind it sends to each other node in a second. None: no traffic.
+    /// The number of parcels of each kind per peer and second. 0 disables the traffic.
     pub parcels_per_s: u32,
 }
 

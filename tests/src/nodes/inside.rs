@@ -1,9 +1,10 @@
-//! The process of a node: [`run_node`]. It does its part in a singleton, says what it sees, answers on its standard input, and ends with that.
+//! The node process, [`run_node`]. It is a candidate for a singleton, reports membership events,
+//! and executes commands from its standard input until that closes.
 //!
-//! | line of input | what |
+//! | command | effect |
 //! |---|---|
-//! | `view` | says what it believes of all members |
-//! | `leave` | hands over, says goodbye and ends |
+//! | `view` | reports the state of all members |
+//! | `leave` | hands over the singleton, leaves the cluster and exits |
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -25,16 +26,17 @@ use super::traffic;
 ///
 /// # Errors
 ///
-/// Why it could not start.
+/// Fails if the node cannot start.
 pub fn run_node(settings: &str) -> Result<(), String> {
     run_node_by_lease(settings, None)
 }
 
-/// The same; the host of the singleton needs a lease of the [desk](super::Desk) at `lease`, if there is one.
+/// Like `run_node`. If `lease` is set, the singleton needs a lease from the [desk](super::Desk) at
+/// that address.
 ///
 /// # Errors
 ///
-/// Why it could not start.
+/// Fails if the node cannot start.
 pub fn run_node_by_lease(settings: &str, lease: Option<SocketAddr>) -> Result<(), String> {
     let settings: NodeSettings =
         serde_json::from_str(settings).map_err(|error| format!("the settings: {error}"))?;

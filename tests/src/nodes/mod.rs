@@ -1,16 +1,16 @@
-//! Clusters of real processes, for tests and measurements: each is a whole node with TLS links and the library's default settings, alone on a
-//! loopback address or in a network namespace.
+//! Clusters of real processes for tests and benchmarks. Each process is a full node with TLS links
+//! and default settings, on its own loopback address or in its own network namespace.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `said` | what a node says on its standard output, a line of JSON each, with the time |
+//! | `said` | a node's output, as timestamped lines of JSON |
 //! | `input` | the settings and commands that a node reads |
 //! | `inside` | the process of a node |
-//! | `desk` | leases for them |
-//! | `traffic` | what nodes send each other, so that it can be checked |
-//! | `cluster` | the processes from outside: start, kill, stop, cut, and what they have said |
+//! | `desk` | a lease server for the nodes |
+//! | `traffic` | numbered messages between nodes, for checking delivery |
+//! | `cluster` | starting, killing and pausing the processes, and collecting their output |
 //!
-//! All processes run on one machine, so the time in their lines comes from one clock and can be compared.
+//! All processes run on one machine, so their timestamps are comparable.
 
 mod cluster;
 mod desk;

@@ -1,4 +1,4 @@
-//! What a node says: [`Line`].
+//! The output format of a node: one [`Line`] of JSON per event.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -9,85 +9,85 @@ use serde::{Deserialize, Serialize};
 /// One line of a node's output.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Line {
-    /// When, in microseconds of the machine's wall clock.
+    /// The wall-clock time in microseconds.
     pub at_us: u64,
-    /// What.
+    /// The event.
     pub said: Said,
 }
 
-/// What a node says.
+/// An event that a node reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Said {
-    /// It listens.
+    /// The node is listening.
     Started {
-        /// Its boot.
+        /// The node's boot ID.
         boot: u64,
     },
-    /// It failed, and ends.
+    /// The node has failed and exits.
     Failed {
-        /// Why.
+        /// The error message.
         why: String,
     },
     /// A member was seen for the first time.
     Joined {
-        /// Whose boot.
+        /// The member's name.
         node: String,
-        /// Which.
+        /// The member's boot ID.
         boot: u64,
     },
     /// A member is suspected.
     Suspected {
-        /// Which.
+        /// The member's name.
         node: String,
     },
     /// A member is unreachable.
     Unreachable {
-        /// Which.
+        /// The member's name.
         node: String,
     },
     /// A member is back.
     Reachable {
-        /// Which.
+        /// The member's name.
         node: String,
     },
     /// A member is down.
     Down {
-        /// Which.
+        /// The member's name.
         node: String,
-        /// Which boot of it.
+        /// The member's boot ID.
         boot: u64,
     },
     /// This node is down.
     SelfDown,
-    /// This node lives again.
+    /// This node has rejoined the cluster.
     Rejoined {
-        /// Its new boot.
+        /// The new boot ID.
         boot: u64,
     },
     /// This node did not run for a while.
     Paused {
-        /// How long.
+        /// The length of the pause in milliseconds.
         late_ms: u64,
     },
-    /// It does the work of the singleton from now on.
+    /// This node has started the singleton.
     Begun {
         /// The epoch of its term.
         epoch: u64,
     },
-    /// It has stopped that work.
+    /// This node has stopped the singleton.
     Stopped,
-    /// The answer to `view`: what it believes of itself and of the others.
+    /// The reply to `view`: the states of all members, including this node.
     View {
         /// By name: `alive`, `suspect`, `unreachable` or `down`.
         states: BTreeMap<String, String>,
-        /// The nodes of the members of the group `lab` that it can reach. All join it that have traffic.
+        /// The reachable nodes in the group `lab`. Every node with traffic joins that group.
         group: Vec<String>,
     },
-    /// The answer to an order that a person could give.
+    /// The reply to a command.
     Answer {
-        /// The order.
+        /// The command.
         order: String,
-        /// What came of it.
+        /// The command's result.
         answer: Result<String, String>,
     },
     /// A parcel has been handled here.
@@ -105,7 +105,7 @@ pub struct Parcel {
     pub from: (String, u64),
     /// The boot that it is sent to.
     pub to: (String, u64),
-    /// Counts what goes from this process to that boot, each kind for itself.
+    /// The sequence number, per sending process, receiving boot and kind of parcel.
     pub number: u64,
 }
 
@@ -115,7 +115,7 @@ pub fn now_us() -> u64 {
     since_1970.map_or(0, |time| time.as_micros() as u64)
 }
 
-/// Writes a line. Nobody reads any more: then the process is about to end, and nothing is to be done.
+/// Writes a line. Errors are ignored, because a process without a reader is about to exit.
 pub(crate) fn say(said: Said) {
     let line = Line {
         at_us: now_us(),

@@ -1,4 +1,5 @@
-//! Parcels between nodes: some told once, some delivered until they are acknowledged. Every end of one is said.
+//! Sends parcels between nodes, either once or until they are acknowledged. Nodes report each
+//! parcel that is handled or acknowledged.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,9 +17,9 @@ use super::said::{Parcel, Said, say};
 const NAME: &str = "parcels";
 /// The group that all counters join.
 pub(super) const GROUP: &str = "lab";
-/// For how long a parcel is delivered again and again.
+/// The time limit for retrying a delivery.
 const DELIVERY_TIME_MAX: Duration = Duration::from_secs(15);
-/// How many deliveries of a node may be under way.
+/// The maximum number of deliveries in flight per node.
 const DELIVERIES_MAX: usize = 512;
 
 #[derive(Serialize, Deserialize)]
@@ -36,7 +37,7 @@ impl Actor for Counter {
     type Error = Failure;
 
     async fn handle(&mut self, msg: Envelope, _: &mut Context<Self>) -> Result<(), Failure> {
-        // Said before it is acknowledged.
+        // Reports the parcel before it is acknowledged.
         say(Said::Handled(msg.0));
         Ok(())
     }
@@ -50,7 +51,7 @@ pub(super) fn start(system: &System, node: &Arc<Node>, per_s: u32) -> Result<(),
     Ok(())
 }
 
-/// What goes to one boot of another node.
+/// The sending state for one boot of another node.
 struct Line {
     to: RemoteRef<Envelope>,
     number: u64,
@@ -59,7 +60,7 @@ struct Line {
 async fn send(node: Arc<Node>, per_s: u32) {
     let me = (node.id().name.to_string(), node.id().boot.0);
     let under_way = Arc::new(Semaphore::new(DELIVERIES_MAX));
-    // Kept for ever: a boot that is not seen for a while goes on with the next number.
+    // Entries are never removed, so that numbering continues if a boot disappears for a while.
     let mut lines: HashMap<NodeId, Line> = HashMap::new();
     let mut ticks = tokio::time::interval(Duration::from_secs(1) / per_s);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -81,7 +82,7 @@ async fn send(node: Arc<Node>, per_s: u32) {
                 to: (member.id.name.to_string(), member.id.boot.0),
                 number: line.number,
             };
-            // Refused while a link is full: what is not sent need not arrive.
+            // A full link rejects the message. That is fine, because a tell may be lost.
             let _ = line.to.try_tell(Envelope(parcel.clone()));
             if let Ok(permit) = under_way.clone().try_acquire_owned() {
                 let (to, acknowledged) = (line.to.clone(), true);

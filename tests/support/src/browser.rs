@@ -14,7 +14,7 @@ use tokio::{
 
 use crate::{free_port, program, soon, until_async};
 
-/// A window without a screen. Dropping it ends the browser.
+/// A headless browser window. Dropping it stops the browser.
 #[derive(Debug)]
 pub struct Browser {
     driver: Child,
@@ -133,7 +133,7 @@ impl Browser {
         until_async(&format!("{selector} shows {text:?}"), shows).await;
     }
 
-    /// Presses keys one after the other, in whatever has the focus.
+    /// Presses keys in order, in the element that has the focus.
     pub async fn press(&self, keys: &str) {
         let actions: Vec<_> = keys
             .chars()
@@ -145,14 +145,14 @@ impl Browser {
             .await;
     }
 
-    /// A command of Chromium's own protocol.
+    /// Sends a command of the Chrome DevTools Protocol.
     pub async fn command(&self, name: &str, params: Value) -> Value {
         let path = format!("{}/goog/cdp/execute", self.session);
         self.send("POST", &path, &json!({ "cmd": name, "params": params }))
             .await
     }
 
-    /// What the page has written to the console: errors of scripts, and whatever was refused by a policy.
+    /// Returns the page's console output, such as script errors and policy violations.
     pub async fn complaints(&self) -> Vec<String> {
         let log = self
             .send(

@@ -20,3 +20,8 @@ pub fn write_file(dir: impl AsRef<Path>, name: &str, content: &[u8]) -> PathBuf 
     std::fs::write(&path, content).expect("failed to write a file");
     path
 }
+
+/// Returns the root directory of the repository.
+pub fn repository() -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
+}

@@ -7,7 +7,7 @@ const ISOLATED: &str = "TREEWARDEN_ISOLATED_TEST";
 
 /// Runs the current test again in a process of its own, so that it needs no separate test binary.
 ///
-/// Returns `true` in that process, where the test goes on. In the original process it waits for
+/// Returns `true` in that process, where the test continues. In the original process it waits for
 /// the result and returns `false`. Call it first, on the test's own thread:
 ///
 /// ```ignore

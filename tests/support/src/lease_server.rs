@@ -1,4 +1,4 @@
-//! A server of leases that can fail in the ways of a real one.
+//! An in-memory lease provider with the faults of a real server.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -13,11 +13,11 @@ use treewarden_base::sync::MutexExt;
 pub enum Fault {
     /// It refuses connections.
     Unavailable,
-    /// It answers nothing, and does nothing.
+    /// It ignores requests, and never responds.
     Hangs,
-    /// It does what it is asked for after so long.
+    /// It executes each request after this delay.
     Slow(Duration),
-    /// It renews nothing, and nobody hears of that.
+    /// It does not renew leases, and does not report that.
     LosesAnswers,
 }
 
@@ -52,7 +52,7 @@ impl Server {
         *self.fault.locked() = fault;
     }
 
-    /// All leases are free, as after a restore.
+    /// Frees all leases, as a restore would.
     pub fn forget(&self) {
         self.state.locked().grants.clear();
     }

@@ -6,6 +6,7 @@
 
 pub mod browser;
 mod files;
+pub mod http;
 mod isolation;
 pub mod lease_server;
 mod ports;
@@ -13,14 +14,17 @@ mod ports;
 pub mod postgres;
 #[cfg(unix)]
 pub mod process;
+mod programs;
+pub mod run;
 pub mod seeds;
 mod skip;
 mod soak;
 mod wait;
 
-pub use files::{temp_dir, write_file};
+pub use files::{repository, temp_dir, write_file};
 pub use isolation::{in_own_process, this_test};
 pub use ports::free_port;
+pub use programs::built;
 pub use skip::{program, skip};
 pub use soak::soak;
 pub use tempfile::TempDir;

@@ -1,6 +1,7 @@
 //! The page of the example `auction`, in Chromium, on three processes.
 
 use treewarden_test_support::browser::Browser;
+use treewarden_test_support::built;
 use treewarden_test_support::{until_async, until_blocking};
 
 use super::deploys::{Cluster, NAMES, until_ready};
@@ -39,11 +40,10 @@ fn owner(id: &str, asked: &Counter) -> usize {
 
 #[tokio::test]
 async fn two_pages_see_every_bid_once_while_the_owner_is_killed() {
-    let _alone = crate::CLUSTER.lock().await;
     let (Some(near), Some(far)) = (Browser::start(800).await, Browser::start(800).await) else {
         return;
     };
-    let cluster = Cluster::of(env!("CARGO_BIN_EXE_auction"));
+    let cluster = Cluster::of(&[&built("examples/auction")]);
     let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     nodes.iter().for_each(until_ready);
     let urls = nodes

@@ -20,7 +20,7 @@ use super::{Counter, exchange};
 pub(super) const NAMES: [&str; 3] = ["a", "b", "c"];
 
 pub(super) struct Cluster {
-    program: &'static str,
+    command: Vec<String>,
     dir: TempDir,
     http: [u16; 3],
     gossip: [String; 3],
@@ -28,12 +28,12 @@ pub(super) struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
-        Self::of(env!("CARGO_BIN_EXE_mailer"))
+        Self::of(&[env!("CARGO_BIN_EXE_test_node"), "mailer"])
     }
 
-    pub(super) fn of(program: &'static str) -> Self {
+    pub(super) fn of(command: &[&str]) -> Self {
         let cluster = Self {
-            program,
+            command: command.iter().map(ToString::to_string).collect(),
             dir: temp_dir(),
             http: NAMES.map(|_| free_port()),
             gossip: NAMES.map(|_| format!("127.0.0.1:{}", free_port())),
@@ -94,7 +94,7 @@ impl Cluster {
             // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
             ("TREEWARDEN__SESSION", "12s".into()),
         ];
-        Counter::start_program(self.program, self.http[node], &self.path(name), &variables)
+        Counter::start_program(&self.command, self.http[node], &self.path(name), &variables)
     }
 
     fn deliveries(&self) -> Vec<usize> {
@@ -164,7 +164,6 @@ impl Load {
 
 #[test]
 fn rotation_of_all_secrets_fails_no_request() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let cluster = Cluster::new();
     let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     nodes.iter().for_each(until_ready);
@@ -195,7 +194,6 @@ fn rotation_of_all_secrets_fails_no_request() {
 #[test]
 #[ignore = "it needs an optimized build; run `.ci/nightly rolling_restart`"]
 fn rolling_restart_fails_no_request_and_repeats_no_delivery() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let cluster = Cluster::new();
     let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     nodes.iter().for_each(until_ready);

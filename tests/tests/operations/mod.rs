@@ -1,6 +1,5 @@
 //! The procedures of an operator, with the `treewarden` command and real processes of the example
 //! `counter`.
-#![cfg(target_os = "linux")]
 
 mod auction;
 mod deploys;
@@ -12,9 +11,10 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use treewarden_test_support::built;
 use treewarden_test_support::{DEADLINE, free_port, until_blocking};
 
-use crate::http::exchange;
+use treewarden_test_support::http::exchange;
 
 type Variables = Vec<(&'static str, String)>;
 
@@ -29,17 +29,23 @@ struct Counter {
 impl Counter {
     fn start(data_dir: &Path, variables: &Variables) -> Self {
         Self::start_program(
-            env!("CARGO_BIN_EXE_counter_example"),
+            &[built("examples/counter")],
             free_port(),
             data_dir,
             variables,
         )
     }
 
-    fn start_program(program: &str, port: u16, data_dir: &Path, variables: &Variables) -> Self {
+    fn start_program(
+        command: &[String],
+        port: u16,
+        data_dir: &Path,
+        variables: &Variables,
+    ) -> Self {
         let log = data_dir.with_extension("log");
         let output = File::create(&log).unwrap();
-        let process = Command::new(program)
+        let process = Command::new(&command[0])
+            .args(&command[1..])
             .env_clear()
             .env("TREEWARDEN__DATA_DIR", data_dir)
             .env("TREEWARDEN__LISTEN", format!("127.0.0.1:{port}"))
@@ -105,7 +111,7 @@ impl Drop for Counter {
 fn treewarden(arguments: &str, variables: &Variables) -> (Option<i32>, String) {
     let output = Command::new("timeout")
         .arg((2 * DEADLINE).as_secs().to_string())
-        .arg(env!("CARGO_BIN_EXE_treewarden_command"))
+        .arg(built("treewarden"))
         .args(arguments.split(' '))
         .env_clear()
         .envs(variables.clone())

@@ -63,7 +63,6 @@ fn expect(at: &Counter, arguments: &str, code: i32, part: &str) {
 
 #[test]
 fn cluster_tolerates_another_failure_after_each_replacement() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let [a, b, c] = ["a", "b", "c"].map(|name| cluster.start(name, "abc"));
     a.count_to(1);
@@ -95,7 +94,6 @@ fn cluster_tolerates_another_failure_after_each_replacement() {
 
 #[test]
 fn cluster_tolerates_a_failure_after_it_has_shrunk() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let (names, voters) = soak(("abcd", "bcd"), ("abcde", "abcde"));
     let start = |name: char| (name, cluster.start(&name.to_string(), voters));

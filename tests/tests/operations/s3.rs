@@ -109,7 +109,6 @@ impl Server {
 
 #[test]
 fn service_is_backed_up_to_s3_and_restored_from_it() {
-    let _alone = crate::CLUSTER.blocking_lock();
     let (Some(server), dir) = (Server::start(), temp_dir()) else {
         return;
     };

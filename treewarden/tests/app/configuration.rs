@@ -3,44 +3,14 @@
 use std::fs;
 use std::path::Path;
 
-use treewarden::app::{App, AppConfig, AppError};
+use crate::app::fixtures::directory::*;
+use treewarden::app::{App, AppConfig};
 use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::prelude::*;
 use treewarden_test_support::temp_dir;
 
-use super::by_hand::{Counter, add, build, total};
-
-const NODE: &str = "cluster = \"shop\"\nnode = \"a\"\nkey_file = \"key\"\n\
-                    plaintext_links_on_loopback = true\n";
-const VOTERS: &str = "[consensus]\nvoters = [\"a\"]\n";
-
-async fn open(name: &str, dir: &Path, settings: &[(&str, &str)]) -> Result<App, AppError> {
-    let config = AppConfig::from_variables(name, settings.iter().copied())?;
-    App::open(&System::new("test"), config.data_dir(dir.join("data"))).await
-}
-
-async fn refusal(name: &str, dir: &Path, settings: &[(&str, &str)]) -> String {
-    open(name, dir, settings).await.unwrap_err().to_string()
-}
-
-/// Starts an app, adds 1 to a counter, and stops it. Returns the total.
-async fn use_once(dir: &Path, settings: &[(&str, &str)]) -> u64 {
-    let mut app = open("shop", dir, settings).await.unwrap();
-    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
-    let tree = Supervisor::one_for_one("mine").child(app.child());
-    let _tree = tree.start(&system).await.unwrap();
-    total(&counters, 1).await;
-    let total = add(&counters, 1, 1).await.unwrap();
-    system.shutdown().await;
-    total
-}
-
-fn node_file(dir: &Path, text: &str) -> String {
-    fs::write(dir.join("key"), "17".repeat(32)).unwrap();
-    fs::write(dir.join("node.toml"), text).unwrap();
-    dir.join("node.toml").to_str().unwrap().to_owned()
-}
+use crate::app::fixtures::counter::Counter;
 
 #[tokio::test]
 async fn incomplete_or_misspelled_settings_are_refused() {
@@ -126,7 +96,6 @@ async fn directory_of_one_process_is_refused_by_other_deployments_and_apps() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn directory_of_a_node_is_refused_by_one_process_and_by_other_nodes() {
-    let _alone = crate::app::CLUSTER.lock().await;
     let dir = temp_dir();
     let node = node_file(dir.path(), &format!("{NODE}{VOTERS}"));
     let settings = [("TREEWARDEN__NODE_FILE", &*node)];
@@ -159,86 +128,4 @@ async fn plain_store_is_not_mistaken_for_an_empty_data_directory() {
     store.unwrap().close().await.unwrap();
     let error = refusal("shop", dir.path(), &[]).await;
     assert!(error.contains("is itself a store"), "{error}");
-}
-
-#[cfg(unix)]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn schema_is_refused_by_the_other_deployment_on_postgres() {
-    let _alone = crate::app::CLUSTER.lock().await;
-    let Some(server) = treewarden_test_support::postgres::Server::shared() else {
-        return;
-    };
-    let (url, dirs) = (server.url(), [(); 3].map(|()| temp_dir()));
-    let node = node_file(dirs[2].path(), &format!("{NODE}{VOTERS}"));
-    let settings = |schema| {
-        [
-            ("TREEWARDEN__DATABASE_URL", &*url),
-            ("TREEWARDEN__DATABASE_SCHEMA", schema),
-            ("TREEWARDEN__NODE_FILE", &*node),
-        ]
-    };
-    assert_eq!(use_once(dirs[0].path(), &settings("of_one")[..2]).await, 1);
-    let error = refusal("shop", dirs[2].path(), &settings("of_one")).await;
-    assert!(error.contains("written by one process on Post"), "{error}");
-
-    assert_eq!(use_once(dirs[1].path(), &settings("of_nodes")).await, 1);
-    let error = refusal("shop", dirs[2].path(), &settings("of_nodes")[..2]).await;
-    assert!(error.contains("written by a cluster on Post"), "{error}");
-
-    let error = refusal("shop", dirs[0].path(), &settings("misspelled")[..2]).await;
-    assert!(error.contains("has no store"), "{error}");
-    let error = refusal("shop", dirs[0].path(), &[]).await;
-    assert!(error.contains("written by one process on Post"), "{error}");
-}
-
-#[cfg(unix)]
-#[tokio::test]
-async fn process_on_postgres_exits_once_another_has_taken_over() {
-    let Some(server) = treewarden_test_support::postgres::Server::shared() else {
-        return;
-    };
-    let (url, dirs) = (server.url(), [(); 2].map(|()| temp_dir()));
-    let settings = [
-        ("TREEWARDEN__DATABASE_URL", &*url),
-        ("TREEWARDEN__DATABASE_SCHEMA", "taken_over"),
-    ];
-    let mut app = open("shop", dirs[0].path(), &settings).await.unwrap();
-    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
-    let tree = Supervisor::one_for_one("mine").child(app.child());
-    let tree = tree.start(&system).await.unwrap();
-    add(&counters, 1, 1).await.unwrap();
-
-    assert_eq!(use_once(dirs[1].path(), &settings).await, 2);
-    add(&counters, 1, 10).await.unwrap_err();
-    let exit = treewarden_test_support::soon(tree.wait()).await;
-    assert!(format!("{exit:?}").contains("another process"), "{exit:?}");
-    assert_eq!(use_once(dirs[1].path(), &settings).await, 3);
-}
-
-#[cfg(unix)]
-#[tokio::test]
-async fn store_that_disappears_while_the_app_runs_is_not_created_again() {
-    let Some(server) = treewarden_test_support::postgres::Server::shared() else {
-        return;
-    };
-    let (url, dir) = (server.url(), temp_dir());
-    let settings = [
-        ("TREEWARDEN__DATABASE_URL", &*url),
-        ("TREEWARDEN__DATABASE_SCHEMA", "disappearing"),
-    ];
-    let mut app = open("shop", dir.path(), &settings).await.unwrap();
-    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
-    let tree = Supervisor::one_for_one("mine").child(app.child());
-    let _tree = tree.start(&system).await.unwrap();
-    add(&counters, 1, 1).await.unwrap();
-
-    server.sql("alter schema disappearing rename to elsewhere");
-    add(&counters, 1, 10).await.unwrap_err();
-    let is_reported = || format!("{:?}", system.health().read()).contains("has disappeared");
-    treewarden_test_support::until("the problem", is_reported).await;
-
-    server.sql("alter schema elsewhere rename to disappearing");
-    let added = async || add(&counters, 1, 1).await.ok();
-    let total = treewarden_test_support::until_some("the store", added).await;
-    assert_eq!(total, 2);
 }

@@ -1,5 +1,6 @@
 //! Deleting, listing and inspecting entities, and purging their bytes.
 
+use crate::app::simulate_small;
 use std::path::Path;
 use std::time::Duration;
 
@@ -134,80 +135,86 @@ pub(super) fn files_with_secret(path: &Path) -> Vec<String> {
     Vec::from_iter(has_secret.then(|| path.display().to_string()))
 }
 
-#[tokio::test]
-async fn deleted_entity_loses_its_state_timers_and_row_and_starts_again() {
-    let mut app = TestCluster::start(1, build).await.unwrap();
-    let service = app.node(0);
-    for text in ["a", "b", "c"] {
-        service.note("alice", text).await;
-    }
-    service.until_row("alice", &["a", "b", "c"]).await;
-    service.run("alice", Command::Close).await;
-    service.until_row("alice", &[]).await;
-    // The timers of an entity fire in order, so a surviving one would come first.
-    let soon = Command::NoteAfter(Duration::from_millis(50), "new".into());
-    service.run("alice", soon).await;
-    service.until_notes("alice", &["new"]).await;
-    service.until_row("alice", &["new"]).await;
-    app.kill(0);
-    app.restart(0).await.unwrap();
-    assert_eq!(app.node(0).read("alice").await, ["new"]);
+#[test]
+fn deleted_entity_loses_its_state_timers_and_row_and_starts_again() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, build).await.unwrap();
+        let service = app.node(0);
+        for text in ["a", "b", "c"] {
+            service.note("alice", text).await;
+        }
+        service.until_row("alice", &["a", "b", "c"]).await;
+        service.run("alice", Command::Close).await;
+        service.until_row("alice", &[]).await;
+        // The timers of an entity fire in order, so a surviving one would come first.
+        let soon = Command::NoteAfter(Duration::from_millis(50), "new".into());
+        service.run("alice", soon).await;
+        service.until_notes("alice", &["new"]).await;
+        service.until_row("alice", &["new"]).await;
+        app.kill(0);
+        app.restart(0).await.unwrap();
+        assert_eq!(app.node(0).read("alice").await, ["new"]);
+    });
 }
 
-#[tokio::test]
-async fn messages_and_repeated_calls_take_effect_once_around_a_deletion() {
-    let mut app = TestCluster::start(1, build).await.unwrap();
-    let once = |service: &Service| {
-        let note = service
-            .notes
-            .of("alice")
-            .call::<()>(Command::Note("once".into()));
-        note.idempotency_key("request-1")
-    };
-    once(app.node(0)).await.unwrap();
-    let texts = ["old", "", "new", "newer"].map(String::from).into();
-    app.node(0)
-        .run("bob", Command::Send("alice".into(), texts))
-        .await;
-    app.node(0).notes.delete("bob").await.unwrap();
-    app.kill(0);
-    app.restart(0).await.unwrap();
-    app.node(0).until_notes("alice", &["new", "newer"]).await;
-    once(app.node(0)).await.unwrap();
-    assert_eq!(app.node(0).read("alice").await, ["new", "newer"]);
+#[test]
+fn messages_and_repeated_calls_take_effect_once_around_a_deletion() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, build).await.unwrap();
+        let once = |service: &Service| {
+            let note = service
+                .notes
+                .of("alice")
+                .call::<()>(Command::Note("once".into()));
+            note.idempotency_key("request-1")
+        };
+        once(app.node(0)).await.unwrap();
+        let texts = ["old", "", "new", "newer"].map(String::from).into();
+        app.node(0)
+            .run("bob", Command::Send("alice".into(), texts))
+            .await;
+        app.node(0).notes.delete("bob").await.unwrap();
+        app.kill(0);
+        app.restart(0).await.unwrap();
+        app.node(0).until_notes("alice", &["new", "newer"]).await;
+        once(app.node(0)).await.unwrap();
+        assert_eq!(app.node(0).read("alice").await, ["new", "newer"]);
+    });
 }
 
-#[tokio::test]
-async fn keys_and_events_are_listed_in_pages() {
-    let app = TestCluster::start(1, build).await.unwrap();
-    let (service, notes) = (app.node(0), &app.node(0).notes);
-    for key in ["b", "", "a/\n", "gone", "é", "b", "b"] {
-        service.note(key, "hi").await;
-    }
-    notes.delete("gone").await.unwrap();
-    let first = notes.keys(None, 3).await.unwrap();
-    assert_eq!(first.keys, ["", "a/\n", "b"]);
-    let second = notes.keys(first.next.as_deref(), 3).await.unwrap();
-    assert_eq!((second.keys, second.next), (vec!["é".to_owned()], None));
-    assert_eq!(notes.keys(None, 0).await, Err(AdminError::InvalidLimit(0)));
+#[test]
+fn keys_and_events_are_listed_in_pages() {
+    simulate_small(async || {
+        let app = TestCluster::start(1, build).await.unwrap();
+        let (service, notes) = (app.node(0), &app.node(0).notes);
+        for key in ["b", "", "a/\n", "gone", "é", "b", "b"] {
+            service.note(key, "hi").await;
+        }
+        notes.delete("gone").await.unwrap();
+        let first = notes.keys(None, 3).await.unwrap();
+        assert_eq!(first.keys, ["", "a/\n", "b"]);
+        let second = notes.keys(first.next.as_deref(), 3).await.unwrap();
+        assert_eq!((second.keys, second.next), (vec!["é".to_owned()], None));
+        assert_eq!(notes.keys(None, 0).await, Err(AdminError::InvalidLimit(0)));
 
-    let page = notes.events("b", 1, 2).await.unwrap();
-    assert_eq!((page.events.len(), page.next), (2, Some(3)));
-    let act = async |verb: &str, value: &str| {
-        let mut actions = app.system(0).actions().all().into_iter();
-        let action = actions.find(|it| &*it.path == "entities/notes" && it.verb == verb);
-        action
-            .unwrap()
-            .act(ActionOrder::by("test").value(value))
-            .await
-    };
-    assert_eq!(
-        act("events", r#"["b",3]"#).await.unwrap(),
-        r#"{"sequence":3,"name":"noted","version":1,"data":{"text":"hi"}}"#
-    );
-    act("delete", "b").await.unwrap();
-    act("events", "b").await.unwrap_err();
-    assert_eq!(act("keys", "").await.unwrap(), "\"\"\n\"a/\\n\"\n\"é\"");
+        let page = notes.events("b", 1, 2).await.unwrap();
+        assert_eq!((page.events.len(), page.next), (2, Some(3)));
+        let act = async |verb: &str, value: &str| {
+            let mut actions = app.system(0).actions().all().into_iter();
+            let action = actions.find(|it| &*it.path == "entities/notes" && it.verb == verb);
+            action
+                .unwrap()
+                .act(ActionOrder::by("test").value(value))
+                .await
+        };
+        assert_eq!(
+            act("events", r#"["b",3]"#).await.unwrap(),
+            r#"{"sequence":3,"name":"noted","version":1,"data":{"text":"hi"}}"#
+        );
+        act("delete", "b").await.unwrap();
+        act("events", "b").await.unwrap_err();
+        assert_eq!(act("keys", "").await.unwrap(), "\"\"\n\"a/\\n\"\n\"é\"");
+    });
 }
 
 async fn purge_removes_the_secret(nodes: usize) {
@@ -254,7 +261,7 @@ async fn purge_removes_a_deleted_entity_from_the_directory() {
 
 #[test]
 fn purge_removes_a_deleted_entity_from_all_nodes() {
-    crate::app::simulate_small(async || {
+    simulate_small(async || {
         purge_removes_the_secret(3).await;
     });
 }

@@ -1,11 +1,8 @@
 //! The same entity in each deployment, under kills, restarts and partitions.
 
-#[cfg(unix)]
-mod database;
-
 use treewarden::testkit::{TestCluster, simulate};
 
-use super::by_hand::{add, build, total};
+use crate::app::fixtures::counter::{add, build, total};
 
 #[tokio::test]
 async fn single_process_keeps_its_entities_after_a_kill() {

@@ -46,7 +46,7 @@ fn largest_state_is_replicated_purged_and_restored() {
         cluster.stop(owner).await;
         let mut others = cluster.running().into_iter();
         let other = others.find(|node| cluster.owner(&sizes[1].0) != Some(*node));
-        super::backups::back_up(cluster.system(other.unwrap())).await;
+        crate::app::fixtures::bank::back_up(cluster.system(other.unwrap())).await;
         drop(cluster);
 
         let restored =

@@ -1,6 +1,7 @@
 //! `#[treewarden::entity]`, through a real app. Under the workspace's lints, this module also shows
 //! that the generated code causes no warnings.
 
+use crate::app::simulate_small;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -245,77 +246,87 @@ fn resend<T: DeserializeOwned>(command: impl Serialize) -> Result<T, CodecError>
     cbor::decode(&bytes)
 }
 
-#[tokio::test]
-async fn mutating_method_stores_the_state_of_its_key() {
-    let mut app = start::<Counter>().await;
-    assert_eq!(app.node(0).of("a").add(2).await, Ok(2));
-    assert_eq!(app.node(0).of("a").add(3).await, Ok(5));
-    let label = app.node(0).of("a").relabel("is", &[1, 2]).await;
-    assert_eq!(label.unwrap(), "a is [1, 2]");
-    restart(&mut app).await;
-    let state = app.node(0).of("a").snapshot().await.unwrap();
-    assert_eq!((state.total, &*state.label), (5, "a is [1, 2]"));
-    assert_eq!(app.node(0).of("b").total().await, Ok(0));
+#[test]
+fn mutating_method_stores_the_state_of_its_key() {
+    simulate_small(async || {
+        let mut app = start::<Counter>().await;
+        assert_eq!(app.node(0).of("a").add(2).await, Ok(2));
+        assert_eq!(app.node(0).of("a").add(3).await, Ok(5));
+        let label = app.node(0).of("a").relabel("is", &[1, 2]).await;
+        assert_eq!(label.unwrap(), "a is [1, 2]");
+        restart(&mut app).await;
+        let state = app.node(0).of("a").snapshot().await.unwrap();
+        assert_eq!((state.total, &*state.label), (5, "a is [1, 2]"));
+        assert_eq!(app.node(0).of("b").total().await, Ok(0));
+    });
 }
 
-#[tokio::test]
-async fn returned_error_is_only_a_reply_but_a_panic_stores_nothing() {
-    let mut app = start::<Counter>().await;
-    let counter = app.node(0).of("a");
-    assert_eq!(counter.add_and_decline(2).await, Ok(Err(TooLarge)));
-    let crashed = AskError::CrashedWhileHandling.into();
-    assert_eq!(counter.add_and_panic().await, Err(crashed));
-    restart(&mut app).await;
-    assert_eq!(app.node(0).of("a").total().await, Ok(4));
+#[test]
+fn returned_error_is_only_a_reply_but_a_panic_stores_nothing() {
+    simulate_small(async || {
+        let mut app = start::<Counter>().await;
+        let counter = app.node(0).of("a");
+        assert_eq!(counter.add_and_decline(2).await, Ok(Err(TooLarge)));
+        let crashed = AskError::CrashedWhileHandling.into();
+        assert_eq!(counter.add_and_panic().await, Err(crashed));
+        restart(&mut app).await;
+        assert_eq!(app.node(0).of("a").total().await, Ok(4));
+    });
 }
 
-#[tokio::test]
-async fn reading_method_neither_clones_nor_writes_the_state() {
-    let app = start::<Observed>().await;
-    let counts = || (CLONES.load(Relaxed), WRITES.load(Relaxed));
-    app.node(0).of(1).read().await.unwrap();
-    assert_eq!(counts(), (0, 0));
-    app.node(0).of(1).write().await.unwrap();
-    assert_eq!(counts(), (1, 1));
+#[test]
+fn reading_method_neither_clones_nor_writes_the_state() {
+    simulate_small(async || {
+        let app = start::<Observed>().await;
+        let counts = || (CLONES.load(Relaxed), WRITES.load(Relaxed));
+        app.node(0).of(1).read().await.unwrap();
+        assert_eq!(counts(), (0, 0));
+        app.node(0).of(1).write().await.unwrap();
+        assert_eq!(counts(), (1, 1));
+    });
 }
 
-#[tokio::test]
-async fn event_sourced_entity_recovers_from_a_snapshot_and_events() {
-    let mut app = start::<Order>().await;
-    let order = app.node(0).of(7);
-    for cents in [100, 200, 300, 400] {
-        assert_eq!(order.pay(cents).await, Ok(Ok(())));
-    }
-    assert_eq!(order.pay(1001).await, Ok(Err(TooLarge)));
-    assert_eq!(order.paid_and_applied().await, Ok((1000, 4)));
-    // A snapshot is saved in the background, and is due again if a stop has interrupted it.
-    let (paid, applied) = treewarden_test_support::soon(async {
-        loop {
-            restart(&mut app).await;
-            let recovered = app.node(0).of(7).paid_and_applied().await.unwrap();
-            if recovered.1 < 3 {
-                return recovered;
-            }
-            app.node(0).of(7).pay(0).await.unwrap().unwrap();
+#[test]
+fn event_sourced_entity_recovers_from_a_snapshot_and_events() {
+    simulate_small(async || {
+        let mut app = start::<Order>().await;
+        let order = app.node(0).of(7);
+        for cents in [100, 200, 300, 400] {
+            assert_eq!(order.pay(cents).await, Ok(Ok(())));
         }
-    })
-    .await;
-    assert_eq!(paid, 1000, "after {applied} events");
+        assert_eq!(order.pay(1001).await, Ok(Err(TooLarge)));
+        assert_eq!(order.paid_and_applied().await, Ok((1000, 4)));
+        // A snapshot is saved in the background, and is due again if a stop has interrupted it.
+        let (paid, applied) = treewarden_test_support::soon(async {
+            loop {
+                restart(&mut app).await;
+                let recovered = app.node(0).of(7).paid_and_applied().await.unwrap();
+                if recovered.1 < 3 {
+                    return recovered;
+                }
+                app.node(0).of(7).pay(0).await.unwrap().unwrap();
+            }
+        })
+        .await;
+        assert_eq!(paid, 1000, "after {applied} events");
+    });
 }
 
-#[tokio::test]
-async fn any_method_and_argument_names_work() {
-    let app = start::<Names>().await;
-    let names: NamesHandle = Clone::clone(&app.node(0).of(9));
-    assert_eq!(names.key().await, Ok(9));
-    assert_eq!(names.call(1, 2, 3, 4).await, Ok([1, 2, 3, 4]));
-    assert_eq!(names.clone().await.unwrap(), "clone");
-    assert_eq!(names.handle((5, 3)).await, Ok(2));
-    assert_eq!(names.apply().await, Ok(()));
-    assert_eq!(names.r#type(1, 2).await, Ok(3));
-    assert_eq!(names.platform().await, Ok(true));
-    assert_eq!(names.as_ref().call(NamesRequest::Key {}).await, Ok(9));
-    assert_eq!(format!("{names:?}"), "NamesHandle(EntityRef(names/9))");
+#[test]
+fn any_method_and_argument_names_work() {
+    simulate_small(async || {
+        let app = start::<Names>().await;
+        let names: NamesHandle = Clone::clone(&app.node(0).of(9));
+        assert_eq!(names.key().await, Ok(9));
+        assert_eq!(names.call(1, 2, 3, 4).await, Ok([1, 2, 3, 4]));
+        assert_eq!(names.clone().await.unwrap(), "clone");
+        assert_eq!(names.handle((5, 3)).await, Ok(2));
+        assert_eq!(names.apply().await, Ok(()));
+        assert_eq!(names.r#type(1, 2).await, Ok(3));
+        assert_eq!(names.platform().await, Ok(true));
+        assert_eq!(names.as_ref().call(NamesRequest::Key {}).await, Ok(9));
+        assert_eq!(format!("{names:?}"), "NamesHandle(EntityRef(names/9))");
+    });
 }
 
 #[test]
@@ -328,16 +339,18 @@ fn commands_are_encoded_with_method_and_argument_names() {
     assert_eq!(json(NamesRequest::Platform {}), r#"{"platform":{}}"#);
 }
 
-#[tokio::test]
-async fn earlier_command_decodes_through_aliases_and_defaults() {
-    let app = start::<Counter>().await;
-    let command = resend(EarlierCounterCommand::Step { count: 2 }).unwrap();
-    assert_eq!(app.node(0).of("a").as_ref().call(command).await, Ok(20));
-    assert_eq!(app.node(0).of("a").forward(2, 3, "x", None).await, Ok(26));
-    assert_eq!(
-        app.node(0).of("a").forward(1, 10, "", Some(30)).await,
-        Ok(30)
-    );
+#[test]
+fn earlier_command_decodes_through_aliases_and_defaults() {
+    simulate_small(async || {
+        let app = start::<Counter>().await;
+        let command = resend(EarlierCounterCommand::Step { count: 2 }).unwrap();
+        assert_eq!(app.node(0).of("a").as_ref().call(command).await, Ok(20));
+        assert_eq!(app.node(0).of("a").forward(2, 3, "x", None).await, Ok(26));
+        assert_eq!(
+            app.node(0).of("a").forward(1, 10, "", Some(30)).await,
+            Ok(30)
+        );
+    });
 }
 
 #[test]
@@ -370,13 +383,15 @@ fn earlier_release_rejects_a_new_argument_unless_it_is_the_default() {
     }
 }
 
-#[tokio::test]
-async fn state_that_could_not_be_recovered_is_not_stored() {
-    let mut app = start::<Fragile>().await;
-    app.node(0).of(1).set(&[1]).await.unwrap();
-    let rejected = app.node(0).of(1).set(&[]).await;
-    assert_eq!(rejected, Err(AskError::NotEncoded.into()));
-    assert_eq!(app.node(0).of(1).lines().await, Ok(vec![1]));
-    restart(&mut app).await;
-    assert_eq!(app.node(0).of(1).lines().await, Ok(vec![1]));
+#[test]
+fn state_that_could_not_be_recovered_is_not_stored() {
+    simulate_small(async || {
+        let mut app = start::<Fragile>().await;
+        app.node(0).of(1).set(&[1]).await.unwrap();
+        let rejected = app.node(0).of(1).set(&[]).await;
+        assert_eq!(rejected, Err(AskError::NotEncoded.into()));
+        assert_eq!(app.node(0).of(1).lines().await, Ok(vec![1]));
+        restart(&mut app).await;
+        assert_eq!(app.node(0).of(1).lines().await, Ok(vec![1]));
+    });
 }

@@ -6,8 +6,8 @@ mod commands;
 mod configuration;
 mod deletion;
 mod deployments;
-#[cfg(unix)]
 mod disks;
+mod fixtures;
 mod formats;
 mod growth;
 mod imports;
@@ -20,9 +20,6 @@ mod simulation;
 mod subscriptions;
 mod upgrades;
 mod values;
-
-/// Held by each test with a real-time cluster. Several of them at once starve a small machine.
-static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 /// Like `simulate`, with few ranges. A cluster then needs a fraction of the time.
 #[track_caller]

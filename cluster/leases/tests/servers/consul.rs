@@ -11,9 +11,9 @@ use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::consul::{Consul, TTL_MAX};
 
-use super::Coming;
+use super::fixture::Coming;
+use super::fixture::proxy::answers_get_lost;
 use super::mock::{Answers, Asked, Mock, Said};
-use super::proxy::answers_get_lost;
 
 const SECRET: &str = "s3cret";
 const TTL: Duration = Duration::from_secs(10);

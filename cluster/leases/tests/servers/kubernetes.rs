@@ -10,10 +10,10 @@ use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::kubernetes::Kubernetes;
 
-use super::Coming;
-use super::certificates::Authority;
+use super::fixture::Coming;
+use super::fixture::certificates::Authority;
+use super::fixture::proxy::answers_get_lost;
 use super::mock::{Answers, Asked, Mock, Said};
-use super::proxy::answers_get_lost;
 
 const TTL: Duration = Duration::from_secs(15);
 const PATH: &str = "/apis/coordination.k8s.io/v1/namespaces/shop/leases";

@@ -1,7 +1,6 @@
 //! Tests of membership guarantees, over real loopback sockets.
 
 mod agent;
-mod dual_stack;
 mod notices;
 mod partition;
 mod seeds;

@@ -1,4 +1,5 @@
-//! Sealed datagrams, and sealed packets on a stream. With constant bytes for random ones they are always the same.
+//! Encrypted datagrams and stream packets. Constants replace the random bytes, so the output is
+//! deterministic.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -25,9 +26,9 @@ fn courier(boot: u64) -> SecureSessions {
     )
 }
 
-/// First contact, and a session. Each end opens what was recorded of the other.
+/// Covers the handshake and a session. Each end decrypts the other's recorded datagrams.
 #[test]
-fn two_members_speak_in_the_datagrams_of_the_release() {
+fn encrypted_datagrams_match_the_release() {
     let mut recording = Recording::of("datagrams");
     let now = Duration::from_secs(1);
     let (at_a, at_b): (SocketAddr, SocketAddr) = (
@@ -52,7 +53,7 @@ fn two_members_speak_in_the_datagrams_of_the_release() {
 }
 
 #[test]
-fn two_members_speak_over_a_stream_as_those_of_the_release() {
+fn encrypted_stream_packets_match_the_release() {
     let mut recording = Recording::of("stream");
     let (callers, answerers) = ([1; NONCE_BYTES], [2; NONCE_BYTES]);
     let words = recording.expect("1 opening", &opening(true, &callers));

@@ -10,7 +10,7 @@ use treewarden_cluster::remote::{
 
 use super::recording::Recording;
 
-/// The first words of a node of the release.
+/// Returns the `Hello` that a released node sends.
 pub(crate) fn hello() -> Hello<'static> {
     Hello {
         protocol_min: 2,
@@ -33,7 +33,7 @@ pub(crate) fn bytes_of(frame: &Frame<'_>) -> Vec<u8> {
     bytes
 }
 
-/// Everything that a link can carry, by name.
+/// Returns named examples of the frames that a link can carry.
 fn all() -> Vec<(String, Frame<'static>)> {
     let context = WireContext {
         remaining_us: Some(1_500_000),
@@ -214,7 +214,7 @@ fn all() -> Vec<(String, Frame<'static>)> {
 }
 
 #[test]
-fn frames_of_the_release_are_read_as_they_were_meant_and_written_in_the_same_bytes() {
+fn frames_encode_and_decode_as_in_the_release() {
     let mut recording = Recording::of("frames");
     for (name, meant) in all() {
         let recorded = recording.expect(&name, &bytes_of(&meant));
@@ -224,9 +224,9 @@ fn frames_of_the_release_are_read_as_they_were_meant_and_written_in_the_same_byt
     }
 }
 
-/// They are written by hand, not by serde.
+/// These frames have a handwritten encoding, and do not use serde.
 #[test]
-fn short_messages_that_share_a_frame_are_read_and_written_as_in_the_release() {
+fn batched_tells_encode_and_decode_as_in_the_release() {
     let frame = [
         &[15, 0, 0, 0, 1, 23][..], // length, framing, kind
         &[3, 0],                   // three messages

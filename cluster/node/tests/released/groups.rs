@@ -1,4 +1,5 @@
-//! The directory of names and groups: what copies of the release tell each other, written out here, and a node of today between them.
+//! The directory of names and groups. A current node exchanges gossip with a replica that uses the
+//! released message types, which are copied here.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -13,10 +14,10 @@ use treewarden_cluster::{
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_test_support::until;
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// The timeout that detects a hang. Every step is normally fast.
 const SAFETY_NET: Duration = Duration::from_secs(30);
 
-/// Under which name a node takes it.
+/// The name under which a node receives directory gossip.
 const TARGET: &str = "~groups";
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -59,7 +60,7 @@ impl RemoteMessage for Gossip {
     const VERSION: u32 = 1;
 }
 
-/// Takes what copies tell each other in the place of a node's own.
+/// Receives directory gossip in place of the node's own replica.
 struct Clerk(mpsc::UnboundedSender<Gossip>);
 
 impl Actor for Clerk {
@@ -67,7 +68,7 @@ impl Actor for Clerk {
     type Error = Infallible;
 
     async fn handle(&mut self, gossip: Gossip, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let _ = self.0.send(gossip); // nobody listens any more at the end
+        let _ = self.0.send(gossip); // The receiver is dropped when the test ends.
         Ok(())
     }
 }
@@ -101,7 +102,7 @@ async fn start(name: &str, seeds: &[&Node]) -> Node {
 }
 
 #[tokio::test]
-async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_groups() {
+async fn released_and_current_nodes_exchange_names_and_groups() {
     let b = start("b", &[]).await;
     b.groups()
         .join("workers", &b.system().spawn(Nobody))
@@ -110,7 +111,7 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
         .register("board", &b.system().spawn(Nobody))
         .unwrap();
 
-    // The node a speaks as the release does.
+    // Node a emulates the release.
     let a = start("a", &[&b]).await;
     assert!(a.withdraw(TARGET));
     let (sender, mut told) = mpsc::unbounded_channel();
@@ -121,7 +122,7 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
     .await;
     let to_b = a.remote::<Gossip>(&b.id(), TARGET).on(Lane::Control);
 
-    // It knows nothing, and is told what b has.
+    // Node a sends an empty digest, and receives the entries of b.
     let nothing = Gossip::Digest {
         from: a.id(),
         versions: Vec::new(),
@@ -153,7 +154,7 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
         "{entries:?}"
     );
 
-    // It tells what it has, and b finds it.
+    // Node a sends its entries, and b can then look them up.
     let entry = |sequence, target: &str| Entry {
         sequence,
         target: target.into(),
@@ -189,7 +190,7 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
     })
     .await;
 
-    // And that it has it no more.
+    // Node a removes its name, and b removes it too.
     let name = Key::Name {
         name: "desk".into(),
     };

@@ -1,4 +1,5 @@
-//! Links between a node of today and one that follows the rules of the release, written out here: handshake, channels, answers.
+//! Links between a current node and a scripted peer that follows the released protocol: the
+//! handshake, channels and replies.
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,7 +25,7 @@ use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 
 use super::frames::{bytes_of, hello};
 
-/// Nothing here takes long; whoever waits longer waits for ever.
+/// The timeout that detects a hang. Every step is normally fast.
 const SAFETY_NET: Duration = Duration::from_secs(30);
 
 const SECRET: [u8; 32] = [1; 32];
@@ -35,7 +36,7 @@ fn id(name: &str, boot: u64) -> NodeId {
     NodeId { name, boot }
 }
 
-/// The tag of a side over all that was said.
+/// Returns one side's authentication tag over the handshake transcript.
 fn proof(side: &str, hello: &[u8], welcome: &[u8]) -> Vec<u8> {
     let cipher = XChaCha20Poly1305::new(&SECRET.into());
     let mut key = cipher
@@ -63,7 +64,7 @@ fn proof(side: &str, hello: &[u8], welcome: &[u8]) -> Vec<u8> {
     [&NONCE[..], &tag].concat()
 }
 
-/// One end of a connection, played by hand.
+/// The scripted end of a connection.
 struct Peer {
     stream: TcpStream,
     decoder: Decoder,
@@ -79,7 +80,7 @@ impl Peer {
         self.stream.write_all(&bytes_of(frame)).await.unwrap();
     }
 
-    /// Hands the next frame, but for signs of life, to `read`.
+    /// Passes the next frame to `read`, skipping pings and credit grants.
     async fn hear<T>(&mut self, read: impl Fn(&Frame<'_>) -> Option<T>) -> T {
         let hear = async {
             loop {
@@ -87,7 +88,7 @@ impl Peer {
                     match read(&frame) {
                         Some(read) => return read,
                         None if frame == Frame::Ping => {}
-                        // What is granted from time to time says nothing here.
+                        // Periodic credit grants are irrelevant to these tests.
                         None if matches!(frame, Frame::Credit { .. }) => {}
                         None => panic!("it says {frame:?}"),
                     }
@@ -102,7 +103,7 @@ impl Peer {
     }
 }
 
-/// Where the one other node is.
+/// A directory with the location of the only other node.
 struct At(Location);
 
 impl Directory for At {
@@ -156,7 +157,7 @@ impl Actor for Adder {
 }
 
 #[tokio::test]
-async fn a_node_of_the_release_calls_one_of_today_tells_asks_and_monitors() {
+async fn released_node_can_tell_ask_and_monitor_a_current_node() {
     let b = links(id("b", 2), Location::Unknown).await;
     let system = System::new("b");
     b.expose("sum", &system.spawn(Adder(0))).unwrap();
@@ -233,7 +234,7 @@ async fn a_node_of_the_release_calls_one_of_today_tells_asks_and_monitors() {
 }
 
 #[tokio::test]
-async fn a_node_of_today_calls_one_of_the_release_and_says_only_what_that_knows() {
+async fn current_node_sends_only_known_frames_to_a_released_node() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let there = Location::At(listener.local_addr().unwrap());
     let b = links(id("b", 2), there).await;

@@ -1,7 +1,8 @@
-//! What nodes of released versions say is understood, and what they are told is what they understand.
+//! Wire compatibility with released versions, in both directions.
 //!
-//! The bytes in `tests/released/COMMIT/wire` were written by that commit; what they mean stands here. A test that fails because bytes differ
-//! has found a change that nodes of then cannot follow: it needs a new version of the format, spoken only with those that read it.
+//! Each release commit recorded its bytes in `tests/released/COMMIT/wire`, and these tests define
+//! their meaning. If a test fails because the bytes differ, released nodes cannot read the change.
+//! It needs a new format version that is used only with peers that support it.
 
 mod datagrams;
 mod frames;

@@ -1,4 +1,4 @@
-//! Packets of membership, in both versions of their format that the release reads.
+//! Membership packets, in both format versions that the release reads.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -13,7 +13,7 @@ use treewarden_cluster::{
 
 use super::recording::Recording;
 
-/// What the release reads.
+/// Returns the format versions that the release reads.
 fn versions() -> Versions {
     Versions::up_to(2)
 }
@@ -55,7 +55,7 @@ fn update(claim: Claim) -> Update {
     }
 }
 
-/// Everything that a member can say, by name.
+/// Returns named examples of the packets that a member can send.
 fn all() -> Vec<(&'static str, Packet)> {
     let seq = 1000;
     let mut buckets = Box::new([0; BUCKETS]);
@@ -149,7 +149,7 @@ fn all() -> Vec<(&'static str, Packet)> {
 }
 
 #[test]
-fn packets_of_the_release_are_read_as_they_were_meant_and_written_in_the_same_bytes() {
+fn packets_encode_and_decode_as_in_the_release() {
     let mut recording = Recording::of("packets");
     for (name, meant) in all() {
         let mut writer = PacketWriter::new(&meant.header, &meant.body, 1400);
@@ -169,13 +169,13 @@ fn packets_of_the_release_are_read_as_they_were_meant_and_written_in_the_same_by
     }
 }
 
-/// A machine of today that is called by one of then.
+/// A current membership state machine receives a ping from a released member.
 #[test]
-fn a_member_answers_one_of_the_release_in_a_version_that_it_reads() {
+fn reply_to_a_released_member_uses_a_version_it_supports() {
     for (name, newest) in [("ping", 2), ("ping in version 1", 1)] {
         let (_, ping) = all().into_iter().find(|(other, _)| *other == name).unwrap();
         let mut writer = PacketWriter::new(&ping.header, &ping.body, 1400);
-        // It introduces itself, as everybody does to a stranger.
+        // The sender includes its own record, as every member does on first contact.
         let news = all().into_iter().find(|(other, _)| *other == "updates");
         let (_, news) = news.unwrap();
         let mut introduction = news.updates[0].clone();

@@ -1,8 +1,9 @@
-//! Recorded bytes by name: a line each, `NAME HEX`.
+//! Named byte recordings, stored one per line as `NAME HEX`.
 
 use std::{collections::BTreeMap, env, fmt::Write, fs, path::PathBuf};
 
-/// A file of recordings. With `TREEWARDEN_RECORD` set it is written anew instead of read, which is done once, by the commit that is released.
+/// A file of recordings. If `TREEWARDEN_RECORD` is set, the file is rewritten instead of read. That
+/// is done once, at the release commit.
 pub(crate) struct Recording {
     path: PathBuf,
     said: BTreeMap<String, Vec<u8>>,
@@ -36,7 +37,7 @@ impl Recording {
         }
     }
 
-    /// The recorded bytes, which have to be those that are written today.
+    /// Asserts that `written` equals the recording called `name`, and returns the recorded bytes.
     pub(crate) fn expect(&mut self, name: &str, written: &[u8]) -> Vec<u8> {
         if self.writes {
             self.said.insert(name.to_owned(), written.to_vec());

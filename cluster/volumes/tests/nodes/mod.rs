@@ -12,14 +12,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::runtime::Runtime;
+use treewarden_cluster::Node;
 use treewarden_cluster::membership::Metadata;
-use treewarden_cluster::node::{Key, Preset};
-use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
 use treewarden_persistence::storage::{Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions, conformance};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_node as test_node;
 use treewarden_test_support::{DEADLINE, TempDir, soon, temp_dir};
 use treewarden_volumes::{Report, Volumes, VolumesConfig};
 
@@ -69,12 +69,7 @@ impl Part {
             let system = System::new(name);
             let mut metadata = Metadata::default();
             metadata.zone.push_str(setup.zone);
-            let config = NodeConfig::new("test", name)
-                .metadata(metadata)
-                .preset(Preset::Local)
-                .key(Key::from_bytes([7; 32]))
-                .plaintext_links_on_loopback()
-                .seeds(seeds);
+            let config = test_node::config(name).metadata(metadata).seeds(seeds);
             let node = Arc::new(Node::start(&system, config).await.unwrap());
             // The heartbeat interval is also the timeout of a request, and a busy machine is slow.
             let timing = Timing {

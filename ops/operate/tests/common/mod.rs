@@ -1,15 +1,13 @@
 //! Shared test helpers: a service to observe, and a minimal HTTP client.
+//!
+//! `tests/tests/operate` includes this file too.
+#![allow(dead_code, reason = "each tier of tests uses only some of them")]
 
-pub(crate) mod app;
-pub(crate) use treewarden_test_support::{browser, program};
-pub(crate) mod counter;
+pub(crate) mod histories;
+pub(crate) mod manifest;
 
 use std::{
-    collections::BTreeMap,
-    env, fs,
-    net::SocketAddr,
-    path::{Path, PathBuf},
-    process::Command,
+    collections::BTreeMap, env, fs, net::SocketAddr, path::PathBuf, process::Command,
     time::Duration,
 };
 
@@ -17,17 +15,10 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
-use treewarden_cluster::{
-    NodeConfig,
-    node::{Key, Preset},
-};
 use treewarden_operate::{Listen, Operate, Server};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
-use treewarden_test_support::{TempDir, free_port, soon, this_test};
-
-/// Held by each test with a real-time app cluster. Two of them at once starve a small machine.
-pub(crate) static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+use treewarden_test_support::{TempDir, free_port, repository, soon, this_test};
 
 /// An HTTP response.
 #[derive(Debug)]
@@ -88,14 +79,6 @@ fn joined(mut body: &str) -> String {
         }
     }
     all
-}
-
-/// Returns the configuration of a node on loopback.
-pub(crate) fn node_config(name: &str) -> NodeConfig {
-    NodeConfig::new("test", name)
-        .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
 }
 
 /// Returns a configuration that listens on free loopback ports.
@@ -185,9 +168,7 @@ pub(crate) async fn tell(tree: &Tree, path: &str, order: Order) {
 
 /// Reads a file of the repository.
 pub(crate) fn read(path: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
-        .join(path);
+    let path = repository().join(path);
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 

@@ -1,66 +1,19 @@
 //! The row engine on a database in memory. `postgres::rows` runs it on PostgreSQL.
 
-mod memory;
-pub(crate) mod model;
+mod fixture;
 
-use std::path::Path;
-use std::sync::Mutex;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
-use treewarden_persistence::backup::service::internal::{Cut, OneStore, Source};
-use treewarden_persistence::backup::service::{BackupConfig, Backups, RestoreSource};
+use treewarden_persistence::backup::service::internal::Source;
 use treewarden_persistence::follow::{Cursor, Follow, FollowError};
-use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::{SimulatedDisk, StorageErrorKind};
 use treewarden_persistence::{AppendError, Expected, NewEvent, Store, StoreOptions};
-use treewarden_runtime::System;
 use treewarden_test_support::seeds::{Random, for_seeds};
-use treewarden_test_support::{temp_dir, until_async};
+use treewarden_test_support::until_async;
 
-use self::memory::{Database, Fault};
-use self::model::Model;
-
-fn placement(journal: &str) -> Option<u16> {
-    Some(journal.len() as u16 % 2)
-}
-
-pub(crate) fn options(is_default: bool) -> RowOptions {
-    RowOptions {
-        is_default,
-        placement,
-        segment_bytes: 8 << 10,
-    }
-}
-
-fn source(store: &Store) -> OneStore {
-    let store = store.clone();
-    OneStore {
-        store: Box::new(move || Some(store.clone())),
-        stores: "all",
-        ranges: 2,
-        placement,
-    }
-}
-
-pub(crate) fn backups(store: &Store, dir: &Path) -> Backups {
-    Backups::new(
-        &System::new("test"),
-        "shop",
-        Some(BackupConfig::new(dir)),
-        source(store),
-    )
-}
-
-/// Gives the journals `key/0` and so on a state of this size.
-pub(crate) async fn put_all(store: &Store, keys: usize, size: usize) {
-    let (mut all, payload) = (store.transaction(), vec![7; size]);
-    for key in 0..keys {
-        let journal = store.journal(format!("key/{key}"));
-        all = all.put(&journal, Expected::Any, NewEvent::new("state", 1, &payload));
-    }
-    all.commit().await.unwrap();
-}
+use self::fixture::memory::{Database, Fault};
+use self::fixture::model::{self, Model};
+use self::fixture::{check_backup_of_an_earlier_cut, open, put_all, source};
 
 fn for_some_seeds(test: impl AsyncFn(u64) + Sync) {
     for_seeds(6, |seed| {
@@ -69,10 +22,6 @@ fn for_some_seeds(test: impl AsyncFn(u64) + Sync) {
             .build();
         runtime.unwrap().block_on(test(seed));
     });
-}
-
-async fn open(database: &Database) -> Store {
-    Store::open(database.storage(true)).await.unwrap()
 }
 
 #[test]
@@ -276,48 +225,6 @@ async fn new_follower_gets_each_state_once_while_states_are_replaced() {
         }
     }
     assert!(seen == [[1; 2100], [2; 2100], [3; 2100]].concat());
-}
-
-struct EarlierCut(Mutex<Option<Box<dyn Cut>>>);
-
-impl Source for EarlierCut {
-    fn cut(&self) -> BoxFuture<'_, Result<Box<dyn Cut>, String>> {
-        Box::pin(async {
-            Ok(self
-                .0
-                .lock()
-                .unwrap()
-                .take()
-                .expect("the first cut is readable"))
-        })
-    }
-
-    fn is_scheduler(&self) -> bool {
-        false
-    }
-}
-
-/// Checks that a backup has the content of its cut, whatever is written afterwards.
-pub(crate) async fn check_backup_of_an_earlier_cut(store: &Store) {
-    let (random, dir) = (&mut Random::new(2), temp_dir());
-    let mut model = Model::new(store).await;
-    put_all(store, 2100, 1).await;
-    model.write_many(store, random, 50).await;
-    let (cut, at_cut) = (source(store).cut().await.unwrap(), model.clone());
-    for _ in 0..10 {
-        model.write_many(store, random, 20).await;
-        model.catch_up(store).await;
-    }
-    let (config, cut) = (BackupConfig::new(dir.path()), EarlierCut(Some(cut).into()));
-    Backups::new(&System::new("test"), "shop", Some(config), cut)
-        .take()
-        .await
-        .unwrap();
-    let backup = RestoreSource::new(dir.path()).open("shop").await.unwrap();
-    let restored = open(&Database::default()).await;
-    backup.restore_into(&restored, |_, _| true).await.unwrap();
-    at_cut.check(&restored).await;
-    assert_eq!(restored.journals("key/").len(), 2100);
 }
 
 #[tokio::test]

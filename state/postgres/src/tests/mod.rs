@@ -2,4 +2,3 @@
 
 mod addresses;
 mod certificates;
-mod libpq;

@@ -31,6 +31,7 @@ pub mod generate;
 pub mod machine;
 pub mod otp;
 pub mod stage;
+pub mod suite;
 
 pub use treewarden_test_script as script;
 

@@ -1,4 +1,4 @@
-//! A cluster of real processes, what is done to it, and what its members say.
+//! A cluster of real processes, its faults, and the events that its members report.
 
 use std::io::{self, BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -11,14 +11,14 @@ use treewarden_tests::netns::Lab;
 use crate::report::{Detection, Findings, Heal};
 use crate::system::{Belief, System};
 
-/// How long anything is waited for.
+/// The timeout of every wait.
 const PATIENCE: Duration = Duration::from_secs(90);
-/// How long after a stop, and after a cluster is whole again, false accusations are still watched for.
+/// How long false accusations are still counted after a fault has ended.
 const AFTERMATH: Duration = Duration::from_secs(8);
 /// How long a process is stopped.
 const STOP: Duration = Duration::from_secs(5);
 
-/// A line that says something of a member.
+/// A report by one node of another node's state.
 #[derive(Clone, Copy, Debug)]
 struct Said {
     at: Instant,
@@ -36,7 +36,7 @@ pub(crate) struct Sent {
 }
 
 impl Sent {
-    /// Bytes for each node and second.
+    /// Returns the bytes per node and second.
     pub(crate) fn rate_since(&self, before: &Self) -> f64 {
         let seconds = self.at.duration_since(before.at).as_secs_f64();
         (self.bytes - before.bytes) as f64 / seconds / self.nodes as f64
@@ -49,7 +49,7 @@ pub(crate) struct Cluster<'l> {
     processes: Vec<Option<Child>>,
     sender: mpsc::Sender<Said>,
     inbox: mpsc::Receiver<Said>,
-    /// What the row's node believes of the column's.
+    /// `views[a][b]` is the state of node b as node a sees it.
     views: Vec<Vec<Option<Belief>>>,
     log: Vec<Said>,
 }
@@ -79,7 +79,7 @@ impl<'l> Cluster<'l> {
             .map(|seed| self.lab.addr(seed))
             .collect();
         let command = self.system.command(node, self.lab.addr(node), &seeds);
-        // serf writes its log to the one or the other.
+        // serf may log to stdout or to stderr.
         let mut child = Command::new("sh")
             .args(["-c", "exec \"$@\" 2>&1", "sh"])
             .args(self.lab.enter(node))
@@ -98,7 +98,7 @@ impl<'l> Cluster<'l> {
                 };
                 let by = node;
                 if sender.send(Said { at, by, of, belief }).is_err() {
-                    return; // nobody asks any more
+                    return; // the cluster was dropped
                 }
             }
         });
@@ -120,12 +120,12 @@ impl<'l> Cluster<'l> {
         }
     }
 
-    /// Listens for so long.
+    /// Collects reports for this long.
     pub(crate) fn watch(&mut self, time: Duration) {
         self.watch_until(time, |_| false);
     }
 
-    /// Listens until something holds, and says whether it did in time.
+    /// Collects reports until the condition holds, and returns whether it did in time.
     fn watch_until(&mut self, time: Duration, holds: impl Fn(&Self) -> bool) -> bool {
         let deadline = Instant::now() + time;
         loop {
@@ -143,7 +143,7 @@ impl<'l> Cluster<'l> {
         }
     }
 
-    /// How long it took; none if it did not happen.
+    /// Returns the time until all nodes see each other alive, or `None` on a timeout.
     pub(crate) fn wait_until_all_are_alive(&mut self) -> Option<Duration> {
         let begun = Instant::now();
         self.watch_until(PATIENCE, |cluster| {
@@ -175,7 +175,7 @@ impl<'l> Cluster<'l> {
         Ok(())
     }
 
-    /// SIGKILL, until all know; then a new process of the same name, until all know that.
+    /// Kills a node and restarts it. After each step, waits until all nodes have noticed.
     pub(crate) fn crash(&mut self, node: usize, findings: &mut Findings) -> io::Result<()> {
         let begun = self.log.len();
         let killed_at = Instant::now();
@@ -212,7 +212,7 @@ impl<'l> Cluster<'l> {
         Ok(())
     }
 
-    /// Cuts the last `minority` nodes off until the others have lost them all, and heals.
+    /// Partitions the last `minority` nodes until the others have lost them all, and then heals.
     pub(crate) fn partition(&mut self, minority: usize, findings: &mut Findings) -> io::Result<()> {
         let nodes = self.lab.nodes();
         let cut: Vec<usize> = (nodes - minority..nodes).collect();
@@ -235,7 +235,7 @@ impl<'l> Cluster<'l> {
         Ok(())
     }
 
-    /// When members that were not faulted themselves lost `subjects`.
+    /// Returns how long the unaffected members took to detect the loss of `subjects`.
     fn detection(
         &self,
         begun: usize,

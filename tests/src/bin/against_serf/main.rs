@@ -1,14 +1,16 @@
-//! Our membership beside HashiCorp's, as Debian ships it (`serf`): the same faults done to real processes in network namespaces.
+//! Compares our membership with HashiCorp's `serf`, as Debian ships it. Both get the same faults,
+//! as real processes in network namespaces.
 //!
 //! ```sh
 //! cargo build --release -p treewarden-cli
-//! cargo run --release -p treewarden-tests --bin against_serf -- --nodes 12 --crashes 5
+//! cargo run --release -p treewarden-tests --features tools --bin against_serf -- --nodes 12 --crashes 5
 //! ```
 //!
-//! Both clusters run at the same time, each in a [`Lab`] of its own, so that the machine's other work disturbs both alike. Both are
-//! encrypted, with their default settings for a LAN. What each process prints is stamped when it arrives here, by one clock.
+//! Both clusters run at the same time, each in a separate [`Lab`], so that other load affects them
+//! equally. Both use encryption and their LAN defaults. Output lines are timestamped on arrival,
+//! with one clock.
 //!
-//! What is not here: a network with delays or loss; the simulator has that.
+//! Network delay and packet loss are covered by the simulator instead.
 
 #![forbid(unsafe_code)]
 
@@ -44,7 +46,7 @@ usage: against_serf [options]
                      false accusations
 ";
 
-/// How much is done.
+/// The command-line options.
 #[derive(Clone, Debug)]
 struct Plan {
     nodes: usize,
@@ -143,7 +145,7 @@ fn missing(plan: &Plan) -> Option<String> {
     Lab::missing()
 }
 
-/// Ours first.
+/// Returns the results of Treewarden and of serf, in that order.
 fn compare(plan: &Plan) -> io::Result<[Findings; 2]> {
     let scratch = temp_dir();
     let key = write_file(scratch.path(), "gossip.key", "5e".repeat(32).as_bytes());
@@ -170,13 +172,13 @@ fn compare(plan: &Plan) -> io::Result<[Findings; 2]> {
     Ok(both)
 }
 
-/// All faults, one after the other, to one cluster.
+/// Injects all faults into one cluster, one after another.
 fn examine(plan: &Plan, system: System) -> io::Result<Findings> {
     let mut findings = Findings::new(system.name());
     let lab = Lab::new(plan.nodes)?;
     let mut cluster = Cluster::start(&lab, system)?;
     findings.formed = cluster.wait_until_all_are_alive();
-    cluster.watch(Duration::from_secs(10)); // news of the start are still under way
+    cluster.watch(Duration::from_secs(10)); // lets the gossip about the start settle
     cluster.measure_rest(plan.idle, &mut findings)?;
     let before = cluster.traffic()?;
     for round in 0..plan.crashes {

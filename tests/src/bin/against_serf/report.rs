@@ -1,4 +1,4 @@
-//! What was found, for people and for programs.
+//! The results, as a table and as JSON.
 
 use std::time::Duration;
 
@@ -6,25 +6,25 @@ use serde_json::{Value, json};
 
 use crate::Plan;
 
-/// How long after a fault it was known.
+/// The time from a fault to its detection.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Detection {
-    /// To the first member.
+    /// The time until the first member detected it.
     pub(crate) first: Option<Duration>,
-    /// To all; none if somebody never knew.
+    /// The time until all members detected it, or `None` if one never did.
     pub(crate) all: Option<Duration>,
 }
 
-/// A partition and its end.
+/// The results of one partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Heal {
-    /// When the greater side had lost the smaller one.
+    /// The time until the majority had lost the minority.
     pub(crate) lost: Detection,
-    /// How long after the heal all knew all again.
+    /// The time from the heal until all members saw each other alive.
     pub(crate) whole: Option<Duration>,
 }
 
-/// Of one system.
+/// The results of one system.
 #[derive(Clone, Debug)]
 pub(crate) struct Findings {
     pub(crate) system: &'static str,
@@ -33,9 +33,9 @@ pub(crate) struct Findings {
     pub(crate) faults_bytes_per_node_s: f64,
     pub(crate) crashes: Vec<Detection>,
     pub(crate) partitions: Vec<Heal>,
-    /// Beliefs that a member was lost to which nothing had been done.
+    /// The number of reports that a healthy member was lost.
     pub(crate) false_losses: usize,
-    /// Beliefs that a member was lost that was stopped for 5 s.
+    /// The number of reports that a member was lost because it was paused for 5 s.
     pub(crate) stopped_losses: usize,
 }
 
@@ -62,7 +62,7 @@ impl Findings {
     }
 }
 
-/// Seconds; none where it never happened, which counts as later than anything.
+/// Times in seconds. `None` means never, and counts as later than any time.
 #[derive(Clone, Copy, Debug)]
 struct Spread {
     median: Option<f64>,
@@ -83,7 +83,7 @@ impl Spread {
     }
 }
 
-/// The gates that our findings do not pass.
+/// Returns the gates that our results fail.
 pub(crate) fn broken_gates(ours: &Findings, serfs: &Findings) -> Vec<String> {
     let mut broken = Vec::new();
     let sooner = |a: Option<f64>, b: Option<f64>| match (a, b) {

@@ -1,4 +1,4 @@
-//! The two systems: how a process of each is started, and how what it prints is read.
+//! Starts the processes of both systems, and parses their output.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -6,17 +6,17 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 const PORT: u16 = 7946;
-/// 32 bytes for serf's encryption, as it wants them.
+/// serf's encryption key: 32 bytes in Base64.
 const SERF_KEY: &str = "Xl5eXl5eXl5eXl5eXl5eXl5eXl5eXl5eXl5eXl5eXl4=";
 
-/// Whose processes they are.
+/// The system under test.
 #[derive(Clone, Debug)]
 pub(crate) enum System {
     Treewarden { program: PathBuf, key: PathBuf },
     Serf,
 }
 
-/// What a process says of another one.
+/// The state that one process reports for another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Belief {
     Alive,
@@ -64,7 +64,7 @@ impl System {
         words
     }
 
-    /// Of whom a line speaks, and what it says.
+    /// Parses an output line into a node and its reported state.
     pub(crate) fn read(&self, line: &str) -> Option<(usize, Belief)> {
         match self {
             Self::Treewarden { .. } => {

@@ -1,22 +1,23 @@
-//! What must hold, whatever was done: read from what the nodes have said.
+//! Checks the invariants against the output of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use treewarden_tests::nodes::{Parcel, Record, Said};
 
-/// A process that was stopped notices that at its first look, which comes within this after it goes on. Until then another may work as well.
+/// A resumed process notices its pause within this time. Until then, it may overlap with another
+/// instance of the singleton.
 const FIRST_LOOK_US: u64 = 500_000;
 
-/// When processes could not work because of what was done to them.
+/// The times at which processes were killed or paused.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Done {
-    /// The node, which process of it, and when.
+    /// The node, its process number and the time.
     pub(crate) killed: Vec<(usize, usize, u64)>,
-    /// The node, from when to when it was stopped.
+    /// The node, and the start and end of its pause.
     pub(crate) stopped: Vec<(usize, u64, u64)>,
 }
 
-/// What was counted, for the report.
+/// The totals for the report.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) told: usize,
@@ -25,7 +26,7 @@ pub(crate) struct Counts {
     pub(crate) terms: usize,
 }
 
-/// A line for everything that did not hold.
+/// Returns one line for each violation, and the totals.
 pub(crate) fn broken(log: &[Record], done: &Done) -> (Vec<String>, Counts) {
     let mut counts = Counts::default();
     let mut broken = Vec::new();
@@ -42,7 +43,8 @@ pub(crate) fn broken(log: &[Record], done: &Done) -> (Vec<String>, Counts) {
 /// The receiving node and process, the sender, and the boot that it sends to.
 type Line<'l> = (usize, usize, &'l (String, u64), u64);
 
-/// What was told arrives at most once and in order; what was acknowledged was handled, and once.
+/// Checks that tells arrive at most once and in order, and that each acknowledged parcel was
+/// handled, at most once per process.
 fn parcels(log: &[Record], broken: &mut Vec<String>, counts: &mut Counts) {
     let mut last: BTreeMap<Line<'_>, u64> = BTreeMap::new();
     let mut handled: BTreeSet<(usize, usize, &Parcel)> = BTreeSet::new();
@@ -91,7 +93,7 @@ fn parcels(log: &[Record], broken: &mut Vec<String>, counts: &mut Counts) {
     }
 }
 
-/// One time at the work of the singleton.
+/// A period in which one process ran the singleton.
 struct Term {
     node: usize,
     process: usize,
@@ -146,7 +148,7 @@ fn terms(log: &[Record], done: &Done, broken: &mut Vec<String>, counts: &mut Cou
     }
 }
 
-/// What is left of a time when both work, without those in which one of them was stopped or had not looked around since.
+/// Returns the parts of an overlap in which neither node was paused or had only just resumed.
 fn without_stops(done: &Done, nodes: [usize; 2], from: u64, to: u64) -> Vec<(u64, u64)> {
     let mut left = vec![(from, to)];
     for (_, stop, go) in done.stopped.iter().filter(|stop| nodes.contains(&stop.0)) {

@@ -1,17 +1,22 @@
-//! Nodes in network namespaces, to which for some minutes everything happens that can happen to machines: killed, stopped, cut off, heard in one
-//! direction alone, started again.
+//! A chaos test of nodes in network namespaces. For some minutes, the nodes are killed, paused,
+//! partitioned in one or both directions, and restarted.
 //!
 //! ```sh
-//! cargo run --release -p treewarden-tests --bin chaos -- --minutes 10 --seed 7
+//! cargo run --release -p treewarden-tests --features tools --bin chaos -- --minutes 10 --seed 7
 //! ```
 //!
-//! Meanwhile each node tells and delivers numbered parcels to each other, and one does the work of a singleton. Checked is (`checks`): a receiver
-//! handles what it is told at most once and in the order of the sender; what was acknowledged was handled, and once in a boot; no boot gets what
-//! was for an earlier one; no two do the work of the singleton at the same time, but for a process that was stopped, up to its first look; after each
-//! round everything is mended, and all have to agree on who is there, and find each other in a group of the cluster.
+//! Each node sends numbered parcels to every other node, with `tell` and with `deliver`, and one
+//! node runs a singleton. The test checks these invariants (see `checks`):
 //!
-//! The schedule (`schedule`) follows from the seed. What the nodes make of it also depends on the machine: the same seed does the same things at the
-//! same times.
+//! - A receiver handles tells at most once and in the sender's order.
+//! - An acknowledged parcel was handled, and at most once per boot.
+//! - No boot receives a parcel for an earlier boot.
+//! - Two nodes never run the singleton at once, except until a paused process notices its pause.
+//! - After each round, all faults are healed. The nodes must then agree on the membership, and find
+//!   each other in a cluster group.
+//!
+//! The seed determines the faults and their times (see `schedule`). The nodes' reactions also
+//! depend on the machine's timing.
 
 mod checks;
 mod schedule;
@@ -39,11 +44,11 @@ usage: chaos [options]
 exit codes: 0 all held or skipped, 1 something did not hold, 2 bad input
 ";
 
-/// How long the nodes may take to agree once everything is mended.
+/// The time limit for the nodes to agree after all faults are healed.
 const AGREEMENT_TIME_MAX: Duration = Duration::from_secs(90);
-/// How long parcels that are under way may take to arrive in the end.
+/// The time that parcels in flight get to arrive at the end of the run.
 const LAST_PARCELS: Duration = Duration::from_secs(3);
-/// So many lines of a trace are printed; the file has all.
+/// The number of trace lines that are printed. The file has the whole trace.
 const TRACE_LINES_PRINTED: usize = 120;
 
 #[derive(Clone, Debug)]
@@ -70,7 +75,7 @@ fn main() -> ExitCode {
         Ok(Request::Node(settings)) => {
             return match run_node(&settings) {
                 Ok(()) => ExitCode::SUCCESS,
-                Err(_) => ExitCode::FAILURE, // it has said why
+                Err(_) => ExitCode::FAILURE, // the node has already reported the error
             };
         }
         Err(error) => {
@@ -124,23 +129,23 @@ fn parse() -> Result<Request, lexopt::Error> {
     Ok(Request::Run(plan))
 }
 
-/// The nodes, and what has been done to them.
+/// The nodes, and the faults injected so far.
 struct Run {
     cluster: Cluster,
     done: Done,
     stopped_since: Vec<Option<u64>>,
     processes: Vec<usize>,
-    /// What was done, by the clock of the nodes.
+    /// The actions so far, with times on the nodes' clock.
     deeds: Vec<(u64, String)>,
     broken: Vec<String>,
 }
 
-/// Returns how much did not hold.
+/// Runs the test, and returns the number of violations.
 fn run(plan: &Plan) -> io::Result<usize> {
     let length = Duration::from_secs_f64(plan.minutes * 60.0);
     let schedule = Schedule::from_seed(plan.seed, plan.nodes, length);
     let replay = format!(
-        "cargo run --release -p treewarden-tests --bin chaos -- --minutes {} --seed {} --nodes {} --parcels {}",
+        "cargo run --release -p treewarden-tests --features tools --bin chaos -- --minutes {} --seed {} --nodes {} --parcels {}",
         plan.minutes, plan.seed, plan.nodes, plan.parcels_per_s
     );
     println!("seed {}; replay: {replay}", plan.seed);
@@ -160,7 +165,7 @@ fn run(plan: &Plan) -> io::Result<usize> {
         run.cluster.start(node)?;
     }
     run.expect_agreement("at the start");
-    // Time in the schedule stands still while a check takes its time.
+    // The time that a check takes does not count toward the schedule.
     let mut elapsed = Duration::ZERO;
     for (at, deed) in &schedule.deeds {
         run.cluster.watch(at.saturating_sub(elapsed));
@@ -251,7 +256,7 @@ impl Run {
         }
     }
 
-    /// What was done and what was said of it, without the parcels, in the order of time.
+    /// Returns the actions and the nodes' events in chronological order, without the parcels.
     fn trace(&self) -> String {
         let mut lines: Vec<(u64, String)> = self
             .deeds

@@ -1,11 +1,11 @@
-//! What is done to the nodes, and when: a [`Schedule`] follows from its seed alone.
+//! The faults and their times. A [`Schedule`] is generated deterministically from a seed.
 
 use std::fmt;
 use std::time::Duration;
 
 use treewarden_cluster::membership::Rng;
 
-/// Something that is done.
+/// An action of the test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Deed {
     Kill(usize),
@@ -14,13 +14,13 @@ pub(crate) enum Deed {
     Stop(usize),
     /// SIGCONT.
     Continue(usize),
-    /// Some are cut off from the others, silently.
+    /// Partitions these nodes from the others by dropping packets.
     Part(Vec<usize>),
     Join(Vec<usize>),
-    /// What the first sends to the second is lost; the way back works.
+    /// Drops packets from the first node to the second, but not in the other direction.
     Mute(usize, usize),
     Unmute(usize, usize),
-    /// Everything has been mended: all have to agree again.
+    /// Checks that all nodes agree again. All faults are healed at this point.
     Check,
 }
 
@@ -45,12 +45,13 @@ const ROUND: Duration = Duration::from_secs(45);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Schedule {
-    /// In the order of time.
+    /// The actions in chronological order.
     pub(crate) deeds: Vec<(Duration, Deed)>,
 }
 
 impl Schedule {
-    /// Faults for so long, with a check at the end of each round. Fewer than half of the nodes are in trouble at a time.
+    /// Generates faults for `length`, with a check after each round. Fewer than half of the nodes
+    /// are faulty at any time.
     pub(crate) fn from_seed(seed: u64, nodes: usize, length: Duration) -> Self {
         let mut rng = Rng::new(seed ^ 0xc4a0_5c4a_05c4);
         let mut deeds = Vec::new();
@@ -72,7 +73,7 @@ fn round(
     time: std::ops::Range<Duration>,
     deeds: &mut Vec<(Duration, Deed)>,
 ) {
-    // Until when each node is in trouble.
+    // The time at which each node's fault ends.
     let mut troubled = vec![Duration::ZERO; nodes];
     let mut is_parted_until = Duration::ZERO;
     let mut at = time.start + rng.duration_below(Duration::from_secs(3));

@@ -1,23 +1,26 @@
+use crate::app::simulate_small;
 use treewarden::persistence::storage::Files;
 use treewarden::persistence::{Expected, NewEvent, Store};
 
 use super::*;
 
-#[tokio::test]
-async fn panics_fail_only_their_own_commands_and_degrade_health() {
-    let (app, _) = start(1, |it| it).await;
-    note(&app, "a", "first").await.unwrap();
-    for text in ["panic", "panic in apply"].repeat(10) {
-        let failed = note(&app, "a", text).await;
-        assert_eq!(failed, Err(AskError::CrashedWhileHandling.into()));
-        assert_eq!(notes(&app, "a").await, ["first"]);
-    }
-    assert!(reports(app.system(0), "entities/desks: many calls fail"));
-    assert!(app.system(0).health().is_ready());
-    for _ in 0..100 {
-        notes(&app, "a").await;
-    }
-    assert_eq!(app.system(0).health().read(), []);
+#[test]
+fn panics_fail_only_their_own_commands_and_degrade_health() {
+    simulate_small(async || {
+        let (app, _) = start(1, |it| it).await;
+        note(&app, "a", "first").await.unwrap();
+        for text in ["panic", "panic in apply"].repeat(10) {
+            let failed = note(&app, "a", text).await;
+            assert_eq!(failed, Err(AskError::CrashedWhileHandling.into()));
+            assert_eq!(notes(&app, "a").await, ["first"]);
+        }
+        assert!(reports(app.system(0), "entities/desks: many calls fail"));
+        assert!(app.system(0).health().is_ready());
+        for _ in 0..100 {
+            notes(&app, "a").await;
+        }
+        assert_eq!(app.system(0).health().read(), []);
+    });
 }
 
 #[tokio::test]
@@ -97,7 +100,7 @@ fn handler_that_outlasts_its_caller_can_still_call_entities() {
 
 #[test]
 fn running_handler_can_call_into_its_own_range_while_its_node_stops() {
-    simulate(async || {
+    simulate_small(async || {
         let (mut app, script) = start(3, |it| it).await;
         // Entities with equal keys are in one range.
         let (key, owner) = ("t", app.owner("t").unwrap());

@@ -1,3 +1,4 @@
+use crate::app::simulate_small;
 use treewarden::runtime::ActionOrder;
 
 use super::*;
@@ -28,75 +29,80 @@ async fn hung_handler_is_reported_and_stores_nothing_once_cancelled() {
     assert_eq!(app.system(0).health().read(), []);
 }
 
-#[tokio::test]
-async fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
-    let (app, script) = start(1, |it| it.handler_timeout(Duration::from_millis(50))).await;
-    assert!(is_cancelled(&note(&app, "a", "hang").await));
-    let (desks, texts) = (&app.node(0).desks, ["hang in a message", "next"]);
-    desks
-        .of("b")
-        .send("a".into(), texts.map(Into::into).into())
-        .await
-        .unwrap();
-    desks
-        .of("b")
-        .remind("hang in a timer".into())
-        .await
-        .unwrap();
-    until("both are retried", || {
-        script.runs(texts[0]) > 1 && script.runs("hang in a timer") > 1
-    })
-    .await;
-    assert!(notes(&app, "a").await.is_empty() && notes(&app, "b").await.is_empty());
-    script.release();
-    until_async("each takes effect once", async || {
-        notes(&app, "a").await == texts && notes(&app, "b").await == ["hang in a timer"]
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn retries_share_the_outcome_of_the_attempt_in_progress() {
-    let (app, script) = start(1, |it| it).await;
-    let attempt = || spawn(note(&app, "a", "hang").idempotency_key("k"));
-    let first = attempt();
-    until("it runs", || script.runs("hang") == 1).await;
-    let calls = [first, attempt(), attempt()];
-    until_queued(&app, 2).await;
-    app.node(0).admin.cancel("desks", "a").await.unwrap();
-    script.release();
-    for call in calls {
-        assert!(is_cancelled(&call.await.unwrap()));
-    }
-    assert_eq!(script.runs("hang"), 1);
-    assert_eq!(attempt().await.unwrap(), Ok(()), "the key is not used up");
-}
-
-#[tokio::test]
-async fn operator_cancels_a_command_from_another_node() {
-    let _alone = super::super::CLUSTER.lock().await;
-    let (app, script) = start(3, |it| it).await;
-    let mut keys = (0..).map(|key: u32| key.to_string());
-    let key = keys.find(|key| app.owner(key) == Some(1)).unwrap();
-    let call = spawn(note(&app, &key, "hang"));
-    until("it runs", || script.runs("hang") == 1).await;
-    let actions = app.system(2).actions().all();
-    let cancel = actions
-        .iter()
-        .find(|it| (&*it.path, it.verb) == ("entities/desks", "cancel"));
-    let done = cancel
-        .unwrap()
-        .act(ActionOrder::by("test").value(&key))
+#[test]
+fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
+    simulate_small(async || {
+        let (app, script) = start(1, |it| it.handler_timeout(Duration::from_millis(50))).await;
+        assert!(is_cancelled(&note(&app, "a", "hang").await));
+        let (desks, texts) = (&app.node(0).desks, ["hang in a message", "next"]);
+        desks
+            .of("b")
+            .send("a".into(), texts.map(Into::into).into())
+            .await
+            .unwrap();
+        desks
+            .of("b")
+            .remind("hang in a timer".into())
+            .await
+            .unwrap();
+        until("both are retried", || {
+            script.runs(texts[0]) > 1 && script.runs("hang in a timer") > 1
+        })
         .await;
-    assert_eq!(
-        done.unwrap(),
-        "the call note is cancelled, and stores nothing"
-    );
-    assert!(is_cancelled(&call.await.unwrap()));
-    assert!(notes(&app, &key).await.is_empty());
-    let admin = &app.node(2).admin;
-    assert_eq!(admin.cancel("desks", &key).await.unwrap(), None);
-    assert!(admin.cancel("chairs", &key).await.is_err());
+        assert!(notes(&app, "a").await.is_empty() && notes(&app, "b").await.is_empty());
+        script.release();
+        until_async("each takes effect once", async || {
+            notes(&app, "a").await == texts && notes(&app, "b").await == ["hang in a timer"]
+        })
+        .await;
+    });
+}
+
+#[test]
+fn retries_share_the_outcome_of_the_attempt_in_progress() {
+    simulate_small(async || {
+        let (app, script) = start(1, |it| it).await;
+        let attempt = || spawn(note(&app, "a", "hang").idempotency_key("k"));
+        let first = attempt();
+        until("it runs", || script.runs("hang") == 1).await;
+        let calls = [first, attempt(), attempt()];
+        until_queued(&app, 2).await;
+        app.node(0).admin.cancel("desks", "a").await.unwrap();
+        script.release();
+        for call in calls {
+            assert!(is_cancelled(&call.await.unwrap()));
+        }
+        assert_eq!(script.runs("hang"), 1);
+        assert_eq!(attempt().await.unwrap(), Ok(()), "the key is not used up");
+    });
+}
+
+#[test]
+fn operator_cancels_a_command_from_another_node() {
+    simulate_small(async || {
+        let (app, script) = start(3, |it| it).await;
+        let mut keys = (0..).map(|key: u32| key.to_string());
+        let key = keys.find(|key| app.owner(key) == Some(1)).unwrap();
+        let call = spawn(note(&app, &key, "hang"));
+        until("it runs", || script.runs("hang") == 1).await;
+        let actions = app.system(2).actions().all();
+        let cancel = actions
+            .iter()
+            .find(|it| (&*it.path, it.verb) == ("entities/desks", "cancel"));
+        let done = cancel
+            .unwrap()
+            .act(ActionOrder::by("test").value(&key))
+            .await;
+        assert_eq!(
+            done.unwrap(),
+            "the call note is cancelled, and stores nothing"
+        );
+        assert!(is_cancelled(&call.await.unwrap()));
+        assert!(notes(&app, &key).await.is_empty());
+        let admin = &app.node(2).admin;
+        assert_eq!(admin.cancel("desks", &key).await.unwrap(), None);
+        assert!(admin.cancel("chairs", &key).await.is_err());
+    });
 }
 
 #[test]

@@ -1,17 +1,20 @@
+use crate::app::simulate_small;
 use futures_util::future::{join_all, try_join_all};
 use treewarden::entities::ShardId;
 use treewarden::runtime::Criticality;
 
 use super::*;
 
-#[tokio::test]
-async fn queued_call_does_not_start_after_the_default_timeout() {
-    let (app, script) = start(1, |it| it.call_timeout(Duration::from_millis(200))).await;
-    let _first = spawn(note(&app, "a", "hang").timeout(Duration::from_secs(100)));
-    until("it runs", || script.runs("hang") == 1).await;
-    assert!(note(&app, "a", "late").await.is_err());
-    script.release();
-    assert_eq!(notes(&app, "a").await, ["hang"]);
+#[test]
+fn queued_call_does_not_start_after_the_default_timeout() {
+    simulate_small(async || {
+        let (app, script) = start(1, |it| it.call_timeout(Duration::from_millis(200))).await;
+        let _first = spawn(note(&app, "a", "hang").timeout(Duration::from_secs(100)));
+        until("it runs", || script.runs("hang") == 1).await;
+        assert!(note(&app, "a", "late").await.is_err());
+        script.release();
+        assert_eq!(notes(&app, "a").await, ["hang"]);
+    });
 }
 
 #[test]
@@ -31,27 +34,29 @@ fn callers_that_give_up_before_the_timeout_degrade_health() {
     });
 }
 
-#[tokio::test]
-async fn more_critical_calls_are_served_first() {
-    let (app, script) = start(1, |it| it).await;
-    let mut calls = vec![spawn(note(&app, "a", "hang"))];
-    until("it runs", || script.runs("hang") == 1).await;
-    for class in [
-        Criticality::Sheddable,
-        Criticality::Default,
-        Criticality::Critical,
-    ] {
-        calls.push(spawn(
-            note(&app, "a", &format!("{class:?}")).criticality(class),
-        ));
-    }
-    until_queued(&app, 3).await;
-    script.release();
-    join_all(calls).await;
-    assert_eq!(
-        notes(&app, "a").await,
-        ["hang", "Critical", "Default", "Sheddable"]
-    );
+#[test]
+fn more_critical_calls_are_served_first() {
+    simulate_small(async || {
+        let (app, script) = start(1, |it| it).await;
+        let mut calls = vec![spawn(note(&app, "a", "hang"))];
+        until("it runs", || script.runs("hang") == 1).await;
+        for class in [
+            Criticality::Sheddable,
+            Criticality::Default,
+            Criticality::Critical,
+        ] {
+            calls.push(spawn(
+                note(&app, "a", &format!("{class:?}")).criticality(class),
+            ));
+        }
+        until_queued(&app, 3).await;
+        script.release();
+        join_all(calls).await;
+        assert_eq!(
+            notes(&app, "a").await,
+            ["hang", "Critical", "Default", "Sheddable"]
+        );
+    });
 }
 
 #[test]
@@ -130,36 +135,40 @@ async fn overloaded_host_refuses_calls_although_each_entity_has_only_one() {
     panic!("no call was refused");
 }
 
-#[tokio::test]
-async fn burst_beyond_the_queues_capacity_succeeds() {
-    let (app, _) = start(1, |it| it).await;
-    let tally = app.node(0).tallies.of("a");
-    let totals = try_join_all((0..1000).map(|_| tally.add().into_future())).await;
-    assert_eq!(totals.unwrap().into_iter().max(), Some(1000));
+#[test]
+fn burst_beyond_the_queues_capacity_succeeds() {
+    simulate_small(async || {
+        let (app, _) = start(1, |it| it).await;
+        let tally = app.node(0).tallies.of("a");
+        let totals = try_join_all((0..1000).map(|_| tally.add().into_future())).await;
+        assert_eq!(totals.unwrap().into_iter().max(), Some(1000));
+    });
 }
 
-#[tokio::test]
-async fn memory_budget_evicts_entities_without_data_first() {
-    let (app, _) = start(1, |it| it.entity_memory_mib(1)).await;
-    let read = |name| metric(app.system(0), name, "desks");
-    let is_within_budget = || read("entities_memory_bytes") <= 1 << 20;
-    note(&app, "kept", "data").await.unwrap();
-    for round in 0..30 {
-        let keys = (0..100).map(|key| format!("{round}/{key}"));
-        join_all(keys.map(async |key| notes(&app, &key).await)).await;
-    }
-    until("the budget is met", is_within_budget).await;
-    assert_eq!(notes(&app, "kept").await, ["data"]);
-    assert_eq!(read("entities_started_total"), 3001);
+#[test]
+fn memory_budget_evicts_entities_without_data_first() {
+    simulate_small(async || {
+        let (app, _) = start(1, |it| it.entity_memory_mib(1)).await;
+        let read = |name| metric(app.system(0), name, "desks");
+        let is_within_budget = || read("entities_memory_bytes") <= 1 << 20;
+        note(&app, "kept", "data").await.unwrap();
+        for round in 0..30 {
+            let keys = (0..100).map(|key| format!("{round}/{key}"));
+            join_all(keys.map(async |key| notes(&app, &key).await)).await;
+        }
+        until("the budget is met", is_within_budget).await;
+        assert_eq!(notes(&app, "kept").await, ["data"]);
+        assert_eq!(read("entities_started_total"), 3001);
 
-    let large = "x".repeat(2000);
-    let writes = (0..600).map(|key| note(&app, &key.to_string(), &large).into_future());
-    try_join_all(writes).await.unwrap();
-    until("large entities are evicted", || {
-        read("entities_awake") < 300
-    })
-    .await;
-    assert_eq!(notes(&app, "0").await, [large]);
+        let large = "x".repeat(2000);
+        let writes = (0..600).map(|key| note(&app, &key.to_string(), &large).into_future());
+        try_join_all(writes).await.unwrap();
+        until("large entities are evicted", || {
+            read("entities_awake") < 300
+        })
+        .await;
+        assert_eq!(notes(&app, "0").await, [large]);
+    });
 }
 
 #[test]

@@ -282,7 +282,7 @@ fn backup_with_timers_on_disk_restores_into_a_cluster_and_upgrades_it() {
         act(&app, "k", timers(40, 2 * HOUR)).await;
         until_placed(&app, 0, 40).await;
         act(&app, "k", [Step::Cancel("0".into())]).await;
-        crate::app::backups::back_up(app.system(0)).await;
+        crate::app::fixtures::bank::back_up(app.system(0)).await;
         drop(app);
 
         let app = TestClusterBuilder::new(3)

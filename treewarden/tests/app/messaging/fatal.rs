@@ -346,7 +346,6 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
     if let Some((dir, words)) = Process::arguments() {
         return run_node(&dir, &words[0], &words[1..]).await;
     }
-    let _alone = crate::app::CLUSTER.lock().await;
     let (dir, ports) = (temp_dir(), NODES.map(|_| free_port().to_string()));
     let start = |node: usize| {
         let ports = [0, 1, 2].map(|next| &*ports[(node + next) % 3]).join(" ");

@@ -1,3 +1,4 @@
+use crate::app::simulate_small;
 use axum::extract::FromRequestParts;
 use axum::response::IntoResponse;
 use treewarden::app::{CallError, IdempotencyKey};
@@ -14,20 +15,22 @@ async fn append(app: &Cluster, entity: &str, key: &str) -> Result<usize, CallErr
     call.idempotency_key(key).await
 }
 
-#[tokio::test]
-async fn repeated_call_returns_the_first_reply_also_after_a_crash() {
-    let (mut app, _) = start().await;
-    let racing = tokio::join!(append(&app, "a", "1"), append(&app, "a", "1"));
-    assert_eq!(racing, (Ok(1), Ok(1)));
-    let read = async |app: &Cluster| app.node(0).of("a").notes().idempotency_key("read").await;
-    assert_eq!(read(&app).await.unwrap().len(), 1);
-    assert_eq!(append(&app, "a", "2").await, Ok(2));
-    assert_eq!(append(&app, "b", "2").await, Ok(1));
+#[test]
+fn repeated_call_returns_the_first_reply_also_after_a_crash() {
+    simulate_small(async || {
+        let (mut app, _) = start().await;
+        let racing = tokio::join!(append(&app, "a", "1"), append(&app, "a", "1"));
+        assert_eq!(racing, (Ok(1), Ok(1)));
+        let read = async |app: &Cluster| app.node(0).of("a").notes().idempotency_key("read").await;
+        assert_eq!(read(&app).await.unwrap().len(), 1);
+        assert_eq!(append(&app, "a", "2").await, Ok(2));
+        assert_eq!(append(&app, "b", "2").await, Ok(1));
 
-    crash(&mut app).await;
-    assert_eq!(append(&app, "a", "1").await, Ok(1));
-    assert_eq!(read(&app).await.unwrap().len(), 1);
-    assert_eq!(notes(&app, "a").await.len(), 2);
+        crash(&mut app).await;
+        assert_eq!(append(&app, "a", "1").await, Ok(1));
+        assert_eq!(read(&app).await.unwrap().len(), 1);
+        assert_eq!(notes(&app, "a").await.len(), 2);
+    });
 }
 
 /// Makes enough calls for several blocks of digests, and returns their replies.
@@ -60,7 +63,7 @@ async fn keys_are_sealed_in_blocks_while_the_app_runs() {
 
 #[test]
 fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
-    crate::app::simulate_small(async || {
+    simulate_small(async || {
         let (backups, minute) = (treewarden_test_support::temp_dir(), Duration::from_secs(60));
         let (dir, build) = (backups.path().to_owned(), |app: &mut App| {
             probes(app, &Script::default())
@@ -85,39 +88,43 @@ fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
     });
 }
 
-#[tokio::test]
-async fn key_with_another_command_is_refused_with_status_422() {
-    let (app, _) = start().await;
-    append(&app, "a", "1").await.unwrap();
-    let other = app.node(0).of("a").append(HashMap::new());
-    let error = other.idempotency_key("1").await.unwrap_err();
-    assert_eq!(error, CallError::KeyReused);
-    assert_eq!(error.into_response().status(), 422);
-    for invalid in [String::new(), "k".repeat(256)] {
-        let error = append(&app, "a", &invalid).await.unwrap_err();
-        assert_eq!(error.into_response().status(), 400);
-    }
-    assert_eq!(notes(&app, "a").await.len(), 1);
+#[test]
+fn key_with_another_command_is_refused_with_status_422() {
+    simulate_small(async || {
+        let (app, _) = start().await;
+        append(&app, "a", "1").await.unwrap();
+        let other = app.node(0).of("a").append(HashMap::new());
+        let error = other.idempotency_key("1").await.unwrap_err();
+        assert_eq!(error, CallError::KeyReused);
+        assert_eq!(error.into_response().status(), 422);
+        for invalid in [String::new(), "k".repeat(256)] {
+            let error = append(&app, "a", &invalid).await.unwrap_err();
+            assert_eq!(error.into_response().status(), 400);
+        }
+        assert_eq!(notes(&app, "a").await.len(), 1);
+    });
 }
 
-#[tokio::test]
-async fn call_without_an_effect_does_not_use_up_its_key() {
-    let (app, script) = start().await;
-    let call = async |steps| app.node(0).of("a").act(steps).idempotency_key("1").await;
-    script.with(|it| it.failing.insert("x".into()));
-    let failed = call(vec![run("x"), note(1)]).await;
-    assert_eq!(failed, Err(AskError::CrashedWhileHandling.into()));
-    assert_eq!(script.runs("x"), 1);
-    // The store rejects this one, after its key has been noted.
-    let too_large = call(vec![note("x".repeat(17 << 20))]).await;
-    assert!(matches!(
-        too_large,
-        Err(CallError::Ask(AskError::TooLarge { .. }))
-    ));
+#[test]
+fn call_without_an_effect_does_not_use_up_its_key() {
+    simulate_small(async || {
+        let (app, script) = start().await;
+        let call = async |steps| app.node(0).of("a").act(steps).idempotency_key("1").await;
+        script.with(|it| it.failing.insert("x".into()));
+        let failed = call(vec![run("x"), note(1)]).await;
+        assert_eq!(failed, Err(AskError::CrashedWhileHandling.into()));
+        assert_eq!(script.runs("x"), 1);
+        // The store rejects this one, after its key has been noted.
+        let too_large = call(vec![note("x".repeat(17 << 20))]).await;
+        assert!(matches!(
+            too_large,
+            Err(CallError::Ask(AskError::TooLarge { .. }))
+        ));
 
-    script.with(|it| it.failing.clear());
-    assert_eq!(call(vec![run("x"), note(1)]).await, Ok(()));
-    assert_eq!(notes(&app, "a").await, ["1"]);
+        script.with(|it| it.failing.clear());
+        assert_eq!(call(vec![run("x"), note(1)]).await, Ok(()));
+        assert_eq!(notes(&app, "a").await, ["1"]);
+    });
 }
 
 #[tokio::test]
@@ -140,48 +147,52 @@ async fn expired_keys_of_unused_entities_are_deleted() {
     until_metric(&app, KEYS, "", 0).await;
 }
 
-#[tokio::test]
-async fn full_node_refuses_new_keys_and_keeps_the_old_ones() {
-    let (app, _) = start_with(|config| config.idempotency_keys_max(1)).await;
-    append(&app, "a", "1").await.unwrap();
-    until_metric(&app, KEYS, "", 1).await;
-    assert!(matches!(
-        append(&app, "a", "2").await,
-        Err(CallError::Busy(_))
-    ));
-    assert_eq!(append(&app, "a", "1").await, Ok(1));
-    assert_eq!(
-        app.system(0).health().read()[0].component,
-        "app/test/idempotency"
-    );
+#[test]
+fn full_node_refuses_new_keys_and_keeps_the_old_ones() {
+    simulate_small(async || {
+        let (app, _) = start_with(|config| config.idempotency_keys_max(1)).await;
+        append(&app, "a", "1").await.unwrap();
+        until_metric(&app, KEYS, "", 1).await;
+        assert!(matches!(
+            append(&app, "a", "2").await,
+            Err(CallError::Busy(_))
+        ));
+        assert_eq!(append(&app, "a", "1").await, Ok(1));
+        assert_eq!(
+            app.system(0).health().read()[0].component,
+            "app/test/idempotency"
+        );
+    });
 }
 
-#[tokio::test]
-async fn header_can_be_quoted_bare_or_absent() {
-    let extract = async |values: &[&str]| {
-        let mut request = axum::http::Request::builder();
-        for value in values {
-            request = request.header("Idempotency-Key", *value);
+#[test]
+fn header_can_be_quoted_bare_or_absent() {
+    simulate_small(async || {
+        let extract = async |values: &[&str]| {
+            let mut request = axum::http::Request::builder();
+            for value in values {
+                request = request.header("Idempotency-Key", *value);
+            }
+            let (mut parts, ()) = request.body(()).unwrap().into_parts();
+            let key = IdempotencyKey::from_request_parts(&mut parts, &()).await;
+            key.map_err(|error| error.into_response().status().as_u16())
+        };
+        assert_eq!(extract(&[]).await, Ok(None::<&str>.into()));
+        for value in ["8e03-978e", "\"8e03-978e\"", "\"8e03-978e\";v=1"] {
+            assert_eq!(extract(&[value]).await, Ok("8e03-978e".into()));
         }
-        let (mut parts, ()) = request.body(()).unwrap().into_parts();
-        let key = IdempotencyKey::from_request_parts(&mut parts, &()).await;
-        key.map_err(|error| error.into_response().status().as_u16())
-    };
-    assert_eq!(extract(&[]).await, Ok(None::<&str>.into()));
-    for value in ["8e03-978e", "\"8e03-978e\"", "\"8e03-978e\";v=1"] {
-        assert_eq!(extract(&[value]).await, Ok("8e03-978e".into()));
-    }
-    assert_eq!(extract(&[r#""a\"b\\""#]).await, Ok(r#"a"b\"#.into()));
-    for value in [
-        "",
-        "\"\"",
-        "\"open",
-        "\"a\"b",
-        r#""\n""#,
-        "é",
-        &"k".repeat(256),
-    ] {
-        assert_eq!(extract(&[value]).await, Err(400), "{value}");
-    }
-    assert_eq!(extract(&["a", "b"]).await, Err(400));
+        assert_eq!(extract(&[r#""a\"b\\""#]).await, Ok(r#"a"b\"#.into()));
+        for value in [
+            "",
+            "\"\"",
+            "\"open",
+            "\"a\"b",
+            r#""\n""#,
+            "é",
+            &"k".repeat(256),
+        ] {
+            assert_eq!(extract(&[value]).await, Err(400), "{value}");
+        }
+        assert_eq!(extract(&["a", "b"]).await, Err(400));
+    });
 }

@@ -1,3 +1,4 @@
+use crate::app::simulate_small;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use treewarden::app::{Delivery, NotDelivered, SenderOptions};
@@ -63,86 +64,94 @@ async fn start() -> (Cluster, Arc<Remote>) {
     (app.unwrap(), remote)
 }
 
-#[tokio::test]
-async fn delivery_is_repeated_after_a_crash_with_its_key_and_order() {
-    let (mut app, remote) = start().await;
-    remote.script.with(|it| it.held.insert("2".into()));
-    act(
-        &app,
-        "a",
-        ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
-    )
-    .await;
-    until("the second is in flight", || remote.keys("2").len() == 1).await;
-    crash(&mut app).await;
-    remote.script.with(|it| it.held.clear());
-    until("the third", || remote.script.runs("3") == 1).await;
-    assert_eq!(
-        remote.script.with(|it| it.runs.clone()),
-        ["1", "2", "2", "3"]
-    );
-    let keys = remote.keys("2");
-    assert!(keys[0] == keys[1] && keys[0] != remote.keys("1")[0]);
+#[test]
+fn delivery_is_repeated_after_a_crash_with_its_key_and_order() {
+    simulate_small(async || {
+        let (mut app, remote) = start().await;
+        remote.script.with(|it| it.held.insert("2".into()));
+        act(
+            &app,
+            "a",
+            ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
+        )
+        .await;
+        until("the second is in flight", || remote.keys("2").len() == 1).await;
+        crash(&mut app).await;
+        remote.script.with(|it| it.held.clear());
+        until("the third", || remote.script.runs("3") == 1).await;
+        assert_eq!(
+            remote.script.with(|it| it.runs.clone()),
+            ["1", "2", "2", "3"]
+        );
+        let keys = remote.keys("2");
+        assert!(keys[0] == keys[1] && keys[0] != remote.keys("1")[0]);
+    });
 }
 
-#[tokio::test]
-async fn concurrency_is_limited_across_ranges() {
-    let (app, remote) = start().await;
-    remote.script.with(|it| it.held.insert("x".into()));
-    for entity in 0..20 {
-        act(&app, &entity.to_string(), [Step::Deliver("x".into())]).await;
-    }
-    until("the limit", || remote.script.runs("x") >= 3).await;
-    remote.script.with(|it| it.held.clear());
-    until("all deliveries", || remote.script.runs("x") == 20).await;
-    assert_eq!(remote.in_flight_max.load(Ordering::Relaxed), 3);
+#[test]
+fn concurrency_is_limited_across_ranges() {
+    simulate_small(async || {
+        let (app, remote) = start().await;
+        remote.script.with(|it| it.held.insert("x".into()));
+        for entity in 0..20 {
+            act(&app, &entity.to_string(), [Step::Deliver("x".into())]).await;
+        }
+        until("the limit", || remote.script.runs("x") >= 3).await;
+        remote.script.with(|it| it.held.clear());
+        until("all deliveries", || remote.script.runs("x") == 20).await;
+        assert_eq!(remote.in_flight_max.load(Ordering::Relaxed), 3);
+    });
 }
 
-#[tokio::test]
-async fn dead_letters_survive_a_restart_until_retried_or_discarded() {
-    const DEAD: &str = "app_queue_dead_letters";
-    let (mut app, remote) = start().await;
-    remote
-        .script
-        .with(|it| it.failing.extend(["x".into(), "y".into()]));
-    act(&app, "a", ["x", "y"].map(|it| Step::Deliver(it.into()))).await;
-    until_metric(&app, DEAD, "outbox/texts", 2).await;
-    until_metric(&app, "app_queue_pending", "outbox/texts", 0).await;
-    crash(&mut app).await;
-    until_metric(&app, DEAD, "outbox/texts", 2).await;
-    assert_eq!(app.system(0).health().read()[0].reason, "dead letters: 2");
-    let list = operate(&app, "outbox/texts", "list", "").await.unwrap();
-    let key = remote.keys("y").remove(0);
-    assert!(
-        list.contains(&format!("{key} dead letter, attempts: 3")),
-        "{list}"
-    );
+#[test]
+fn dead_letters_survive_a_restart_until_retried_or_discarded() {
+    simulate_small(async || {
+        const DEAD: &str = "app_queue_dead_letters";
+        let (mut app, remote) = start().await;
+        remote
+            .script
+            .with(|it| it.failing.extend(["x".into(), "y".into()]));
+        act(&app, "a", ["x", "y"].map(|it| Step::Deliver(it.into()))).await;
+        until_metric(&app, DEAD, "outbox/texts", 2).await;
+        until_metric(&app, "app_queue_pending", "outbox/texts", 0).await;
+        crash(&mut app).await;
+        until_metric(&app, DEAD, "outbox/texts", 2).await;
+        assert_eq!(app.system(0).health().read()[0].reason, "dead letters: 2");
+        let list = operate(&app, "outbox/texts", "list", "").await.unwrap();
+        let key = remote.keys("y").remove(0);
+        assert!(
+            list.contains(&format!("{key} dead letter, attempts: 3")),
+            "{list}"
+        );
 
-    assert!(list.contains(r#"content: "y""#), "{list}");
+        assert!(list.contains(r#"content: "y""#), "{list}");
 
-    remote.script.with(|it| it.failing.clear());
-    operate(&app, "outbox/texts", "discard", &key)
-        .await
-        .unwrap();
-    let retried = operate(&app, "outbox/texts", "retry", "").await.unwrap();
-    assert_eq!(retried, "retried: 1");
-    until("the delivery", || remote.script.runs("x") == 1).await;
-    assert_eq!((remote.keys("x").len(), remote.keys("y").len()), (4, 3));
-    assert_eq!(app.system(0).health().read(), []);
+        remote.script.with(|it| it.failing.clear());
+        operate(&app, "outbox/texts", "discard", &key)
+            .await
+            .unwrap();
+        let retried = operate(&app, "outbox/texts", "retry", "").await.unwrap();
+        assert_eq!(retried, "retried: 1");
+        until("the delivery", || remote.script.runs("x") == 1).await;
+        assert_eq!((remote.keys("x").len(), remote.keys("y").len()), (4, 3));
+        assert_eq!(app.system(0).health().read(), []);
+    });
 }
 
-#[tokio::test]
-async fn messages_of_a_removed_outbox_are_kept_and_reported() {
-    let (mut app, remote) = start().await;
-    remote.script.with(|it| it.held.insert("x".into()));
-    act(&app, "a", [Step::Deliver("x".into())]).await;
-    until("the attempt", || remote.script.runs("x") == 1).await;
-    app.kill(0);
-    let without = |app: &mut App| probes(app, &Script::default());
-    app.restart_with(0, without).await.unwrap();
-    until_metric(&app, "app_queue_stuck", "outbox/texts", 1).await;
+#[test]
+fn messages_of_a_removed_outbox_are_kept_and_reported() {
+    simulate_small(async || {
+        let (mut app, remote) = start().await;
+        remote.script.with(|it| it.held.insert("x".into()));
+        act(&app, "a", [Step::Deliver("x".into())]).await;
+        until("the attempt", || remote.script.runs("x") == 1).await;
+        app.kill(0);
+        let without = |app: &mut App| probes(app, &Script::default());
+        app.restart_with(0, without).await.unwrap();
+        until_metric(&app, "app_queue_stuck", "outbox/texts", 1).await;
 
-    app.kill(0);
-    app.restart_with(0, build(remote.clone())).await.unwrap();
-    until("the next attempt", || remote.script.runs("x") == 2).await;
+        app.kill(0);
+        app.restart_with(0, build(remote.clone())).await.unwrap();
+        until("the next attempt", || remote.script.runs("x") == 2).await;
+    });
 }

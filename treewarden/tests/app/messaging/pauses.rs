@@ -1,6 +1,7 @@
 //! Pauses by an operator, and orderly stops and moves.
 
 use super::*;
+use crate::app::simulate_small;
 
 const PENDING: &str = "app_queue_pending";
 
@@ -28,91 +29,99 @@ async fn linger() {
     tokio::time::sleep(Duration::from_millis(200)).await;
 }
 
-#[tokio::test]
-async fn pause_survives_a_crash_and_keeps_the_order() {
-    for scope in ["entities/probes/b", "entities/probes"] {
+#[test]
+fn pause_survives_a_crash_and_keeps_the_order() {
+    simulate_small(async || {
+        for scope in ["entities/probes/b", "entities/probes"] {
+            let (mut app, script) = start(1, |it| it).await;
+            deliveries(&app, "pause", scope).await;
+            act(&app, "a", [1, 2, 3].map(|n| send("b", [note(n)]))).await;
+            let timer = |(name, delay): (&str, _)| Step::Timer(name.into(), delay, vec![run(name)]);
+            act(&app, "b", [("x", 30), ("y", 20), ("z", 10)].map(timer)).await;
+            crash(&mut app).await;
+            act(&app, "a", [send("b", [note(4)]), send("c", [note("free")])]).await;
+            if scope != "entities/probes" {
+                until_notes(&app, "c", 1).await;
+            }
+            linger().await;
+            assert!(notes(&app, "b").await.is_empty() && script.with(|it| it.runs.is_empty()));
+            assert_eq!(
+                deliveries(&app, "list", "").await,
+                format!("paused: 1\n{scope}")
+            );
+            assert!(
+                problem(app.system(0), "deliveries")
+                    .unwrap()
+                    .contains(scope)
+            );
+            assert_eq!(metric(app.system(0), "app_deliveries_paused", ""), 1.0);
+            assert_eq!(metric(app.system(0), "app_queue_stuck", ""), 0.0);
+
+            deliveries(&app, "resume", scope).await;
+            assert_eq!(until_notes(&app, "b", 4).await, ["1", "2", "3", "4"]);
+            until_metric(&app, PENDING, "", 0).await;
+            assert_eq!(script.with(|it| it.runs.clone()), ["z", "y", "x"]);
+            assert_eq!(app.system(0).health().read(), []);
+        }
+    });
+}
+
+#[test]
+fn paused_outbox_finishes_its_call_and_starts_no_other() {
+    simulate_small(async || {
         let (mut app, script) = start(1, |it| it).await;
-        deliveries(&app, "pause", scope).await;
-        act(&app, "a", [1, 2, 3].map(|n| send("b", [note(n)]))).await;
-        let timer = |(name, delay): (&str, _)| Step::Timer(name.into(), delay, vec![run(name)]);
-        act(&app, "b", [("x", 30), ("y", 20), ("z", 10)].map(timer)).await;
+        script.with(|it| it.held.insert("1".into()));
+        act(
+            &app,
+            "a",
+            ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
+        )
+        .await;
+        until("the first call", || script.runs("1") == 1).await;
+        deliveries(&app, "pause", "outbox/texts").await;
+        script.with(|it| it.held.clear());
+        until_metric(&app, PENDING, "outbox/texts", 2).await;
         crash(&mut app).await;
-        act(&app, "a", [send("b", [note(4)]), send("c", [note("free")])]).await;
-        if scope != "entities/probes" {
-            until_notes(&app, "c", 1).await;
-        }
         linger().await;
-        assert!(notes(&app, "b").await.is_empty() && script.with(|it| it.runs.is_empty()));
-        assert_eq!(
-            deliveries(&app, "list", "").await,
-            format!("paused: 1\n{scope}")
-        );
-        assert!(
-            problem(app.system(0), "deliveries")
-                .unwrap()
-                .contains(scope)
-        );
-        assert_eq!(metric(app.system(0), "app_deliveries_paused", ""), 1.0);
-        assert_eq!(metric(app.system(0), "app_queue_stuck", ""), 0.0);
-
-        deliveries(&app, "resume", scope).await;
-        assert_eq!(until_notes(&app, "b", 4).await, ["1", "2", "3", "4"]);
-        until_metric(&app, PENDING, "", 0).await;
-        assert_eq!(script.with(|it| it.runs.clone()), ["z", "y", "x"]);
-        assert_eq!(app.system(0).health().read(), []);
-    }
+        assert_eq!(script.runs("2"), 0);
+        deliveries(&app, "resume", "outbox/texts").await;
+        until("the last call", || script.runs("3") == 1).await;
+        assert_eq!(script.with(|it| it.runs.clone()), ["1", "2", "3"]);
+    });
 }
 
-#[tokio::test]
-async fn paused_outbox_finishes_its_call_and_starts_no_other() {
-    let (mut app, script) = start(1, |it| it).await;
-    script.with(|it| it.held.insert("1".into()));
-    act(
-        &app,
-        "a",
-        ["1", "2", "3"].map(|it| Step::DeliverInOrder(it.into())),
-    )
-    .await;
-    until("the first call", || script.runs("1") == 1).await;
-    deliveries(&app, "pause", "outbox/texts").await;
-    script.with(|it| it.held.clear());
-    until_metric(&app, PENDING, "outbox/texts", 2).await;
-    crash(&mut app).await;
-    linger().await;
-    assert_eq!(script.runs("2"), 0);
-    deliveries(&app, "resume", "outbox/texts").await;
-    until("the last call", || script.runs("3") == 1).await;
-    assert_eq!(script.with(|it| it.runs.clone()), ["1", "2", "3"]);
-}
-
-#[tokio::test]
-async fn unknown_deliveries_cannot_be_paused_or_resumed() {
-    let (app, _) = start(1, |it| it).await;
-    for scope in [
-        "",
-        "probes",
-        "entities/probe",
-        "entities/probe/1",
-        "outbox/text",
-    ] {
-        for verb in ["pause", "resume"] {
-            operate(&app, "deliveries", verb, scope).await.unwrap_err();
+#[test]
+fn unknown_deliveries_cannot_be_paused_or_resumed() {
+    simulate_small(async || {
+        let (app, _) = start(1, |it| it).await;
+        for scope in [
+            "",
+            "probes",
+            "entities/probe",
+            "entities/probe/1",
+            "outbox/text",
+        ] {
+            for verb in ["pause", "resume"] {
+                operate(&app, "deliveries", verb, scope).await.unwrap_err();
+            }
         }
-    }
+    });
 }
 
-#[tokio::test]
-async fn all_messages_to_a_paused_entity_can_be_discarded() {
-    let (app, _) = start(1, |it| it).await;
-    deliveries(&app, "pause", "entities/probes").await;
-    act(&app, "a", ["b", "b", "c"].map(|to| send(to, [note(1)]))).await;
-    until_metric(&app, PENDING, "messages", 3).await;
-    let discarded = operate(&app, "messages", "discard", "entities/probes/b").await;
-    assert_eq!(discarded.unwrap(), "discarded: 2");
-    deliveries(&app, "resume", "entities/probes").await;
-    act(&app, "a", [send("b", [note(2)])]).await;
-    assert_eq!(until_notes(&app, "b", 1).await, ["2"]);
-    assert_eq!(until_notes(&app, "c", 1).await, ["1"]);
+#[test]
+fn all_messages_to_a_paused_entity_can_be_discarded() {
+    simulate_small(async || {
+        let (app, _) = start(1, |it| it).await;
+        deliveries(&app, "pause", "entities/probes").await;
+        act(&app, "a", ["b", "b", "c"].map(|to| send(to, [note(1)]))).await;
+        until_metric(&app, PENDING, "messages", 3).await;
+        let discarded = operate(&app, "messages", "discard", "entities/probes/b").await;
+        assert_eq!(discarded.unwrap(), "discarded: 2");
+        deliveries(&app, "resume", "entities/probes").await;
+        act(&app, "a", [send("b", [note(2)])]).await;
+        assert_eq!(until_notes(&app, "b", 1).await, ["2"]);
+        assert_eq!(until_notes(&app, "c", 1).await, ["1"]);
+    });
 }
 
 /// Stops a node, and lets the outside calls finish only after its keys have been served.
@@ -146,26 +155,30 @@ fn patient(config: AppConfig) -> AppConfig {
     config.drain_timeout(Duration::from_secs(60))
 }
 
-#[tokio::test]
-async fn orderly_stop_finishes_outside_calls_and_serves_meanwhile() {
-    let (mut app, script) = start(1, patient).await;
-    start_calls(&app, &script).await;
-    stop_during_calls(&mut app, 0, &script).await;
-    app.restart(0).await.unwrap();
-    until("the next calls", || script.runs("next") == 24).await;
-    assert_eq!(script.runs("slow"), 24);
+#[test]
+fn orderly_stop_finishes_outside_calls_and_serves_meanwhile() {
+    simulate_small(async || {
+        let (mut app, script) = start(1, patient).await;
+        start_calls(&app, &script).await;
+        stop_during_calls(&mut app, 0, &script).await;
+        app.restart(0).await.unwrap();
+        until("the next calls", || script.runs("next") == 24).await;
+        assert_eq!(script.runs("slow"), 24);
+    });
 }
 
-#[tokio::test]
-async fn stop_cancels_a_hanging_call_and_never_counts_as_a_crash() {
-    let (mut app, script) = start(1, |it| it.drain_timeout(Duration::from_millis(10))).await;
-    script.with(|it| it.held.insert("hang".into()));
-    act(&app, "a", [Step::Deliver("hang".into())]).await;
-    for count in 1..=6 {
-        until("the call", || script.runs("hang") == count).await;
-        app.stop(0).await;
-        app.restart(0).await.unwrap();
-    }
+#[test]
+fn stop_cancels_a_hanging_call_and_never_counts_as_a_crash() {
+    simulate_small(async || {
+        let (mut app, script) = start(1, |it| it.drain_timeout(Duration::from_millis(10))).await;
+        script.with(|it| it.held.insert("hang".into()));
+        act(&app, "a", [Step::Deliver("hang".into())]).await;
+        for count in 1..=6 {
+            until("the call", || script.runs("hang") == count).await;
+            app.stop(0).await;
+            app.restart(0).await.unwrap();
+        }
+    });
 }
 
 #[tokio::test]
@@ -190,46 +203,47 @@ async fn normal_deliveries_and_restarts_record_no_suspect() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn moves_repeat_no_outside_call_and_keep_pauses() {
-    let _alone = crate::app::CLUSTER.lock().await;
-    let (mut app, script) = start(3, patient).await;
-    let owners = |app: &Cluster| (0..24).map(|key| app.owner(key)).collect::<Vec<_>>();
-    deliveries(&app, "pause", "entities/probes").await;
-    let steps = (0..24).map(|key| send(&key.to_string(), [run("paused")]));
-    act(&app, "a", steps.collect::<Vec<_>>()).await;
-    start_calls(&app, &script).await;
+#[test]
+fn moves_repeat_no_outside_call_and_keep_pauses() {
+    simulate_small(async || {
+        let (mut app, script) = start(3, patient).await;
+        let owners = |app: &Cluster| (0..24).map(|key| app.owner(key)).collect::<Vec<_>>();
+        deliveries(&app, "pause", "entities/probes").await;
+        let steps = (0..24).map(|key| send(&key.to_string(), [run("paused")]));
+        act(&app, "a", steps.collect::<Vec<_>>()).await;
+        start_calls(&app, &script).await;
 
-    let before = owners(&app);
-    app.add().await.unwrap();
-    until("a range with a call moves", || owners(&app) != before).await;
-    app.ready().await;
-    assert_eq!(["slow", "next"].map(|it| script.runs(it)), [24, 0]);
-    stop_during_calls(&mut app, 1, &script).await;
-    until("the next calls", || script.runs("next") >= 24).await;
-    assert_eq!(
-        ["slow", "next", "paused"].map(|it| script.runs(it)),
-        [24, 24, 0]
-    );
+        let before = owners(&app);
+        app.add().await.unwrap();
+        until("a range with a call moves", || owners(&app) != before).await;
+        app.ready().await;
+        assert_eq!(["slow", "next"].map(|it| script.runs(it)), [24, 0]);
+        stop_during_calls(&mut app, 1, &script).await;
+        until("the next calls", || script.runs("next") >= 24).await;
+        assert_eq!(
+            ["slow", "next", "paused"].map(|it| script.runs(it)),
+            [24, 24, 0]
+        );
 
-    script.with(|it| it.failing.insert("paused".into()));
-    operate_on(app.system(3), "deliveries", "resume", "entities/probes")
-        .await
-        .unwrap();
-    for node in app.running() {
-        treewarden_test_support::until_async("each node lists the failures", async || {
-            let list = operate_on(app.system(node), "messages", "list", "")
-                .await
-                .unwrap();
-            list.matches("from \"probes/a\"").count() == 24
-        })
-        .await;
-    }
+        script.with(|it| it.failing.insert("paused".into()));
+        operate_on(app.system(3), "deliveries", "resume", "entities/probes")
+            .await
+            .unwrap();
+        for node in app.running() {
+            treewarden_test_support::until_async("each node lists the failures", async || {
+                let list = operate_on(app.system(node), "messages", "list", "")
+                    .await
+                    .unwrap();
+                list.matches("from \"probes/a\"").count() == 24
+            })
+            .await;
+        }
+    });
 }
 
 #[test]
 fn suspects_wait_holds_interrupted_calls_until_the_node_is_back() {
-    crate::app::simulate_small(async || {
+    simulate_small(async || {
         let (mut app, script) = start(3, |it| it.suspects_wait(true)).await;
         script.with(|it| it.held.insert("x".into()));
         act(&app, "a", [Step::Deliver("x".into())]).await;

@@ -21,7 +21,7 @@ use treewarden::persistence::{Expected, NewEvent};
 use treewarden::runtime::Failure;
 use treewarden::testkit::{Simulation, TestCluster};
 
-use super::open_store;
+use crate::app::fixtures::accounts::open_store;
 use crate::app::simulate_small;
 
 /// The tags and the price. A lot without tags has no row.

@@ -1,5 +1,6 @@
 //! Views, which need no database.
 
+use crate::app::simulate_small;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
@@ -14,7 +15,7 @@ use treewarden::prelude::{Failure, Supervisor, System};
 use treewarden::testkit::{TestCluster, simulate};
 use treewarden_test_support::{until, until_async};
 
-use super::{
+use crate::app::fixtures::accounts::{
     Account, AccountEvent, Profile, act, deposit, keys, open_store, restore_without, retry,
 };
 
@@ -79,110 +80,118 @@ fn each(keys: &[String], cents: i64) -> Vec<(String, i64)> {
     keys.iter().map(|key| (key.clone(), cents)).collect()
 }
 
-#[tokio::test]
-async fn view_creates_changes_removes_and_lists_rows() {
-    let mut app = TestCluster::start(1, bank(1)).await.unwrap();
-    let (bank, keys) = (app.node(0), keys(20));
-    assert_eq!(bank.rows(5).await, []);
-    deposit(&bank.accounts, &keys, 2).await;
-    assert_eq!(bank.latest_rows(7).await, each(&keys, 2));
-    deposit(&bank.accounts, &keys, 3).await;
-    for key in &keys[..10] {
-        bank.accounts.of(key).close().await.unwrap();
-    }
-    assert_eq!(bank.latest_rows(5).await, each(&keys[10..], 5));
-    assert_eq!(bank.balances.get("a010").await, Ok(Some(Balance(5))));
-    assert_eq!(bank.balances.get("a009").await, Ok(None));
-    for limit in [0, 1001] {
-        let listed = bank.balances.list(None, limit).await;
-        assert_eq!(listed, Err(ReadModelError::InvalidLimit(limit)));
-    }
+#[test]
+fn view_creates_changes_removes_and_lists_rows() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, bank(1)).await.unwrap();
+        let (bank, keys) = (app.node(0), keys(20));
+        assert_eq!(bank.rows(5).await, []);
+        deposit(&bank.accounts, &keys, 2).await;
+        assert_eq!(bank.latest_rows(7).await, each(&keys, 2));
+        deposit(&bank.accounts, &keys, 3).await;
+        for key in &keys[..10] {
+            bank.accounts.of(key).close().await.unwrap();
+        }
+        assert_eq!(bank.latest_rows(5).await, each(&keys[10..], 5));
+        assert_eq!(bank.balances.get("a010").await, Ok(Some(Balance(5))));
+        assert_eq!(bank.balances.get("a009").await, Ok(None));
+        for limit in [0, 1001] {
+            let listed = bank.balances.list(None, limit).await;
+            assert_eq!(listed, Err(ReadModelError::InvalidLimit(limit)));
+        }
 
-    app.kill(0);
-    app.restart(0).await.unwrap();
-    assert_eq!(app.node(0).latest_rows(3).await, each(&keys[10..], 5));
-    assert_eq!(app.node(0).applied.load(Relaxed), 0, "nothing is replayed");
+        app.kill(0);
+        app.restart(0).await.unwrap();
+        assert_eq!(app.node(0).latest_rows(3).await, each(&keys[10..], 5));
+        assert_eq!(app.node(0).applied.load(Relaxed), 0, "nothing is replayed");
+    });
 }
 
-#[tokio::test]
-async fn view_has_rows_for_the_longest_keys() {
-    let app = TestCluster::start(1, bank(1)).await.unwrap();
-    let long = |end| format!("a{}{end}", "é/".repeat(337));
-    let (bank, keys) = (app.node(0), [long("xxx"), long("yyy")]);
-    assert_eq!(format!("accounts/{}", keys[0]).len(), 1024);
-    deposit(&bank.accounts, &keys[..1], 1).await;
-    deposit(&bank.accounts, &keys[1..], 2).await;
-    let mut rows = bank.latest_rows(1).await;
-    rows.sort();
-    assert_eq!(rows, [(keys[0].clone(), 1), (keys[1].clone(), 2)]);
-    assert_eq!(bank.balances.get(&keys[1]).await, Ok(Some(Balance(2))));
+#[test]
+fn view_has_rows_for_the_longest_keys() {
+    simulate_small(async || {
+        let app = TestCluster::start(1, bank(1)).await.unwrap();
+        let long = |end| format!("a{}{end}", "é/".repeat(337));
+        let (bank, keys) = (app.node(0), [long("xxx"), long("yyy")]);
+        assert_eq!(format!("accounts/{}", keys[0]).len(), 1024);
+        deposit(&bank.accounts, &keys[..1], 1).await;
+        deposit(&bank.accounts, &keys[1..], 2).await;
+        let mut rows = bank.latest_rows(1).await;
+        rows.sort();
+        assert_eq!(rows, [(keys[0].clone(), 1), (keys[1].clone(), 2)]);
+        assert_eq!(bank.balances.get(&keys[1]).await, Ok(Some(Balance(2))));
+    });
 }
 
-#[tokio::test]
-async fn view_of_a_state_stored_entity_gets_its_latest_state() {
-    let build = |app: &mut App| {
-        let profiles = app.entities::<Profile>()?;
-        let names = app.view(&profiles, "names", |row, id, profile| {
-            *row = Some(Profile(format!("{}: {}", id + 1, profile.0)));
-        })?;
-        Ok((profiles, names))
-    };
-    let app = TestCluster::start(1, build).await.unwrap();
-    let (profiles, names) = app.node(0);
-    for name in ["first", "second"] {
-        profiles.of(7).rename(name.into()).await.unwrap();
-    }
-    let expected = [(7, Profile("8: second".into()))];
-    names.caught_up().await.unwrap();
-    assert_eq!(names.list(None, 10).await.unwrap().rows, expected);
-    names.rebuild().await.unwrap();
-    assert_eq!(names.list(None, 10).await.unwrap().rows, expected);
+#[test]
+fn view_of_a_state_stored_entity_gets_its_latest_state() {
+    simulate_small(async || {
+        let build = |app: &mut App| {
+            let profiles = app.entities::<Profile>()?;
+            let names = app.view(&profiles, "names", |row, id, profile| {
+                *row = Some(Profile(format!("{}: {}", id + 1, profile.0)));
+            })?;
+            Ok((profiles, names))
+        };
+        let app = TestCluster::start(1, build).await.unwrap();
+        let (profiles, names) = app.node(0);
+        for name in ["first", "second"] {
+            profiles.of(7).rename(name.into()).await.unwrap();
+        }
+        let expected = [(7, Profile("8: second".into()))];
+        names.caught_up().await.unwrap();
+        assert_eq!(names.list(None, 10).await.unwrap().rows, expected);
+        names.rebuild().await.unwrap();
+        assert_eq!(names.list(None, 10).await.unwrap().rows, expected);
+    });
 }
 
-#[tokio::test]
-async fn failing_view_is_reported_skipped_and_rebuilt_by_a_new_version() {
-    let mut app = TestCluster::start(1, bank(1)).await.unwrap();
-    let (node, keys) = (app.node(0), keys(1));
-    deposit(&node.accounts, &keys, 1).await;
-    node.balances.caught_up().await.unwrap();
-    deposit(&node.accounts, &keys, POISON).await;
-    deposit(&node.accounts, &keys, 2).await;
-    let cause = "at event accounts/a000#2: panic: a bug in the view";
-    let is_failing = async || {
-        let failing = node.balances.status().await.failing;
-        failing.get(&0).is_some_and(|found| found == cause)
-    };
-    until_async("the view fails at one event", is_failing).await;
-    assert!(node.balances.status().await.lag.appends > 0);
-    let problems = app.system(0).health().read();
-    assert!(problems[0].to_string().contains(cause), "{problems:?}");
-    assert!(app.system(0).health().is_ready());
-    assert_eq!(node.rows(10).await, each(&keys, 1), "queries are served");
+#[test]
+fn failing_view_is_reported_skipped_and_rebuilt_by_a_new_version() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, bank(1)).await.unwrap();
+        let (node, keys) = (app.node(0), keys(1));
+        deposit(&node.accounts, &keys, 1).await;
+        node.balances.caught_up().await.unwrap();
+        deposit(&node.accounts, &keys, POISON).await;
+        deposit(&node.accounts, &keys, 2).await;
+        let cause = "at event accounts/a000#2: panic: a bug in the view";
+        let is_failing = async || {
+            let failing = node.balances.status().await.failing;
+            failing.get(&0).is_some_and(|found| found == cause)
+        };
+        until_async("the view fails at one event", is_failing).await;
+        assert!(node.balances.status().await.lag.appends > 0);
+        let problems = app.system(0).health().read();
+        assert!(problems[0].to_string().contains(cause), "{problems:?}");
+        assert!(app.system(0).health().is_ready());
+        assert_eq!(node.rows(10).await, each(&keys, 1), "queries are served");
 
-    let skip = async || {
-        act(
-            &app,
-            "read-model/balances/all",
-            "skip-event",
-            "accounts/a000#2",
-        )
-        .await;
-    };
-    skip().await;
-    assert_eq!(node.latest_rows(10).await, each(&keys, 3));
-    assert!(node.balances.status().await.is_healthy());
+        let skip = async || {
+            act(
+                &app,
+                "read-model/balances/all",
+                "skip-event",
+                "accounts/a000#2",
+            )
+            .await;
+        };
+        skip().await;
+        assert_eq!(node.latest_rows(10).await, each(&keys, 3));
+        assert!(node.balances.status().await.is_healthy());
 
-    // A build that cannot finish is an error, and not a shorter list.
-    act(&app, "read-model/balances", "rebuild", "").await;
-    let error = node.balances.list(None, 10).await.unwrap_err().to_string();
-    assert!(error.contains("being built"), "{error}");
-    until_async("the view fails again", is_failing).await;
-    skip().await;
-    assert_eq!(node.latest_rows(10).await, each(&keys, 3));
+        // A build that cannot finish is an error, and not a shorter list.
+        act(&app, "read-model/balances", "rebuild", "").await;
+        let error = node.balances.list(None, 10).await.unwrap_err().to_string();
+        assert!(error.contains("being built"), "{error}");
+        until_async("the view fails again", is_failing).await;
+        skip().await;
+        assert_eq!(node.latest_rows(10).await, each(&keys, 3));
 
-    app.stop(0).await;
-    app.restart_with(0, bank(2)).await.unwrap();
-    assert_eq!(app.node(0).rows(10).await, each(&keys, 3 + POISON));
+        app.stop(0).await;
+        app.restart_with(0, bank(2)).await.unwrap();
+        assert_eq!(app.node(0).rows(10).await, each(&keys, 3 + POISON));
+    });
 }
 
 #[tokio::test]
@@ -252,36 +261,38 @@ impl Meter {
     }
 }
 
-#[tokio::test]
-async fn view_of_an_entity_that_deletes_events_must_accept_that() {
-    let build = |app: &mut App| {
-        let meters = app.entities::<Meter>()?;
-        let count =
-            |row: &mut Option<Balance>, _: &u8, (): &()| row.get_or_insert(Balance(0)).0 += 1;
-        let options = ReadModelOptions::new("ticks").without_deleted();
-        let ticks = app.view(&meters, options.clone(), count)?;
-        for (options, expected) in [
-            ("other".into(), "deletes its events"),
-            ("Other".into(), "invalid read model name"),
-            (options, "already has a read model"),
-        ] {
-            let error = app.view(&meters, options, count).unwrap_err().to_string();
-            assert!(error.contains(expected), "{error}");
+#[test]
+fn view_of_an_entity_that_deletes_events_must_accept_that() {
+    simulate_small(async || {
+        let build = |app: &mut App| {
+            let meters = app.entities::<Meter>()?;
+            let count =
+                |row: &mut Option<Balance>, _: &u8, (): &()| row.get_or_insert(Balance(0)).0 += 1;
+            let options = ReadModelOptions::new("ticks").without_deleted();
+            let ticks = app.view(&meters, options.clone(), count)?;
+            for (options, expected) in [
+                ("other".into(), "deletes its events"),
+                ("Other".into(), "invalid read model name"),
+                (options, "already has a read model"),
+            ] {
+                let error = app.view(&meters, options, count).unwrap_err().to_string();
+                assert!(error.contains(expected), "{error}");
+            }
+            Ok((meters, ticks))
+        };
+        let mut app = TestCluster::start(1, build).await.unwrap();
+        for round in 1..=2 {
+            let (meters, ticks) = app.node(0);
+            ticks.caught_up().await.unwrap();
+            for _ in 0..10 {
+                meters.of(1).tick().await.unwrap();
+            }
+            ticks.caught_up().await.unwrap();
+            assert_eq!(ticks.get(1).await, Ok(Some(Balance(10 * round))));
+            app.stop(0).await;
+            app.restart(0).await.unwrap();
         }
-        Ok((meters, ticks))
-    };
-    let mut app = TestCluster::start(1, build).await.unwrap();
-    for round in 1..=2 {
-        let (meters, ticks) = app.node(0);
-        ticks.caught_up().await.unwrap();
-        for _ in 0..10 {
-            meters.of(1).tick().await.unwrap();
-        }
-        ticks.caught_up().await.unwrap();
-        assert_eq!(ticks.get(1).await, Ok(Some(Balance(10 * round))));
-        app.stop(0).await;
-        app.restart(0).await.unwrap();
-    }
+    });
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
 
-use crate::app::by_hand::{add, build, total};
+use crate::app::fixtures::counter::{add, build, total};
 use crate::app::simulate_small;
 
 const SECOND: Duration = Duration::from_secs(1);

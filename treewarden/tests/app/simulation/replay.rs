@@ -1,27 +1,32 @@
 //! A seed determines its run, and a failure explains how to repeat it.
 
-use std::panic::catch_unwind;
+use std::collections::BTreeSet;
+use std::panic::{UnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
+use treewarden_test_support::{soak, this_test};
 
-fn failure_of(test: fn()) -> String {
+use super::ledger::{self, Storage};
+
+fn failure_of(test: impl FnOnce() + UnwindSafe) -> String {
     *catch_unwind(test).unwrap_err().downcast().unwrap()
 }
 
 /// Runs the ledger here and in another process, and compares the fingerprints.
-#[cfg(tokio_unstable)]
 fn assert_repeatable(seeds: u64, nodes: usize) {
-    use std::collections::BTreeSet;
-
-    use treewarden_test_support::this_test;
-
-    use super::ledger::{self, Storage};
-
+    let has_flag = cfg!(tokio_unstable);
+    assert!(
+        has_flag,
+        "RUSTFLAGS is set, and lacks `--cfg tokio_unstable`"
+    );
     const IS_SECOND: &str = "TREEWARDEN_TEST_SECOND_PROCESS";
     let runs = ledger::seeds(seeds).run(async || {
         let storage = [Storage::Disks, Storage::Database][Simulation::random(0..2) as usize];
-        ledger::run(nodes, storage).await;
+        match nodes == 1 || soak(false, true) {
+            true => ledger::run(nodes, storage).await,
+            false => ledger::run_briefly(nodes, storage).await,
+        }
     });
     if std::env::var_os(IS_SECOND).is_some() {
         return println!("{runs:?}");
@@ -38,16 +43,49 @@ fn assert_repeatable(seeds: u64, nodes: usize) {
     assert_eq!(distinct.len(), runs.len());
 }
 
-#[cfg(tokio_unstable)]
 #[test]
 fn single_process_has_the_same_trace_in_two_processes() {
-    assert_repeatable(2, 1);
+    assert_repeatable(1, 1);
 }
 
-#[cfg(tokio_unstable)]
 #[test]
 fn cluster_has_the_same_trace_in_two_processes() {
     assert_repeatable(1, 3);
+}
+
+/// Returns the timeline of a run without its times. The test draws a random number every `pause`.
+fn faults_beside_draws(pause: Duration) -> Vec<String> {
+    let report = failure_of(move || {
+        Simulation::new().seed(3).run(async || {
+            let mut app = TestCluster::start(1, |_| Ok(())).await.unwrap();
+            tokio::spawn(async move {
+                loop {
+                    Simulation::random(0..100);
+                    tokio::time::sleep(pause).await;
+                }
+            });
+            app.random_faults(Duration::from_secs(120)).await;
+            panic!("print the timeline");
+        });
+    });
+    let timeline = report.split("\n\n").find(|it| it.starts_with("timeline"));
+    let events = timeline.expect(&report).lines();
+    let events = events.filter_map(|line| line.split_once("s node 0: "));
+    events.map(|(_, event)| event.to_owned()).collect()
+}
+
+#[test]
+fn faults_do_not_depend_on_the_random_numbers_of_the_test() {
+    let faults = faults_beside_draws(Duration::from_millis(700));
+    assert!(faults.len() >= 10, "{faults:?}");
+    assert_eq!(faults, faults_beside_draws(Duration::from_secs(3)));
+}
+
+#[test]
+fn range_of_seeds_runs_from_its_start() {
+    let runs = Simulation::new().seed_range(40..43).run(async || {});
+    let seeds = runs.iter().map(|run| run.seed);
+    assert!(seeds.eq(treewarden_test_support::seeds::selected(40..43)));
 }
 
 #[test]

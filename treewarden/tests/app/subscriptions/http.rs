@@ -63,27 +63,29 @@ impl Client {
     }
 }
 
-#[tokio::test]
-async fn event_stream_ends_at_a_shutdown_and_resumes_after_its_last_id() {
-    let app = start(1).await;
-    let (lot, routes) = (lot(&app, 0), routes(&app));
-    let edge = Edge::new().notice(Duration::ZERO);
-    let mut client = Client::open(&routes.clone().layer(edge.layer()), "/", "").await;
-    lot.bid(1, 1).await.unwrap();
-    assert_eq!(client.next().await.unwrap(), r#"message [1,"x"]"#);
-    assert_eq!(tokio::join!(client.next(), edge.leave()).0, None);
+#[test]
+fn event_stream_ends_at_a_shutdown_and_resumes_after_its_last_id() {
+    simulate_small(async || {
+        let app = start(1).await;
+        let (lot, routes) = (lot(&app, 0), routes(&app));
+        let edge = Edge::new().notice(Duration::ZERO);
+        let mut client = Client::open(&routes.clone().layer(edge.layer()), "/", "").await;
+        lot.bid(1, 1).await.unwrap();
+        assert_eq!(client.next().await.unwrap(), r#"message [1,"x"]"#);
+        assert_eq!(tokio::join!(client.next(), edge.leave()).0, None);
 
-    lot.bid(1, 1).await.unwrap();
-    let mut client = Client::open(&routes, "/", &client.last_id).await;
-    assert_eq!(client.next().await.unwrap(), r#"message [2,"x"]"#);
-    app.node(0).auctions.delete("lot").await.unwrap();
-    assert_eq!(client.next().await.unwrap(), "deleted null");
-    assert_eq!(client.next().await, None);
-    for (last_id, status) in [(&*client.last_id, 204), ("nonsense", 400)] {
-        assert_eq!(Client::open(&routes, "/", last_id).await.status, status);
-    }
-    drop(app);
-    assert_eq!(Client::open(&routes, "/", "").await.status, 503);
+        lot.bid(1, 1).await.unwrap();
+        let mut client = Client::open(&routes, "/", &client.last_id).await;
+        assert_eq!(client.next().await.unwrap(), r#"message [2,"x"]"#);
+        app.node(0).auctions.delete("lot").await.unwrap();
+        assert_eq!(client.next().await.unwrap(), "deleted null");
+        assert_eq!(client.next().await, None);
+        for (last_id, status) in [(&*client.last_id, 204), ("nonsense", 400)] {
+            assert_eq!(Client::open(&routes, "/", last_id).await.status, status);
+        }
+        drop(app);
+        assert_eq!(Client::open(&routes, "/", "").await.status, 503);
+    });
 }
 
 #[test]

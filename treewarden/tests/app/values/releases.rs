@@ -1,5 +1,6 @@
 //! Data of one release that another release, or an operator, reads.
 
+use crate::app::simulate_small;
 use std::collections::{HashMap, HashSet};
 
 use serde_json::json;
@@ -291,22 +292,26 @@ async fn recover(
     counts
 }
 
-#[tokio::test]
-async fn snapshot_that_lacks_a_field_is_replaced_by_a_replay() {
-    let (log, snapshot) = (capture(), json!({ "total": 10 }));
-    assert_eq!(recover(2, &snapshot, true).await, Ok((12, 12)));
-    assert_eq!(recover(3, &snapshot, true).await, Ok((12, 12)));
-    assert!(warnings(&log, "lacks a field").is_empty());
-    assert_eq!(recover(3, &snapshot, false).await, Ok((12, 2)));
-    assert_eq!(warnings(&log, "lacks a field").len(), 1);
+#[test]
+fn snapshot_that_lacks_a_field_is_replaced_by_a_replay() {
+    simulate_small(async || {
+        let (log, snapshot) = (capture(), json!({ "total": 10 }));
+        assert_eq!(recover(2, &snapshot, true).await, Ok((12, 12)));
+        assert_eq!(recover(3, &snapshot, true).await, Ok((12, 12)));
+        assert!(warnings(&log, "lacks a field").is_empty());
+        assert_eq!(recover(3, &snapshot, false).await, Ok((12, 2)));
+        assert_eq!(warnings(&log, "lacks a field").len(), 1);
+    });
 }
 
-#[tokio::test]
-async fn discarded_snapshot_is_replayed_or_fails_without_its_events() {
-    let wrong = json!({ "total": 500, "entries": 10 });
-    assert_eq!(recover(2, &wrong, true).await, Ok((502, 12)));
-    assert_eq!(recover(1, &wrong, true).await, Ok((12, 12)));
-    recover(1, &wrong, false).await.unwrap_err();
+#[test]
+fn discarded_snapshot_is_replayed_or_fails_without_its_events() {
+    simulate_small(async || {
+        let wrong = json!({ "total": 500, "entries": 10 });
+        assert_eq!(recover(2, &wrong, true).await, Ok((502, 12)));
+        assert_eq!(recover(1, &wrong, true).await, Ok((12, 12)));
+        recover(1, &wrong, false).await.unwrap_err();
+    });
 }
 
 #[tokio::test]

@@ -170,9 +170,7 @@ async fn seed_file_accepts_common_encodings_and_line_endings() {
 async fn hanging_file_blocks_no_other_seed_and_uses_one_thread() {
     let file = Scratch::new("pipe");
     let made = std::process::Command::new("mkfifo").arg(&file.0).status();
-    if !made.is_ok_and(|status| status.success()) {
-        return treewarden_test_support::skip("mkfifo");
-    }
+    assert!(made.expect("failed to start mkfifo").success());
     let (names, _) = lookup([]);
     let seeds = vec![
         Seed::File(file.0.clone()),

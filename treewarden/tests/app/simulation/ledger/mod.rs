@@ -14,6 +14,7 @@ mod episodes;
 mod subscribers;
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -71,11 +72,14 @@ fn cluster_on_a_database_keeps_its_guarantees() {
     seeds(soak(1, 4)).run(async || run(3, Storage::Database).await);
 }
 
-pub(super) async fn run(nodes: usize, storage: Storage) {
-    let (deliveries, backups) = (Deliveries::default(), temp_dir());
-    let (dir, every) = (backups.path().to_owned(), Duration::from_secs(60));
-    // With a tiny cache, nearly all journals are in index files, which are merged all the time.
-    let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
+async fn start(
+    nodes: usize,
+    storage: Storage,
+    cache: u64,
+    deliveries: &Deliveries,
+    backups: &Path,
+) -> TestCluster<Bank> {
+    let (dir, every) = (backups.to_owned(), Duration::from_secs(60));
     let level = Simulation::random(1..3) as u32;
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
         let config = config
@@ -88,7 +92,26 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             Storage::Database => config.database_url("postgres://simulated"),
         }
     });
-    let mut cluster = cluster.start(bank(deliveries.clone())).await.unwrap();
+    cluster.start(bank(deliveries.clone())).await.unwrap()
+}
+
+/// Runs the clients beside a few random faults, without the long episodes and checks of [`run`].
+pub(super) async fn run_briefly(nodes: usize, storage: Storage) {
+    let backups = temp_dir();
+    let mut cluster = start(nodes, storage, 4, &Deliveries::default(), backups.path()).await;
+    let clients = Clients::new(cluster.client());
+    let faults = async {
+        cluster.random_faults(Duration::from_secs(10)).await;
+        clients.is_done.set(true);
+    };
+    tokio::join!(clients.run(), faults);
+}
+
+pub(super) async fn run(nodes: usize, storage: Storage) {
+    let (deliveries, backups) = (Deliveries::default(), temp_dir());
+    // With a tiny cache, nearly all journals are in index files, which are merged all the time.
+    let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
+    let mut cluster = start(nodes, storage, cache, &deliveries, backups.path()).await;
     let clients = Clients::new(cluster.client());
     let mut subscribers = [0, 0, 1].map(|key| Subscriber::new(cluster.client(), key, storage));
     let subscribing = join_all(subscribers.iter_mut().map(async |subscriber| {

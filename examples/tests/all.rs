@@ -1,0 +1,4 @@
+//! The examples in virtual time. `tests/tests` runs them as processes.
+
+mod adopting;
+mod auction;

@@ -1,0 +1,9 @@
+//! `App` on a real PostgreSQL server or a real full disk.
+
+mod backups;
+mod configuration;
+mod database;
+mod disks;
+#[path = "../../../treewarden/tests/app/fixtures/mod.rs"]
+mod fixtures;
+mod read_models;

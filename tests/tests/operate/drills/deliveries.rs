@@ -1,0 +1,163 @@
+//! Outboxes that cannot deliver, and read models that fall behind.
+
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use tokio::sync::Semaphore;
+use treewarden::app::{App, AppConfig};
+use treewarden::testkit::TestCluster;
+use treewarden_operate::Operate;
+use treewarden_persistence::{
+    Expected, NewEvent, Store,
+    follow::{Cursor, Follow, Followed, Projection, ProjectionChild},
+    storage::SimulatedDisk,
+};
+use treewarden_runtime::{ActionOrder, Failure};
+use treewarden_supervisor::{Child, Supervisor};
+use treewarden_test_support::{temp_dir, until};
+
+use super::watch::{Watch, figures_when, system};
+use crate::operate::common::{
+    app::{MailServer, build},
+    counter::Count,
+    samples,
+};
+
+/// Adds ten minutes to an age in a scrape. Ages follow the wall clock, which a test cannot advance.
+fn ten_minutes_later(text: &str, age: &str) -> String {
+    let now = samples(text)[age];
+    assert!(now > 0.0, "{age} is not growing");
+    text.replace(
+        &format!("{age} {now}\n"),
+        &format!("{age} {}\n", now + 600.0),
+    )
+}
+
+#[tokio::test]
+async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
+    let (system, dir) = (system("shop"), temp_dir());
+    let config = AppConfig::new("shop").data_dir(dir.path());
+    let mut app = App::open(&system, config).await.unwrap();
+    let server = Arc::new(Mutex::new(MailServer::Down));
+    let carts = build(&mut app, server.clone()).unwrap();
+    let tree = Supervisor::one_for_one("app").child(app.child());
+    let tree = tree.start(&system).await.unwrap();
+    let series =
+        |name| format!("treewarden_app_queue_{name}{{app=\"shop\",queue=\"outbox/mail\"}}");
+    let retry = async |state| {
+        *server.lock().unwrap() = state;
+        let (operate, order) = (Operate::attach(&system), ActionOrder::by("operator"));
+        let retried = operate.act("app/shop/outbox/mail", "retry", order).await;
+        assert_eq!(retried.unwrap(), "retried: 1");
+    };
+    let firing = |watch: &Watch| {
+        [
+            "DeliveriesFailing",
+            "DeliveriesLate",
+            "OutboxDeadLetters",
+            "Degraded",
+        ]
+        .map(|it| watch.fires(it))
+    };
+
+    carts.of("alice").add().await.unwrap();
+    figures_when(&system, &series("pending"), |count| count == 1.0).await;
+    tokio::time::pause();
+    tokio::time::sleep(Duration::from_secs(120)).await;
+    tokio::time::resume();
+    let text = figures_when(&system, &series("stuck"), |count| count == 1.0).await;
+    let mut watch = Watch::new();
+    watch.pass(2, &text);
+    assert_eq!(firing(&watch), [true, false, false, false]);
+    watch.pass(6, &ten_minutes_later(&text, &series("oldest_seconds")));
+    assert_eq!(firing(&watch), [true, true, false, false]);
+
+    retry(MailServer::Rejecting).await;
+    figures_when(&system, &series("pending"), |count| count == 0.0).await;
+    let text = figures_when(&system, &series("dead_letters"), |count| count == 1.0).await;
+    watch.pass(30, &text);
+    assert_eq!(firing(&watch), [false, false, true, true]);
+
+    retry(MailServer::Up).await;
+    let text = figures_when(&system, &series("dead_letters"), |count| count == 0.0).await;
+    watch.pass(1, &text);
+    assert_eq!(firing(&watch), [false; 4]);
+    tree.shutdown().await;
+}
+
+#[tokio::test]
+async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
+    let server = Arc::new(Mutex::new(MailServer::Hanging));
+    let shared = server.clone();
+    let app = TestCluster::start(1, move |app| Ok((build(app, shared.clone())?, app.admin())));
+    let mut app = app.await.unwrap();
+    app.node(0).0.of("alice").add().await.unwrap();
+    for _ in 0..4 {
+        until("the call", || {
+            matches!(*server.lock().unwrap(), MailServer::Down)
+        })
+        .await;
+        app.kill(0);
+        *server.lock().unwrap() = MailServer::Hanging;
+        app.restart(0).await.unwrap();
+    }
+    let (series, mut watch) = ("treewarden_app_quarantined{app=\"test\"}", Watch::new());
+    watch.pass(
+        2,
+        &figures_when(app.system(0), series, |it| it == 1.0).await,
+    );
+    assert!(watch.fires("WorkQuarantined"));
+
+    let admin = &app.node(0).1;
+    for suspect in admin.suspects().await.unwrap() {
+        admin.release(&suspect.id).await.unwrap();
+    }
+    watch.pass(
+        1,
+        &figures_when(app.system(0), series, |it| it == 0.0).await,
+    );
+    assert!(!watch.fires("WorkQuarantined"));
+}
+
+/// A read model that waits for its database.
+struct Totals(Arc<Semaphore>);
+
+impl Projection for Totals {
+    type Event = Count;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Vec<Followed<Count>>, _: &Cursor) -> Result<(), Failure> {
+        drop(self.0.acquire().await?);
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn read_model_is_reported_until_it_has_caught_up() {
+    let system = system("shop");
+    let store = Store::open(SimulatedDisk::seeded(1).storage())
+        .await
+        .unwrap();
+    let connections = Arc::new(Semaphore::new(1));
+    let database = connections.clone();
+    let totals = Child::projection("totals", &store, Follow::all(), move || {
+        Totals(database.clone())
+    });
+    let tree = Supervisor::one_for_one("app").child(totals);
+    let _tree = tree.start(&system).await.unwrap();
+    let slow_query = connections.acquire().await.unwrap();
+    let (journal, event) = (store.journal("a"), [NewEvent::new("count", 1, &[0; 8])]);
+    journal.append(Expected::Any, &event).await.unwrap();
+
+    let age = "treewarden_projection_age_s{name=\"totals\"}";
+    let text = figures_when(&system, age, |age| age > 0.0).await;
+    let mut watch = Watch::new();
+    watch.pass(11, &ten_minutes_later(&text, age));
+    assert!(watch.fires("ReadModelBehind"));
+
+    drop(slow_query);
+    watch.pass(1, &figures_when(&system, age, |age| age == 0.0).await);
+    assert!(!watch.fires("ReadModelBehind"));
+}

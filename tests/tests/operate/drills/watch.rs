@@ -1,0 +1,94 @@
+//! [`Watch`] evaluates the metrics of a real service on a simulated clock. It shows which alerts
+//! would fire if the metrics stayed the same for minutes or days.
+
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
+
+use treewarden_operate::{
+    Operate,
+    alerts::{Evaluator, Needs, rules},
+    metrics,
+};
+use treewarden_runtime::{EventSink, System, SystemEvent};
+use treewarden_test_support::until_async;
+
+use crate::operate::common::samples;
+
+/// The scrape interval.
+const STEP: Duration = Duration::from_secs(15);
+
+pub(super) struct Watch {
+    evaluator: Evaluator,
+    now: SystemTime,
+}
+
+impl Watch {
+    pub(super) fn new() -> Self {
+        Self {
+            evaluator: Evaluator::new(rules(), Needs::Prometheus),
+            now: SystemTime::now(),
+        }
+    }
+
+    /// Advances the clock by `minutes`, with the same metrics in every scrape.
+    pub(super) fn pass(&mut self, minutes: u32, text: &str) {
+        self.pass_for_all(minutes, &[("", text)]);
+    }
+
+    /// Like `pass`, with the metrics of several nodes.
+    pub(super) fn pass_for_all(&mut self, minutes: u32, texts: &[(&str, &str)]) {
+        for _ in 0..4 * minutes {
+            self.read(STEP, texts);
+        }
+    }
+
+    /// Advances the clock by `later`, adds one scrape of each node, and evaluates the rules.
+    pub(super) fn read(&mut self, later: Duration, texts: &[(&str, &str)]) {
+        self.now += later;
+        for (node, text) in texts {
+            let node = Some(*node).filter(|node| !node.is_empty());
+            self.evaluator.read(self.now, node, text);
+        }
+        self.evaluator.evaluate(self.now);
+    }
+
+    pub(super) fn fires(&self, name: &str) -> bool {
+        self.evaluator.firing().any(|(firing, _)| firing == name)
+    }
+}
+
+struct Nobody;
+
+impl EventSink for Nobody {
+    fn record(&self, _: SystemEvent) {}
+}
+
+/// Returns a system whose readings are never cached. Another sink takes its events, so each
+/// `Operate::attach` creates new state.
+pub(super) fn system(name: &str) -> System {
+    let system = System::new(name);
+    system.event_sink_or(|| Arc::new(Nobody));
+    system
+}
+
+/// Returns the current text of `/metrics`.
+pub(super) async fn figures(system: &System) -> String {
+    metrics::text(&*Operate::attach(system).reading().await)
+}
+
+/// Waits until `sample` satisfies `is_so`, and returns the text of `/metrics`.
+pub(super) async fn figures_when(
+    system: &System,
+    sample: &str,
+    is_so: impl Fn(f64) -> bool,
+) -> String {
+    let mut text = String::new();
+    until_async(sample, async || {
+        text = figures(system).await;
+        samples(&text).get(sample).copied().is_some_and(&is_so)
+    })
+    .await;
+    text
+}

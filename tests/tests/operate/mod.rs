@@ -1,0 +1,27 @@
+//! The dashboard, metrics, probes and drills of the runbook, with whole services and real tools.
+
+mod actions;
+mod alerts;
+pub(crate) mod app;
+mod audit;
+pub(crate) mod counter;
+mod drills;
+mod entity;
+mod figures;
+mod page;
+mod pods;
+mod rolling_restart;
+mod scrape;
+mod server;
+mod service;
+#[path = "../../../ops/operate/tests/common/mod.rs"]
+mod shared;
+mod token;
+
+mod common {
+    pub(super) use treewarden_test_node::config as node_config;
+    pub(super) use treewarden_test_support::{browser, program};
+
+    pub(super) use super::shared::*;
+    pub(super) use super::{app, counter};
+}
