@@ -3,7 +3,7 @@
 //!
 //! The service has one worker, and a mailbox with or without an overload policy. Requests arrive as
 //! a Poisson process with a deadline of 100 ms: 5% critical, 25% default and 70% sheddable. For the
-//! options, run `cargo run --release -p treewarden-benches --bin overload -- --help`.
+//! options, run `cargo benchmark overload -- --help`.
 //!
 //! The modules are:
 //!

@@ -19,7 +19,10 @@ pub(crate) fn prepare() -> Result<(), String> {
 
 fn build() -> Result<(), String> {
     eprintln!("building tonic and ractor_cluster");
+    // Even an empty value replaces `--cfg tokio_unstable`, with which ractor would instrument tokio.
+    let flags = std::env::var_os("RUSTFLAGS").unwrap_or_default();
     let built = Command::new("cargo")
+        .env("RUSTFLAGS", flags)
         .args(["build", "--quiet", "--release", "--manifest-path", MANIFEST])
         .arg("--target-dir")
         .arg(target_dir())
