@@ -294,6 +294,27 @@ async fn the_leader_completes_a_replacement_that_was_interrupted() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_new_leader_accepts_a_change_before_its_first_commit() {
+    let cluster = Cluster::default();
+    cluster.start(2).await.unwrap();
+    cluster.start(1).await.unwrap();
+    let engine = cluster.get(1).unwrap();
+    let first = BTreeMap::from([(VoterId(1), "v1".into())]);
+    let change = async {
+        let mut status = engine.status_changes();
+        drop(status.wait_for(|it| it.role == Role::Leader).await);
+        let change = VoterChange {
+            add: BTreeMap::from([(VoterId(2), "v2".into())]),
+            remove: BTreeSet::new(),
+        };
+        engine.change_voters(change).await
+    };
+    let (founded, changed) = tokio::join!(engine.initialize(first), change);
+    founded.unwrap();
+    assert_eq!(changed, Ok(()));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_leader_that_has_removed_itself_refuses_the_next_change() {
     let cluster = Cluster::founded(3).await;
     let (id, engine) = cluster.leader().await;

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use serde_json::Value;
 use treewarden_test_support::repository;
 
 /// Returns the name and version of each pre-release in the lock file.
@@ -17,39 +16,11 @@ fn locked_prereleases() -> impl Iterator<Item = (&'static str, &'static str)> {
     })
 }
 
-/// Returns the direct dependencies of the published crates, each as `NAME REQUIREMENT`.
-fn published_requirements() -> BTreeSet<String> {
-    let output = Command::new(env!("CARGO"))
-        .args(["metadata", "--no-deps", "--offline", "--format-version=1"])
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{output:?}");
-    let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let packages = metadata["packages"].as_array().unwrap().iter();
-    packages
-        .filter(|package| package["publish"].is_null())
-        .flat_map(|package| package["dependencies"].as_array().unwrap())
-        .map(|dependency| {
-            ["name", "req"]
-                .map(|key| dependency[key].as_str().unwrap())
-                .join(" ")
-        })
-        .collect()
-}
-
 /// Users build their programs without our lock file. Cargo treats `1.0.0` as compatible with
 /// `1.0.0-alpha`, although their APIs may differ.
 #[test]
-fn every_prerelease_is_pinned_including_indirect_dependencies() {
-    let requirements = published_requirements();
-    let missing: Vec<String> = locked_prereleases()
-        .map(|(name, version)| format!("{name} ={version}"))
-        .filter(|pin| !requirements.contains(pin))
-        .collect();
-    assert!(
-        missing.is_empty(),
-        "no published crate requires {missing:?}"
-    );
+fn no_dependency_is_a_prerelease() {
+    assert_eq!(Vec::from_iter(locked_prereleases()), []);
 }
 
 /// Returns each package of the default members' build with its features, for these kinds of

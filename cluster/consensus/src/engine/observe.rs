@@ -90,7 +90,7 @@ impl<R: AsyncRuntime> Parts<R> {
             term: metrics.vote.leader_id.term,
             is_changing: voters.len() > 1,
             voters: named(voters.into_iter().flatten().collect()),
-            learners: named(membership.learner_ids().collect()),
+            learners: named(membership.non_write_voter_ids().collect()),
             applied: applied.map_or(0, |last| last.index + 1),
             no_majority,
             disk: failed.or_else(|| stall.map(String::from)),

@@ -36,10 +36,11 @@ impl<R: AsyncRuntime> Core<R> {
                 "another change is in progress; wait until it completes",
             ));
         };
+        parts.group.await_first_commit().await;
         let status = self.status();
         if !status.voters.contains_key(&parts.me) {
-            // A leader that has removed itself leads for another moment, and openraft panics if it
-            // changes the membership in that time.
+            // A leader that has removed itself leads for another moment. Further changes are left
+            // to the next leader.
             let leader = status.leader.filter(|leader| *leader != parts.me);
             return Err(Refusal::NotLeader { leader });
         }
@@ -105,6 +106,7 @@ pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
         let Ok(_only) = parts.changing.try_lock() else {
             return;
         };
+        parts.group.await_first_commit().await;
         let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
         let completed = parts.group.raft.change_membership(nothing, false);
         // After a failure, the next leader tries again.

@@ -144,6 +144,17 @@ mod tests {
             is_transfer: false,
         });
         assert_eq!(encode(&ballot), [2, 5, 6, 1, 1, 2, 3, 4, 0]);
+        let ballot = Call::Vote(Ballot {
+            vote,
+            last,
+            is_transfer: true,
+        });
+        assert_eq!(encode(&ballot), [1, 5, 6, 1, 1, 2, 3, 4, 1]);
+        let reply = |response: Response| encode(&Reply::from(response));
+        assert_eq!(reply(Response::Appended), [0]);
+        assert_eq!(reply(Response::AppendedUpTo(last)), [1, 1, 2, 3, 4]);
+        assert_eq!(reply(Response::Conflict), [2]);
+        assert_eq!(reply(Response::HigherVote(vote)), [3, 5, 6, 1]);
         let transfer = Call::Transfer(Transfer {
             vote,
             next: 9,
@@ -156,6 +167,6 @@ mod tests {
             last,
         });
         assert_eq!(encode(&voted), [4, 5, 6, 1, 0, 1, 2, 3, 4]);
-        assert_eq!(encode(&Reply::from(Response::TransferReceived)), [7]);
+        assert_eq!(reply(Response::TransferReceived), [7]);
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::raft::WriteResponse;
+use openraft::raft::{WriteOption, WriteResponse};
 use openraft::{AsyncRuntime, Raft};
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
@@ -59,7 +59,7 @@ impl<R: AsyncRuntime> Batches<R> {
     async fn write_all(self, raft: Raft<Types<R>, MachineAdapter>) {
         while let Some(batch) = self.next() {
             let (all, waiting): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
-            let Ok(mut results) = raft.client_write_many(all).await else {
+            let Ok(mut results) = raft.client_write_many(all, WriteOption::default()).await else {
                 continue;
             };
             let mut answering = Box::pin(async move {

@@ -41,7 +41,7 @@ pub struct Member {
 /// The members of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Membership {
-    /// One set of voters, or two in a joint configuration. A commit needs a majority of each.
+    /// One set of voters, or more in a joint configuration. A commit needs a majority of each.
     pub voters: Vec<BTreeSet<u64>>,
     /// All voters and learners.
     pub members: BTreeMap<u64, Member>,

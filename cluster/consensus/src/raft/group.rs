@@ -11,7 +11,7 @@ use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, LinearizableReadError, RaftError};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
+    AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, WriteOption,
 };
 use openraft::{
     AsyncRuntime, Config, Instant, LinearizerOption, Raft, RaftMetrics, SnapshotPolicy,
@@ -28,8 +28,8 @@ use super::network::Network;
 use super::resign::DiskWatch;
 use super::types::LogId;
 use super::{
-    Ballot, Command, Compaction, Entry, LogBounds, LogStore, MachineAdapter, Position, Proposal,
-    Request, Response, Snapshot, StateMachine, Transfer, Transport, Types, Vote, Voted,
+    Append, Ballot, Command, Compaction, Entry, LogBounds, LogStore, MachineAdapter, Position,
+    Proposal, Request, Response, Snapshot, StateMachine, Transfer, Transport, Types, Vote, Voted,
 };
 use crate::Timing;
 
@@ -84,8 +84,6 @@ pub struct Group<R: AsyncRuntime> {
     batches: Batches<R>,
     /// Whether a leader's request was accepted since the last [beat](Self::beat).
     has_heard_leader: AtomicBool,
-    /// Whether openraft's own timer runs.
-    is_ticking: AtomicBool,
 }
 
 impl<R: AsyncRuntime> Group<R> {
@@ -108,7 +106,6 @@ impl<R: AsyncRuntime> Group<R> {
                 bounds: setup.bounds,
                 batches: Batches::default(),
                 has_heard_leader: AtomicBool::new(false),
-                is_ticking: AtomicBool::new(true),
                 transport: setup.transport,
                 disk: DiskWatch::new(setup.timing),
                 lateness: Mutex::default(),
@@ -137,8 +134,12 @@ impl<R: AsyncRuntime> Group<R> {
         self.check_in_service()?;
         let count = commands.len();
         let proposals = Vec::from_iter(commands.into_iter().map(|command| Proposal(command)));
-        let results = self.raft.client_write_many(proposals).await;
-        let mut results = results.map_err(|error| GroupError::Failed(error.to_string()))?;
+        let results = self
+            .raft
+            .client_write_many(proposals, WriteOption::default());
+        let mut results = results
+            .await
+            .map_err(|error| GroupError::Failed(error.to_string()))?;
         let mut written = Vec::with_capacity(count);
         for _ in 0..count {
             let result = results.next().await.and_then(Result::ok);
@@ -180,6 +181,17 @@ impl<R: AsyncRuntime> Group<R> {
         }
     }
 
+    /// Waits for at most an election timeout until a new leader has committed its first entry.
+    /// openraft rejects membership changes before that.
+    pub(crate) async fn await_first_commit(&self) {
+        let is_settled = |metrics: &RaftMetrics<Types<R>>| {
+            let committed_by = metrics.cluster_committed.map(|at| at.leader_id);
+            !metrics.state.is_leader() || committed_by == Some(metrics.vote.leader_id)
+        };
+        let wait = self.raft.wait(Some(self.timing.election.1));
+        let _ = wait.metrics(is_settled, "the first commit").await;
+    }
+
     fn check_in_service(&self) -> Result<(), GroupError> {
         match self.is_out_of_service() {
             true => Err(GroupError::NotLeader(None)),
@@ -203,28 +215,7 @@ impl<R: AsyncRuntime> Group<R> {
     pub async fn handle(&self, request: Request) -> Result<Response, String> {
         self.check_accepts_requests()?;
         let response = match request {
-            Request::Append(append) => {
-                append.check()?;
-                let request = AppendEntriesRequest {
-                    vote: append.vote.into(),
-                    prev_log_id: append.previous.map(Into::into),
-                    entries: append.entries.iter().map(Entry::to_raft).collect(),
-                    leader_commit: append.committed.map(Into::into),
-                };
-                let response = self.raft.append_entries(request).await;
-                let response = response.map_err(|error| error.to_string())?;
-                if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-                    self.has_heard_leader.store(true, Ordering::Relaxed);
-                }
-                match response {
-                    AppendEntriesResponse::Success => Response::Appended,
-                    AppendEntriesResponse::PartialSuccess(last) => {
-                        Response::AppendedUpTo(last.map(Into::into))
-                    }
-                    AppendEntriesResponse::Conflict => Response::Conflict,
-                    AppendEntriesResponse::HigherVote(vote) => Response::HigherVote(vote.into()),
-                }
-            }
+            Request::Append(append) => self.append(append).await?,
             Request::Vote(ballot) => self.vote(ballot, false).await?,
             Request::PreVote(ballot) => self.vote(ballot, true).await?,
             Request::Transfer(Transfer { vote, next, last }) => {
@@ -239,9 +230,38 @@ impl<R: AsyncRuntime> Group<R> {
         Ok(response)
     }
 
+    async fn append(&self, append: Append<dyn Command>) -> Result<Response, String> {
+        append.check()?;
+        let request = AppendEntriesRequest {
+            vote: append.vote.into(),
+            prev_log_id: append.previous.map(Into::into),
+            entries: append.entries.iter().map(Entry::to_raft).collect(),
+            leader_commit: append.committed.map(Into::into),
+        };
+        let result = self.raft.append_entries(request).await;
+        let response = match result.map_err(|error| error.to_string())? {
+            // openraft appends all entries of a request or none.
+            Ok(_) => Response::Appended,
+            Err(AppendError::Conflict { .. }) => Response::Conflict,
+            Err(AppendError::HigherVote(vote)) => return Ok(Response::HigherVote(vote.into())),
+        };
+        self.has_heard_leader.store(true, Ordering::Relaxed);
+        // openraft acknowledges a heartbeat without waiting for the disk. Leaders of all releases
+        // take prompt responses as proof that a follower could replace them.
+        if append.entries.is_empty() && self.disk.is_log_slow() {
+            self.log.synced().await;
+        }
+        Ok(response)
+    }
+
     async fn vote(&self, ballot: Ballot, is_pre_vote: bool) -> Result<Response, String> {
         let mut request = VoteRequest::new(ballot.vote.into(), ballot.last.map(Into::into));
-        request.leadership_transfer = ballot.is_transfer;
+        if ballot.is_transfer {
+            // A transfer overrides only the lease of the leader that started it. The wire formats
+            // do not name that leader, but its successor campaigns in the next term.
+            let is_previous = |own: &Vote| own.term.checked_add(1) == Some(ballot.vote.term);
+            request.leadership_transfer_from = self.log.vote().filter(is_previous).map(Into::into);
+        }
         let response = match is_pre_vote {
             true => self.raft.pre_vote(request).await,
             false => self.raft.vote(request).await,
@@ -263,11 +283,12 @@ impl<R: AsyncRuntime> Group<R> {
         Ok(installed.map_err(|error| error.to_string())?.vote.into())
     }
 
-    /// Sends the heartbeats of a leader, and runs openraft's timer only while an election may be
-    /// needed. The owner must call it once in every heartbeat interval.
+    /// Sends the heartbeats of a leader, and lets this member campaign only while it hears no
+    /// leader and its disk works. The owner must call it once in every heartbeat interval.
     ///
-    /// That timer wakes each member five times per interval. It is started at most two intervals
-    /// after the leader's last request, which is before the shortest election timeout ends.
+    /// Campaigns are allowed at most two intervals after the leader's last request, which is before
+    /// the shortest election timeout ends. A process that was paused therefore waits for another
+    /// heartbeat first, although its election timeout has ended.
     ///
     /// `machine` identifies the operation of the state machine that is waiting for the disk, if
     /// any.
@@ -281,9 +302,13 @@ impl<R: AsyncRuntime> Group<R> {
             .state
             .is_leader();
         let follows = self.has_heard_leader.swap(false, Ordering::Relaxed);
-        let ticks = !leads && !follows;
-        if self.is_ticking.swap(ticks, Ordering::Relaxed) != ticks {
-            self.raft.runtime_config().tick(ticks);
+        let (campaigns, config) = (
+            !follows && !self.disk.is_stalled(),
+            self.raft.runtime_config(),
+        );
+        // Each call of `elect` wakes openraft.
+        if config.is_elect_enabled() != campaigns {
+            config.elect(campaigns);
         }
         if leads && !self.is_out_of_service() {
             // An error means that the member has stopped, which `failure` reports.
@@ -393,6 +418,8 @@ fn config(timing: &Timing, kept_behind: u64) -> Config {
         heartbeat_interval: heartbeat,
         install_snapshot_timeout: 5_000.max(election_max),
         max_payload_entries: 4096,
+        // `Group::beat` requests heartbeats.
+        enable_tick: false,
         // `Group::compact` requests snapshots.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: kept_behind,

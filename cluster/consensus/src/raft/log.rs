@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::{AsyncRuntime, LogState, OptionalSend};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use treewarden_base::sync::MutexExt;
 
 use super::types::{LogId, RaftEntry, RaftVote};
@@ -69,6 +69,8 @@ struct Memory {
     entries: VecDeque<Entry<dyn Command>>,
     /// The approximate size of `entries`.
     bytes: usize,
+    /// Closes when the last append is durable or has failed.
+    appending: Option<watch::Receiver<()>>,
 }
 
 /// The log of one member. Clones share the log.
@@ -92,6 +94,7 @@ impl LogStore {
             purged,
             bytes: entries.iter().map(Entry::size).sum(),
             entries,
+            appending: None,
         };
         Self {
             memory: Arc::new(Mutex::new(memory)),
@@ -112,6 +115,18 @@ impl LogStore {
     pub(super) fn pending_write(&self) -> Option<u64> {
         let completed = self.writer.completed.load(Ordering::Relaxed);
         (completed < self.writer.queued.load(Ordering::Relaxed)).then_some(completed)
+    }
+
+    /// Waits until the entries that are in the log now are durable, or their write has failed.
+    pub(super) async fn synced(&self) {
+        let appending = self.memory.locked().appending.clone();
+        if let Some(mut appending) = appending {
+            let _ = appending.changed().await;
+        }
+    }
+
+    pub(super) fn vote(&self) -> Option<Vote> {
+        self.memory.locked().vote
     }
 
     /// Returns whether the log holds a vote or has ever held an entry.
@@ -170,7 +185,7 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for LogStore {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<RaftVote>> {
-        Ok(self.memory.locked().vote.map(Into::into))
+        Ok(self.vote().map(Into::into))
     }
 }
 
@@ -213,8 +228,13 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for LogStore {
             log.bytes += entry.size();
             log.entries.push_back(entry);
         }
+        let (in_progress, appending) = watch::channel(());
+        log.appending = Some(appending);
         drop(log);
-        let done = Box::new(move |result| flushed.io_completed(result));
+        let done = Box::new(move |result| {
+            flushed.io_completed(result);
+            drop(in_progress);
+        });
         self.writer.write(LogChange::Append(written), done);
         Ok(())
     }

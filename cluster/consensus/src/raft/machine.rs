@@ -2,20 +2,21 @@
 
 use std::any::Any;
 use std::io;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex};
 
 use futures_util::future::BoxFuture;
-use futures_util::{Stream, StreamExt};
+use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{AsyncRuntime, OptionalSend};
 use treewarden_base::sync::MutexExt;
 
-use super::types::LogId;
-use super::{Command, Entry, Leader, Member, Membership, Position, Types};
+use super::types::{LogId, RaftMembership};
+use super::{Command, Entry, Leader, Membership, Position, Types};
 
-type StoredMembership = openraft::StoredMembership<Leader, u64, Member>;
-type SnapshotMeta = openraft::SnapshotMeta<Leader, u64, Member>;
-pub(super) type RaftSnapshot = openraft::Snapshot<Leader, u64, Member, Snapshot>;
+type StoredMembership = openraft::StoredMembership<Leader, RaftMembership>;
+type SnapshotMeta = openraft::SnapshotMeta<Leader, RaftMembership>;
+pub(super) type RaftSnapshot = openraft::Snapshot<Leader, RaftMembership, Snapshot>;
 
 /// The replicated state of a group. An error from any method stops the member.
 pub trait StateMachine: Send + Sync + 'static {
@@ -103,6 +104,13 @@ impl Snapshot {
 /// Implements openraft's traits for a [`StateMachine`].
 pub struct MachineAdapter(pub Box<dyn StateMachine>);
 
+/// Turns a panic into an error. openraft would report it as an ordinary shutdown, after which the
+/// owner does not reopen the member.
+async fn without_panic<T>(change: BoxFuture<'_, io::Result<T>>) -> io::Result<T> {
+    let result = AssertUnwindSafe(change).catch_unwind().await;
+    result.unwrap_or_else(|_| Err(io::Error::other("the state machine has panicked")))
+}
+
 /// A snapshot that is still to be built. The mutex only makes the future `Sync`.
 pub struct SnapshotBuilder(Mutex<Option<BoxFuture<'static, io::Result<Snapshot>>>>);
 
@@ -130,7 +138,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for MachineAdapter {
     {
         while let Some(next) = entries.next().await {
             let (entry, responder) = next?;
-            let outcome = self.0.apply(Entry::from_raft(&entry)).await?;
+            let outcome = without_panic(self.0.apply(Entry::from_raft(&entry))).await?;
             if let Some(responder) = responder {
                 responder.send(outcome);
             }
@@ -144,7 +152,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for MachineAdapter {
     }
 
     async fn install_snapshot(&mut self, _: &SnapshotMeta, snapshot: Snapshot) -> io::Result<()> {
-        self.0.install_snapshot(snapshot).await
+        without_panic(self.0.install_snapshot(snapshot)).await
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<RaftSnapshot>> {

@@ -22,6 +22,8 @@ mod piggyback;
 mod resign;
 mod runtime;
 mod stall;
+#[cfg(test)]
+mod tests;
 mod types;
 
 pub use self::compaction::{Compaction, LogBounds};

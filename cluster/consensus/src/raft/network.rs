@@ -11,8 +11,8 @@ use openraft::async_runtime::Select2;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
@@ -43,6 +43,7 @@ pub enum Request {
 #[derive(Debug)]
 pub enum Response {
     Appended,
+    /// Part of the wire formats, although no release sends it.
     AppendedUpTo(Option<Position>),
     Conflict,
     HigherVote(Vote),
@@ -53,6 +54,7 @@ pub enum Response {
 /// Sends requests to the other members of a group.
 pub trait Transport: Send + Sync + 'static {
     /// Sends a request, which the member `to` passes to [`Group::handle`](super::Group::handle).
+    /// The future must end after `timeout`, because openraft never cancels a request.
     fn send(
         &self,
         to: u64,
@@ -127,7 +129,7 @@ impl<R: AsyncRuntime> Peer<R> {
         let ballot = Ballot {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
-            is_transfer: request.leadership_transfer,
+            is_transfer: request.leadership_transfer_from.is_some(),
         };
         match self.send(kind(ballot), option.hard_ttl()).await? {
             Response::Voted(voted) => {
@@ -153,7 +155,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
         &mut self,
         request: AppendEntriesRequest<Types<R>>,
         option: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<Types<R>>, R> {
+    ) -> RpcResult<AppendResult<Types<R>>, R> {
         let timeout = match request.entries.is_empty() {
             true => option.hard_ttl(),
             false => option.hard_ttl() * APPEND_TIMEOUT_FACTOR,
@@ -164,14 +166,15 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
             entries: request.entries.iter().map(Entry::from_raft).collect(),
             committed: request.leader_commit.map(Into::into),
         };
-        Ok(match self.send(Request::Append(append), timeout).await? {
-            Response::Appended => AppendEntriesResponse::Success,
-            Response::AppendedUpTo(last) => {
-                AppendEntriesResponse::PartialSuccess(last.map(Into::into))
-            }
-            Response::Conflict => AppendEntriesResponse::Conflict,
-            Response::HigherVote(vote) => AppendEntriesResponse::HigherVote(vote.into()),
-            other => return Err(rpc_error(PeerError::unexpected(&other))),
+        let last = request.entries.last().map(|entry| entry.log_id);
+        let response = self.send(Request::Append(append), timeout).await?;
+        Ok(match (response, request.prev_log_id) {
+            (Response::Appended, previous) => Ok(last.or(previous)),
+            (Response::AppendedUpTo(last), _) => Ok(last.map(Into::into)),
+            // The wire formats have no hint, so the leader bisects the follower's log.
+            (Response::Conflict, Some(log_id)) => Err(AppendError::Conflict { log_id, hint: None }),
+            (Response::HigherVote(vote), _) => Err(AppendError::HigherVote(vote.into())),
+            (other, _) => return Err(rpc_error(PeerError::unexpected(&other))),
         })
     }
 
@@ -179,7 +182,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
         &'s mut self,
         requests: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<StreamAppendResult<Types<R>>, R>>, R>>
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<AppendResult<Types<R>>, R>>, R>>
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
     {

@@ -34,6 +34,14 @@ impl DiskWatch {
         }
     }
 
+    pub(super) fn is_log_slow(&self) -> bool {
+        self.detector.locked().is_log_slow()
+    }
+
+    pub(super) fn is_stalled(&self) -> bool {
+        self.detector.locked().is_stalled()
+    }
+
     pub(super) fn rejects_requests(&self) -> bool {
         self.detector.locked().rejects_requests()
     }
@@ -77,7 +85,6 @@ impl<R: AsyncRuntime> Group<R> {
                 (true, false) => tracing::info!("the disk of a Raft member works again"),
                 _ => {}
             }
-            self.raft.runtime_config().elect(!is_stalled);
             let has_resigned = metrics.state.is_leader()
                 && metrics.current_term == self.disk.resigned_in.load(Ordering::Relaxed);
             let acked = metrics.last_quorum_acked.as_ref();

@@ -92,6 +92,11 @@ impl StallDetector {
         self.log.time >= self.limit(LOG_LIMIT) || self.machine.time >= self.limit(MACHINE_LIMIT)
     }
 
+    /// Returns whether one write of the log has taken a whole heartbeat interval so far.
+    pub(super) fn is_log_slow(&self) -> bool {
+        !self.log.time.is_zero()
+    }
+
     /// Returns whether the disk is stalled, or was a short time ago.
     pub(super) fn is_on_probation(&self) -> bool {
         !self.probation.is_zero()
@@ -105,8 +110,8 @@ impl StallDetector {
         self.longest_wait() >= self.limit(REJECT_AFTER)
     }
 
-    /// Returns whether a follower keeps up. A follower responds only after it has synced its log,
-    /// so this is `false` if its disk is slow too.
+    /// Returns whether a follower keeps up. A follower whose log is slow responds only after its
+    /// sync, so this is `false` if its disk has stalled too.
     pub(super) fn is_steady(&self, follower: u64) -> bool {
         self.prompt_for.get(&follower) >= Some(&self.limit(STEADY))
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::impls::{BoxedErrorSource, InlineBatch, OneshotResponder};
 use openraft::vote::RaftLeaderId;
-use openraft::{AsyncRuntime, OptionalSend, RaftTypeConfig};
+use openraft::{AsyncRuntime, ChangeMembers, OptionalSend, RaftTypeConfig};
 
 use super::{Append, Content, Entry, Member, Membership, Outcome, Position, Vote};
 
@@ -17,9 +17,9 @@ use super::{Append, Content, Entry, Member, Membership, Outcome, Position, Vote}
 pub type Leader = LeaderId<u64, u64>;
 pub(super) type RaftVote = openraft::impls::Vote<Leader>;
 pub(super) type LogId = openraft::LogId<Leader>;
-pub(super) type Payload = openraft::EntryPayload<Proposal, u64, Member>;
+pub(super) type Payload = openraft::EntryPayload<Proposal, RaftMembership>;
 pub(super) type RaftEntry = openraft::Entry<Leader, Payload>;
-type RaftMembership = openraft::Membership<u64, Member>;
+pub(super) type RaftMembership = openraft::Membership<u64, Member>;
 
 /// A command for the state machine of a group. Its `Display` output must not contain user data.
 pub trait Command: Any + fmt::Debug + fmt::Display + Send + Sync {
@@ -48,6 +48,8 @@ impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
     type Term = u64;
     type LeaderId = Leader;
     type Vote = RaftVote;
+    type Membership = RaftMembership;
+    type MembershipEdit = ChangeMembers<u64, Member>;
     type Payload = Payload;
     type Entry = RaftEntry;
     type AsyncRuntime = R;

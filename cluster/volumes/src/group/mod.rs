@@ -391,13 +391,12 @@ impl<R: AsyncRuntime> Replica<R> {
         let raft = &self.0.group.raft;
         let server = raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
-        // A leader that has removed itself leads for another moment, and openraft does not allow it
-        // to change the membership in that time. The next leader continues.
+        // A leader that has removed itself leads for another moment. The next leader continues.
         if !membership.voter_ids().any(|id| id == self.0.me) {
             return Ok(false);
         }
         let unwanted = membership
-            .learner_ids()
+            .non_write_voter_ids()
             .filter(|id| !wanted.contains_key(id));
         let unwanted: BTreeSet<u64> = unwanted.collect();
         if !unwanted.is_empty() {
@@ -408,6 +407,13 @@ impl<R: AsyncRuntime> Replica<R> {
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
         let ids: BTreeSet<u64> = wanted.keys().copied().collect();
         let is_joint = membership.get_joint_config().len() > 1;
+        if is_joint && !membership.get_joint_config().contains(&ids) {
+            // An interrupted change is completed first. Otherwise each commit would need a majority
+            // of its old replicas for as long as the new ones take to receive the data.
+            let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
+            raft.change_membership(nothing, false).await?;
+            return Ok(false);
+        }
         if voters == ids && !is_joint {
             // Until the change is committed, an election may still need the old replicas.
             return Ok(

@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
 
 use super::exclusive::Holding;
 use super::linearizable::{Action, Operation, Seen};
+use super::runtime::SimRuntime;
 use super::world::{NoAnswer, World};
 use crate::engine::{Answer, Refusal, Request, Timing, VoterId};
 use crate::state::{Expected, State};

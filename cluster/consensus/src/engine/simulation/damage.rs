@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use treewarden_base::random::Random;
 use treewarden_persistence::storage::SimulatedDisk;
 
+use super::runtime::SimRuntime;
 use super::world::World;
 use crate::engine::{OpenError, VoterChange, VoterId};
 use crate::log::{self, Journal};

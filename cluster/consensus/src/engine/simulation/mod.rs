@@ -13,6 +13,7 @@ mod damage;
 mod exclusive;
 mod linearizable;
 mod process;
+mod runtime;
 mod trouble;
 mod world;
 
@@ -20,9 +21,9 @@ use std::env;
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 
 use self::clients::History;
+use self::runtime::{SimRuntime, run_seeded};
 use self::world::World;
 
 /// The default number of runs.
@@ -34,8 +35,7 @@ const RECOVERS: Duration = Duration::from_secs(30);
 
 /// Returns the history of the clients, and how many damaged voters were replaced.
 fn run(seed: u64, lasts: Duration, prints: bool) -> Result<(History, u64), String> {
-    let mut runtime = SimRuntime::with_seed(seed);
-    runtime.block_on(async move {
+    run_seeded(seed, async move {
         let world = World::new(seed, prints);
         world.bootstrap().await;
         let history = clients::start(&world);
@@ -97,6 +97,7 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
     assert!(replacements >= seeds / 4, "{replacements} replacements");
 }
 
+#[cfg(tokio_unstable)]
 #[test]
 fn the_same_seed_gives_the_same_history() {
     let lasts = env::var("TREEWARDEN_SEEDS").map_or(LASTS / 6, |_| LASTS);
@@ -110,8 +111,7 @@ fn the_same_seed_gives_the_same_history() {
 fn dead_leader_is_replaced_within_one_election() {
     let mut took = Vec::new();
     for seed in treewarden_test_support::seeds::seeds(5).take(20) {
-        let mut runtime = SimRuntime::with_seed(seed);
-        took.push(runtime.block_on(async move {
+        took.push(run_seeded(seed, async move {
             let world = World::new(seed, false);
             world.bootstrap().await;
             let answers = world.answers_again(RECOVERS).await;

@@ -9,8 +9,9 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend};
-use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
+
+use super::runtime::SimRuntime;
 
 /// Clones refer to the same process.
 #[derive(Clone, Default)]

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
 
 use super::damage::damage_a_voter;
+use super::runtime::SimRuntime;
 use super::world::World;
 use crate::engine::{VoterChange, VoterId};
 

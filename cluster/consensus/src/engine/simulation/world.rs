@@ -7,14 +7,14 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft::async_runtime::Instant;
-use openraft_rt_sim::{SimInstant, SimRuntime};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 
 use super::process::{Process, Processes};
+use super::runtime::SimRuntime;
 use crate::engine::core::{Core, Environment};
 use crate::engine::wire;
 use crate::engine::{
@@ -34,7 +34,7 @@ const TOKEN_BASE: u64 = 1_800_000_000_000;
 pub(super) struct World(Arc<Parts>);
 
 struct Parts {
-    begun: SimInstant,
+    begun: Instant,
     prints: bool,
     is_over: AtomicBool,
     inner: Mutex<Inner>,
@@ -105,7 +105,7 @@ impl World {
             next_voter: 1,
         };
         Self(Arc::new(Parts {
-            begun: SimInstant::now(),
+            begun: Instant::now(),
             prints,
             is_over: AtomicBool::new(false),
             inner: Mutex::new(inner),
@@ -117,7 +117,7 @@ impl World {
     }
 
     pub(super) fn now(&self) -> Duration {
-        SimInstant::now() - self.0.begun
+        Instant::now() - self.0.begun
     }
 
     pub(super) fn is_over(&self) -> bool {

@@ -1,5 +1,7 @@
 //! Scenarios with one fault each, in virtual time.
 
+use futures_util::FutureExt;
+use openraft::async_runtime::watch::WatchReceiver;
 use treewarden_persistence::storage::{Fault, Operation};
 
 use super::*;
@@ -93,9 +95,9 @@ impl Case {
     }
 
     pub(super) async fn becomes_whole(&self) {
-        let until = SimInstant::now() + RECOVERS;
+        let until = Instant::now() + RECOVERS;
         while !self.world.is_whole().await {
-            assert!(SimInstant::now() < until, "the copy is not made again");
+            assert!(Instant::now() < until, "the copy is not made again");
             SimRuntime::sleep(Duration::from_millis(100)).await;
         }
     }
@@ -112,7 +114,7 @@ impl Case {
 }
 
 pub(super) fn simulate(case: impl Future<Output = ()> + Send) {
-    SimRuntime::with_seed(7).block_on(case);
+    run_seeded(7, case);
 }
 
 /// Returns the changes that a store makes when it takes over. The file ends up as `[1, 1, 2]`.
@@ -214,6 +216,39 @@ fn new_replica_that_dies_is_replaced_by_another() {
 }
 
 #[test]
+fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
+    simulate(async {
+        let case = Case::with_checkpoint(20_000).await;
+        let (leader, [old, next]) = (case.replica(case.leader), case.followers());
+        // The test changes the membership itself.
+        case.world.lock().is_over = true;
+        let (raft, new) = (&leader.0.group.raft, case.world.add());
+        case.world.start(new).await;
+        let mut wanted = case.world.lock().wanted.clone();
+        let member = crate::group::member(&wanted[&new]);
+        raft.add_learner(new, member, true).await.unwrap();
+        wanted.remove(&old);
+        let change = raft.change_membership(wanted.clone().into_keys(), false);
+        assert!(change.now_or_never().is_none());
+        SimRuntime::sleep(Duration::from_secs(1)).await;
+        let sets = || {
+            let server = raft.server_metrics().borrow_watched().clone();
+            server
+                .membership_config
+                .membership()
+                .get_joint_config()
+                .len()
+        };
+        assert_eq!(sets(), 2);
+
+        wanted.remove(&next);
+        wanted.insert(case.world.add(), "never starts".into());
+        let _ = SimRuntime::timeout(Duration::from_secs(1), leader.reconfigure(&wanted)).await;
+        assert_eq!(sets(), 1);
+    });
+}
+
+#[test]
 fn old_replica_stays_until_the_new_one_has_caught_up() {
     simulate(async {
         let case = Case::with_checkpoint(20_000).await;
@@ -240,10 +275,10 @@ fn rebuild_of_a_lost_replica_obeys_the_transfer_rate() {
         let case = Case::with_checkpoint(length as usize).await;
         let new = case.lose_one();
         let files = case.world.lock().machines[&new].files.clone();
-        let begun = SimInstant::now();
+        let begun = Instant::now();
         case.world.start(new).await;
         while !case.world.is_whole().await {
-            let seconds = (SimInstant::now() - begun).as_secs_f64();
+            let seconds = (Instant::now() - begun).as_secs_f64();
             // The sender pauses after each piece, and a piece is worth half a second here.
             let allowed = (seconds + 0.5) * RATE as f64;
             assert!(

@@ -23,7 +23,7 @@ impl Case {
     /// Appends one piece a second, and returns the new length of the file.
     async fn keep_writing(&mut self, mut length: usize, pieces: usize) -> usize {
         for _ in 0..pieces {
-            let started = SimInstant::now();
+            let started = Instant::now();
             self.write(vec![append(FILE, length as u64, vec![1; PIECE])])
                 .await;
             assert!(started.elapsed() < OUTAGE_MAX, "{:?}", started.elapsed());

@@ -10,6 +10,7 @@ mod damage;
 mod disks;
 mod owners;
 mod repairs;
+mod runtime;
 mod stores;
 mod transfers;
 
@@ -19,9 +20,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
-use openraft::async_runtime::Instant;
-use openraft_rt_sim::{SimInstant, SimRuntime};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::engine::{Call, PeerError, Peers, Timing, VoterId};
@@ -29,6 +29,7 @@ use treewarden_consensus::raft::{self, Group, LogBounds};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{OpenError, StoreOptions};
 
+use self::runtime::{SimRuntime, run_seeded};
 use super::pool::Pool;
 use super::{Environment, OpenFailure, Replica, ReplicaError, wire};
 use crate::files::state::{Change, Command, Outcome, SharedCommand};
@@ -52,7 +53,7 @@ struct World(Arc<Mutex<Inner>>);
 
 struct Inner {
     random: Random,
-    begun: SimInstant,
+    begun: Instant,
     prints: bool,
     is_over: bool,
     machines: BTreeMap<u64, Machine>,
@@ -87,7 +88,7 @@ impl World {
     async fn begin(seed: u64, prints: bool) -> Self {
         let world = Self(Arc::new(Mutex::new(Inner {
             random: Random::new(seed),
-            begun: SimInstant::now(),
+            begun: Instant::now(),
             prints,
             is_over: false,
             machines: BTreeMap::new(),
@@ -121,7 +122,7 @@ impl World {
     fn print(&self, what: &str) {
         let inner = self.lock();
         if inner.prints {
-            let now = SimInstant::now() - inner.begun;
+            let now = Instant::now() - inner.begun;
             println!("{:9.3} {what}", now.as_secs_f64());
         }
     }
@@ -181,7 +182,7 @@ impl World {
             batches_entries: self.lock().batches_entries.clone(),
             build: Group::<SimRuntime>::build,
             pool: Pool::inline(),
-            origin: SimInstant::now(),
+            origin: openraft::Instant::now(),
         };
         let storage = Box::new(files.storage());
         let replica = match Replica::open(environment, store.journal("volume"), storage).await {
@@ -257,8 +258,8 @@ impl World {
     }
 
     async fn trouble(&self) {
-        let until = SimInstant::now() + LASTS;
-        while SimInstant::now() < until {
+        let until = Instant::now() + LASTS;
+        while Instant::now() < until {
             let (what, one, other, pause) = {
                 let mut inner = self.lock();
                 let ids: Vec<u64> = inner.machines.keys().copied().collect();
@@ -525,16 +526,16 @@ fn check(records: &[u64], told: &[u64]) {
 
 /// Returns how many records were written, blocks repaired, and logs set aside.
 fn run(seed: u64, prints: bool) -> [u64; 3] {
-    SimRuntime::with_seed(seed).block_on(async move {
+    run_seeded(seed, async move {
         let world = World::begin(seed, prints).await;
         let told: Arc<Mutex<Vec<u64>>> = Arc::default();
         let spawn = |number| SimRuntime::spawn(writer(world.clone(), number, told.clone()));
         let writers = [spawn(1), spawn(2)];
         world.trouble().await;
         let before = told.locked().len();
-        let until = SimInstant::now() + RECOVERS;
+        let until = Instant::now() + RECOVERS;
         while told.locked().len() == before || !world.is_whole().await {
-            let is_late = SimInstant::now() > until;
+            let is_late = Instant::now() > until;
             assert!(!is_late, "nothing is written after everything was repaired");
             SimRuntime::sleep(Duration::from_millis(100)).await;
         }

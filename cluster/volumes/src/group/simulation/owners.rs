@@ -185,7 +185,7 @@ async fn serve(world: World, questions: Receiver<Question>) {
 fn run(seed: u64, prints: bool) -> Counts {
     let (questions, asked) = channel();
     let cluster = std::thread::spawn(move || live(seed, questions));
-    SimRuntime::with_seed(seed).block_on(async move {
+    run_seeded(seed, async move {
         let world = World::begin(seed, prints).await;
         let troubled = world.clone();
         SimRuntime::spawn(async move {

@@ -132,7 +132,7 @@ fn run(seed: u64, prints: bool) -> (u64, usize) {
     let is_repaired = Arc::new(AtomicBool::new(false));
     let hears = is_repaired.clone();
     let stores = std::thread::spawn(move || take_turns(seed, &questions, &hears));
-    let cuts = SimRuntime::with_seed(seed).block_on(async move {
+    let cuts = run_seeded(seed, async move {
         let world = World::begin(seed, prints).await;
         let serving = SimRuntime::spawn(serve(world.clone(), asked));
         world.trouble().await;
@@ -205,7 +205,9 @@ fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
         };
         (0..20).map(opening).collect::<Vec<_>>()
     });
-    SimRuntime::with_seed(7).block_on(async { serve(World::begin(7, false).await, asked).await });
+    run_seeded(7, async {
+        serve(World::begin(7, false).await, asked).await
+    });
     let needed = openings.join().unwrap();
     assert_eq!(needed, [3; 20]);
 }

@@ -8,7 +8,7 @@ const LENGTH: usize = 20_000;
 impl Case {
     /// Appends one byte, and returns how long that took.
     async fn timed_append(&mut self, offset: usize) -> Duration {
-        let started = SimInstant::now();
+        let started = Instant::now();
         self.write(vec![append(FILE, offset as u64, vec![1])]).await;
         started.elapsed()
     }
