@@ -36,6 +36,9 @@ pub(crate) fn install(app: &mut App) {
     formats.add_step("stores to convert to rows", |store| {
         store.can_convert_to_rows().into()
     });
+    formats.add_step("stores that wait for a running backup to end", |store| {
+        store.conversion_waits_for_backup().into()
+    });
     let conversions = Arc::new(Conversions {
         formats,
         turns: Semaphore::new(CONCURRENCY),

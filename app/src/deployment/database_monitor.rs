@@ -131,10 +131,14 @@ impl DatabaseMonitor {
             let detail = findings
                 .error
                 .as_deref()
+                .or(status.connect_error.as_deref())
                 .unwrap_or("the server does not respond");
             problems.push(
                 HealthProblem::degraded(component, "PostgreSQL is unavailable").with_detail(detail),
             );
+        } else if let Some(cause) = status.connect_error.filter(|_| findings.error.is_none()) {
+            let reason = "PostgreSQL refuses new connections; the existing ones still work";
+            problems.push(HealthProblem::degraded(component, reason).with_detail(cause));
         }
         if findings.rollbacks.has_increased() {
             let reason = "PostgreSQL was rolled back within the last hour, and has lost acknowledged commits";

@@ -77,6 +77,7 @@ impl Schema for PostgresSchema {
             refusal: status.refusal,
             replacements: status.replacements,
             rollbacks: status.rollbacks,
+            connect_error: status.connect_error,
         }
     }
 }

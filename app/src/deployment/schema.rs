@@ -32,4 +32,6 @@ pub(crate) struct SchemaStatus {
     pub(crate) replacements: u64,
     /// How often the database has lost commits of this process.
     pub(crate) rollbacks: u64,
+    /// Why the last attempt to open a connection has failed, if it was recent.
+    pub(crate) connect_error: Option<String>,
 }

@@ -18,7 +18,7 @@ use treewarden_persistence::backup::service::{
     RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
 };
 use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
-use treewarden_persistence::{AppendError, IndexCache, Store, StoreOptions};
+use treewarden_persistence::{AppendError, IndexCache, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
@@ -163,15 +163,6 @@ impl Single {
     }
 }
 
-/// The failure is not marked as permanent, because a supervisor would then leave the app stopped
-/// in a running process. Instead, every restart fails, and the failure escalates.
-fn taken_over() -> Failure {
-    Failure::msg(
-        "another process has opened this app's store; run one process, or set node_file on all \
-         of them to form a cluster",
-    )
-}
-
 /// Withdraws the store when its task exits or is killed.
 struct Withdraw<'a>(&'a SingleStore);
 
@@ -182,6 +173,16 @@ impl Drop for Withdraw<'_> {
 }
 
 impl SingleStore {
+    /// The failure is not marked as permanent, because a supervisor would then leave the app stopped
+    /// in a running process. Instead, every restart fails, and the failure escalates.
+    fn taken_over(&self) -> Failure {
+        self.is_taken_over.store(true, Ordering::Relaxed);
+        Failure::msg(
+            "another process has opened this app's store; run one process, or set node_file on \
+             all of them to form a cluster",
+        )
+    }
+
     /// Waits until the store is open and has not failed.
     async fn current(&self) -> Store {
         let mut open = self.open.subscribe();
@@ -225,7 +226,12 @@ impl SingleStore {
             self.dir.record().await?;
             return Ok(store);
         };
-        let store = options.open(database.single()).await?;
+        let store = match options.open(database.single()).await {
+            Err(OpenError::Storage(error)) if error.kind == StorageErrorKind::Fenced => {
+                return Err(self.taken_over());
+            }
+            opened => opened?,
+        };
         // The record only guards against a later start without the URL. The file system of a
         // process on PostgreSQL may be read-only.
         if let Err(error) = self.dir.record().await {
@@ -274,7 +280,7 @@ impl SingleStore {
 
     async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
         if self.is_taken_over.load(Ordering::Relaxed) {
-            return Err(taken_over());
+            return Err(self.taken_over());
         }
         let _withdraw = Withdraw(&self);
         let is_new = !self.exists().await?;
@@ -315,12 +321,11 @@ impl SingleStore {
             // The store has logged its failure, which is also the result of closing it.
             drop(store.close().await);
             if let Some(AppendError::Fenced(_)) = cause {
-                self.is_taken_over.store(true, Ordering::Relaxed);
-                return Err(taken_over());
+                return Err(self.taken_over());
             }
             let reopened = tokio::select! {
                 () = cx.cancelled() => return Ok(()),
-                store = self.reopen() => store,
+                store = self.reopen() => store?,
             };
             std::mem::replace(&mut store, reopened).supersede();
         }
@@ -332,7 +337,8 @@ impl SingleStore {
         }
     }
 
-    async fn reopen(&self) -> Store {
+    /// Retries until the store is open, or another process has taken it over.
+    async fn reopen(&self) -> Result<Store, Failure> {
         let mut failures = 0;
         loop {
             failures += 1;
@@ -349,8 +355,9 @@ impl SingleStore {
             match opening.await {
                 Ok(store) => {
                     tracing::info!(target: "treewarden::app", "opened the store again");
-                    return store;
+                    return Ok(store);
                 }
+                Err(error) if self.is_taken_over.load(Ordering::Relaxed) => return Err(error),
                 Err(error) => {
                     let error = format!("{error:#}");
                     if self.problem.locked().replace(error.clone()).as_ref() != Some(&error) {

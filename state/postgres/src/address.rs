@@ -3,6 +3,8 @@
 use std::fmt::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use tokio_postgres::Config;
@@ -13,7 +15,7 @@ use crate::tls::Tls;
 use crate::{AddressError, describe};
 
 const PORT: u16 = 5432;
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// With the keepalives below, this detects a dead peer in 30 seconds instead of hours.
 const TCP_USER_TIMEOUT: Duration = Duration::from_secs(30);
 const KEEPALIVE_IDLE: Duration = Duration::from_secs(15);
@@ -44,6 +46,8 @@ pub struct Address {
     /// The configuration that all servers share.
     pub(crate) config: Config,
     pub(crate) servers: Vec<Server>,
+    /// The index of the server that is tried first. Clones share it.
+    pub(crate) first_server: Arc<AtomicUsize>,
     pub(crate) is_shuffled: bool,
     pub(crate) tls: Tls,
     pub(crate) passfile: Option<PathBuf>,
@@ -138,6 +142,7 @@ impl Address {
             default_connect_timeout: CONNECT_TIMEOUT,
             config,
             servers,
+            first_server: Arc::default(),
             is_shuffled,
             allows_fsync_off: parameters.flag("allow_fsync_off")?.unwrap_or(false),
             place,

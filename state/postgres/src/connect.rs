@@ -1,21 +1,44 @@
 //! Opens a connection. Like libpq, it tries each server in turn, with and without TLS.
 
 use std::error::Error as _;
+use std::future::poll_fn;
 use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
+use tokio::net::lookup_host;
+use tokio::time::timeout;
 use tokio_postgres::config::SslMode;
-use tokio_postgres::{Client, Config, Error};
+use tokio_postgres::{AsyncMessage, Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_rustls::rustls::{self, CertificateError};
 use treewarden_base::random::{Random, fresh_seed};
 
-use crate::address::Server;
-use crate::{Address, ConnectError, ConnectErrorKind, describe, is_transient, passfile};
+use crate::address::{CONNECT_TIMEOUT, Server};
+use crate::error::has_transient_code;
+use crate::{Address, ConnectError, ConnectErrorKind, describe, passfile};
+
+/// Makes the next connection start with the following server, unless this attempt succeeds. The
+/// caller's timeout can end an attempt, so a silent server must not stay first in that case either.
+struct Turn<'a> {
+    first: &'a AtomicUsize,
+    index: usize,
+    next: usize,
+}
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        let _ = (self.first).compare_exchange(self.index, self.next, Relaxed, Relaxed);
+    }
+}
 
 impl Address {
-    /// Connects to the first server that accepts writes, and spawns the connection's task.
+    /// Connects to a server that accepts writes, and spawns the connection's task.
     ///
-    /// Each call reads the certificate, key and password files again, so they can be rotated.
+    /// It starts with the server that accepted the previous connection. Each call reads the
+    /// certificate, key and password files again, so they can be rotated.
+    ///
+    /// The connection closes if the server stops waiting for a synchronous standby. The pending
+    /// request then fails with an unknown outcome, instead of confirming an unreplicated commit.
     ///
     /// # Errors
     ///
@@ -25,23 +48,25 @@ impl Address {
             kind: ConnectErrorKind::Certificate,
             text,
         })?;
-        let mut servers: Vec<_> = self.servers.iter().collect();
-        if self.is_shuffled {
-            Random::new(fresh_seed()).shuffle(&mut servers);
+        let mut servers: Vec<_> = self.servers.iter().enumerate().collect();
+        match self.is_shuffled {
+            true => Random::new(fresh_seed()).shuffle(&mut servers),
+            false => servers.rotate_left(self.first_server.load(Relaxed)),
         }
         let (mut kind, mut causes) = (ConnectErrorKind::Other, Vec::new());
-        for server in servers {
-            let mut config = self.config_for(server);
-            let modes = match server.is_socket() {
-                true => &[SslMode::Disable],
-                false => self.tls.attempts(),
+        for (index, server) in servers {
+            let mut turn = Turn {
+                first: &self.first_server,
+                index,
+                next: (index + 1) % self.servers.len(),
             };
-            for &mode in modes {
-                let error = match open(config.ssl_mode(mode), &tls).await {
-                    Ok(client) => return Ok(client),
-                    Err(error) => error,
-                };
-                let failure = self.explain(&error);
+            let mut failures = Vec::new();
+            if let Some(client) = self.try_server(server, &tls, &mut failures).await {
+                turn.next = index;
+                self.first_server.store(index, Relaxed);
+                return Ok(client);
+            }
+            for failure in failures {
                 kind = kind.min(failure.kind);
                 let cause = match self.servers.len() {
                     1 => failure.text,
@@ -50,21 +75,76 @@ impl Address {
                 if !causes.contains(&cause) {
                     causes.push(cause);
                 }
-                if !may_depend_on_tls(&error) {
-                    break;
-                }
             }
         }
         let text = causes.join("; then: ");
         Err(ConnectError { kind, text })
     }
 
+    /// Tries each IP address of a server. As in libpq, the timeout covers the whole attempt at one
+    /// address, including TLS and authentication.
+    async fn try_server(
+        &self,
+        server: &Server,
+        tls: &MakeRustlsConnect,
+        failures: &mut Vec<ConnectError>,
+    ) -> Option<Client> {
+        let limit = *self
+            .config
+            .get_connect_timeout()
+            .unwrap_or(&CONNECT_TIMEOUT);
+        let transient = |cause: &dyn std::fmt::Display| ConnectError {
+            kind: ConnectErrorKind::Transient,
+            text: format!("error connecting to server: {cause}"),
+        };
+        let silence = || {
+            transient(&format_args!(
+                "no response within {limit:?} (connect_timeout)"
+            ))
+        };
+        let mut ips = vec![server.ip];
+        if server.ip.is_none() && !server.is_socket() {
+            ips.clear();
+            match timeout(limit, lookup_host((&*server.host, server.port))).await {
+                Ok(Ok(found)) => ips.extend(found.map(|address| Some(address.ip()))),
+                Ok(Err(error)) => failures.push(transient(&error)),
+                Err(_) => failures.push(silence()),
+            }
+        }
+        let modes = match server.is_socket() {
+            true => &[SslMode::Disable],
+            false => self.tls.attempts(),
+        };
+        for ip in ips {
+            let mut config = self.config_for(server);
+            if let Some(ip) = ip {
+                config.hostaddr(ip);
+            }
+            let attempt = async {
+                for &mode in modes {
+                    let error = match open(config.ssl_mode(mode), tls).await {
+                        Ok(client) => return Some(client),
+                        Err(error) => error,
+                    };
+                    failures.push(self.explain(&error));
+                    if !may_depend_on_tls(&error) {
+                        break;
+                    }
+                }
+                None
+            };
+            match timeout(limit, attempt).await {
+                Ok(Some(client)) => return Some(client),
+                Ok(None) => {}
+                Err(_) => failures.push(silence()),
+            }
+        }
+        None
+    }
+
     fn config_for(&self, server: &Server) -> Config {
         let mut config = self.config.clone();
         config.host(&server.host).port(server.port);
-        if let Some(ip) = server.ip {
-            config.hostaddr(ip);
-        }
         if config.get_connect_timeout().is_none() {
             config.connect_timeout(self.default_connect_timeout);
         }
@@ -116,7 +196,7 @@ impl Address {
                 "the server is a standby, so name the primary in the address, or all servers"
                     .into(),
             ),
-            _ if is_transient(error) => (Transient, String::new()),
+            _ if has_transient_code(error) => (Transient, String::new()),
             _ => (Other, String::new()),
         };
         let text = match remedy.is_empty() {
@@ -155,11 +235,26 @@ impl Address {
 }
 
 async fn open(config: &Config, tls: &MakeRustlsConnect) -> Result<Client, Error> {
-    let (client, connection) = config.connect(tls.clone()).await?;
+    let (client, mut connection) = config.connect(tls.clone()).await?;
+    // Pending requests fail when this task ends, so their callers report the error.
     tokio::spawn(async move {
-        // Pending requests fail too, so their callers report the error.
-        if let Err(error) = connection.await {
-            tracing::debug!(%error, "a connection to PostgreSQL was closed");
+        while let Some(message) = poll_fn(|cx| connection.poll_message(cx)).await {
+            match message {
+                // Only this warning distinguishes the commit from a replicated one. Its text
+                // depends on the server's language.
+                Ok(AsyncMessage::Notice(notice))
+                    if notice.routine() == Some("SyncRepWaitForLSN") =>
+                {
+                    return tracing::warn!(
+                        "PostgreSQL has stopped waiting for synchronous replication; the commit \
+                         is not confirmed until a retry has been replicated"
+                    );
+                }
+                Ok(_) => {}
+                Err(error) => {
+                    return tracing::debug!(%error, "a connection to PostgreSQL was closed");
+                }
+            }
         }
     });
     Ok(client)

@@ -5,7 +5,7 @@ use std::error::Error as _;
 use std::sync::Mutex;
 
 use tokio_postgres::Error;
-use tokio_postgres::error::SqlState;
+use tokio_postgres::error::{Severity, SqlState};
 use treewarden_base::sync::MutexExt;
 
 /// An invalid address, or an unusable file that it names. The message never contains the password.
@@ -85,6 +85,22 @@ pub fn describe(error: &Error) -> String {
 /// Returns whether a retry on a new connection can succeed without an operator's help.
 #[must_use]
 pub fn is_transient(error: &Error) -> bool {
+    has_transient_code(error) || ends_session(error)
+}
+
+/// Returns whether the server, or a proxy, has closed the connection with this error. The outcome of
+/// the statement is then unknown, whatever the code is.
+#[must_use]
+pub fn ends_session(error: &Error) -> bool {
+    let severity = error.as_db_error().and_then(|it| it.parsed_severity());
+    // Some proxies send only the field that a server would translate.
+    let is_fatal = error
+        .as_db_error()
+        .is_some_and(|it| it.severity() == "FATAL");
+    is_fatal || matches!(severity, Some(Severity::Fatal | Severity::Panic))
+}
+
+pub(crate) fn has_transient_code(error: &Error) -> bool {
     // An error without a code comes from the connection.
     let Some(code) = error.code() else {
         return true;

@@ -22,4 +22,10 @@ mod tls;
 mod verifier;
 
 pub use address::Address;
-pub use error::{AddressError, ConnectError, ConnectErrorKind, describe, is_transient};
+pub use error::{
+    AddressError, ConnectError, ConnectErrorKind, describe, ends_session, is_transient,
+};
+
+/// An SQL expression whose value is the empty text. In a transaction that writes, it overrides a
+/// `client_min_messages` that would hide the warning about an unreplicated commit.
+pub const SHOW_WARNINGS: &str = "left(set_config('client_min_messages', 'warning', true), 0)";

@@ -312,6 +312,27 @@ async fn outage_is_reported_while_reads_continue_and_writes_wait() {
 }
 
 #[tokio::test]
+async fn refused_login_is_an_outage_whose_cause_health_names() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.trusted_url_at(server.port);
+    let builder = TestClusterBuilder::new(1).configure(move |config| config.database_url(&url));
+    let bank = builder.start(build).await.unwrap();
+    bank.node(0).accounts.of(1_u32).receive(1).await.unwrap();
+    server.sql("ALTER ROLE trusted NOLOGIN");
+    server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'trusted'");
+    let outage = async {
+        assert!(is_ready_with(bank.system(0), "is not permitted to log in").await);
+        server.sql("ALTER ROLE trusted LOGIN");
+    };
+    let write = bank.node(0).accounts.of(1_u32).receive(1);
+    let write = write.timeout(Duration::from_secs(600)).into_future();
+    assert_eq!(tokio::join!(write, outage).0, Ok(()));
+    until("health is ok", || bank.system(0).health().read().is_empty()).await;
+}
+
+#[tokio::test]
 async fn process_of_another_app_is_refused() {
     let Some(server) = Server::start() else {
         return;

@@ -7,6 +7,7 @@ mod format1;
 mod libpq;
 mod outages;
 mod pooler;
+mod providers;
 mod proxy;
 mod readers;
 mod refusals;

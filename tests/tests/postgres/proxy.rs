@@ -1,4 +1,4 @@
-//! A proxy in front of the server, which counts, delays and cuts requests.
+//! A proxy in front of the server, which counts, delays and cuts requests, and refuses connections.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -18,8 +18,11 @@ pub(crate) struct Proxy {
     /// The number of bytes that the server has sent.
     pub(crate) fetched: AtomicU64,
     pub(crate) latency_ms: AtomicU64,
-    /// While this is set, requests wait in the proxy.
+    /// While this is set, requests wait in the proxy, and no connection is closed.
     pub(crate) is_paused: AtomicBool,
+    /// While this is set, new connections get the internal error that cloud proxies send.
+    pub(crate) is_refusing: AtomicBool,
+    pub(crate) refused: AtomicU64,
 }
 
 /// When the proxy cuts a connection.
@@ -41,8 +44,14 @@ impl Proxy {
         let shared = proxy.clone();
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                let server =
-                    TcpStream::connect(("127.0.0.1", server)).expect("the server is there");
+                if shared.is_refusing.load(Ordering::Relaxed) {
+                    let _ = refuse(&client);
+                    shared.refused.fetch_add(1, Ordering::Relaxed);
+                    continue;
+                }
+                let Ok(server) = TcpStream::connect(("127.0.0.1", server)) else {
+                    continue;
+                };
                 for stream in [&client, &server] {
                     stream.set_nodelay(true).expect("a TCP stream");
                 }
@@ -58,6 +67,18 @@ impl Proxy {
     pub(crate) fn cut(&self, cut: Cut) {
         self.cuts.lock().expect("no panic").push(cut);
     }
+
+    fn wait_while_paused(&self) {
+        while self.is_paused.load(Ordering::Relaxed) {
+            thread::sleep(Duration::from_millis(5));
+        }
+    }
+}
+
+fn refuse(mut client: &TcpStream) -> std::io::Result<()> {
+    let fields = b"SERROR\0CXX000\0Mno compute node\0\0";
+    let _startup = client.read(&mut [0; 1024])?;
+    client.write_all(&[&b"E"[..], &(fields.len() as u32 + 4).to_be_bytes(), fields].concat())
 }
 
 /// Forwards requests on this thread, and responses on a second one.
@@ -71,6 +92,7 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
                     break;
                 }
             }
+            proxy.wait_while_paused();
             let _ = client.shutdown(Shutdown::Both);
         });
         let mut bytes = vec![0; 64 << 10];
@@ -80,9 +102,7 @@ fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
             thread::sleep(Duration::from_millis(
                 proxy.latency_ms.load(Ordering::Relaxed),
             ));
-            while proxy.is_paused.load(Ordering::Relaxed) {
-                thread::sleep(Duration::from_millis(5));
-            }
+            proxy.wait_while_paused();
             let appends = [b"log_append(", b"rows_write(", b"INSERT INTO"];
             let is_append = request
                 .windows(11)

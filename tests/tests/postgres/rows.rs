@@ -7,8 +7,8 @@ use futures_util::future::join_all;
 use treewarden_persistence::backup::StoreFiles;
 use treewarden_persistence::follow::{Cursor, Follow};
 use treewarden_persistence::rows::ConvertError;
-use treewarden_persistence::storage::{Postgres, PostgresService};
-use treewarden_persistence::{AppendError, Expected, NewEvent, ReadError, Store};
+use treewarden_persistence::storage::{Postgres, PostgresService, StorageErrorKind};
+use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, ReadError, Store};
 use treewarden_test_support::temp_dir;
 
 use super::proxy::{Cut, Proxy};
@@ -180,6 +180,26 @@ async fn previous_owner_can_neither_write_nor_read() {
     ));
     assert!(reader.journal("a").load().await.is_err() && reader.has_failed());
     assert_eq!(payloads(&owner.journal("a")), [b"kept"]);
+}
+
+#[tokio::test]
+async fn replaced_process_never_takes_its_store_back() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let process = || Process::new(server.url(), "replaced");
+    let (old, new) = (process(), process());
+    // The conversion ends this opening, so the old process opens the store again.
+    let converted = open(old.storage(false));
+    converted.convert_to_rows().await.unwrap();
+    old.open().close().await.unwrap();
+    let successor = new.open();
+    let refused = Store::open(old.storage(true)).await.map(drop);
+    assert!(
+        matches!(&refused, Err(OpenError::Storage(it)) if it.kind == StorageErrorKind::Fenced),
+        "{refused:?}"
+    );
+    append(&successor.journal("a"), Expected::At(0), b"").unwrap();
 }
 
 #[tokio::test]

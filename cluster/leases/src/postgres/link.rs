@@ -1,13 +1,14 @@
 //! A connection that reconnects, and the classification of errors.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
-use treewarden_postgres::{Address, ConnectErrorKind, describe, is_transient};
+use treewarden_postgres::{Address, ConnectErrorKind, describe, ends_session, is_transient};
 
 use super::statements::Statements;
 use crate::provider::Failure;
@@ -20,6 +21,8 @@ const CONNECT_MAX: Duration = Duration::from_secs(20);
 pub(super) struct Link {
     address: Arc<Address>,
     client: Arc<Mutex<Option<Arc<Client>>>>,
+    /// Until the server has been reached, a wrong address is more likely than an outage.
+    has_connected: AtomicBool,
 }
 
 impl Link {
@@ -27,6 +30,7 @@ impl Link {
         Self {
             address: Arc::new(address),
             client: Arc::default(),
+            has_connected: AtomicBool::new(false),
         }
     }
 
@@ -46,11 +50,19 @@ impl Link {
         }));
         let place = self.address.place();
         match connecting.await {
-            Ok(Ok(Ok(client))) => Ok(client),
-            Ok(Ok(Err(error))) => Err(match error.kind() {
-                ConnectErrorKind::Transient => Failure::passing(format!("{place}: {error}")),
-                _ => Failure::Lasting(format!("{place}: {error}")),
-            }),
+            Ok(Ok(Ok(client))) => {
+                self.has_connected.store(true, Relaxed);
+                Ok(client)
+            }
+            Ok(Ok(Err(error))) => {
+                let why = format!("{place}: {error}");
+                let is_outage =
+                    error.kind() == ConnectErrorKind::Transient || self.has_connected.load(Relaxed);
+                Err(match is_outage {
+                    true => Failure::passing(why),
+                    false => Failure::Lasting(why),
+                })
+            }
             Ok(Err(_)) | Err(_) => Err(Failure::passing(format!(
                 "{place}: failed to connect within {CONNECT_MAX:?}"
             ))),
@@ -116,7 +128,7 @@ pub(super) fn is_refused(error: &Error) -> bool {
             .iter()
             .any(|class| code.code().starts_with(class))
     };
-    error.code().is_some_and(|code| !is_cut_off(code))
+    error.code().is_some_and(|code| !is_cut_off(code)) && !ends_session(error)
 }
 
 /// Returns whether the object to create already exists.

@@ -14,8 +14,10 @@ use super::micros;
 use crate::provider::Ask;
 
 /// Raises `synchronous_commit` from `off` to `on` for this transaction, and keeps stricter values.
+/// It also shows the warning about a commit whose wait for replication was cancelled.
 const DURABLY: &str = "set_config('synchronous_commit', \
-    CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off'";
+    CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off' \
+    AND set_config('client_min_messages', 'warning', true) <> ''";
 
 const WALL_CLOCK_MS: &str = "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 

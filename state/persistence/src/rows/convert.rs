@@ -83,6 +83,14 @@ impl Store {
         self.inner.convertible.is_some()
     }
 
+    /// Returns whether a running backup keeps this log from switching to rows.
+    #[must_use]
+    pub fn conversion_waits_for_backup(&self) -> bool {
+        let shared = &self.inner.shared;
+        // The conversion itself pins the index only while it holds this lock.
+        self.can_convert_to_rows() && shared.compacting.try_lock().is_ok() && shared.is_pinned()
+    }
+
     /// Converts the store while it serves, and then revokes this opening. The appends that are
     /// pending at that moment fail with `Closed`. The future may be dropped at any time.
     pub async fn convert_to_rows(&self) -> Result<(), ConvertError> {
@@ -106,6 +114,7 @@ impl Store {
                 }
                 // The backup may hang, so compaction and purges must not wait for it.
                 drop(compacting);
+                tracing::info!(store = %shared.store, "the switch to rows waits for a running backup");
                 while shared.is_pinned() {
                     shared.unpinned.notified().await;
                 }

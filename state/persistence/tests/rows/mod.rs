@@ -145,6 +145,7 @@ async fn switch_to_rows_waits_for_a_running_backup() {
     let cut = source(&store).cut().await.unwrap();
     let backup = async {
         until_async("the copy", async || database.contents().rows.count() > 0).await;
+        until_async("the wait", async || store.conversion_waits_for_backup()).await;
         // A switch would make these writes fail.
         for keys in 1..=100 {
             put_all(&store, keys, 10).await;

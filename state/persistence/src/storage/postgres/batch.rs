@@ -16,8 +16,9 @@ use futures_util::future::{BoxFuture, join_all};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
-use tokio_postgres::Row;
 use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Row};
+use treewarden_postgres::SHOW_WARNINGS;
 
 use super::failure::Failure;
 use super::operations::Chunks;
@@ -72,6 +73,13 @@ impl Function {
             Self::ReadRows | Self::SearchRows => "rows_read",
             Self::DeleteRows => "rows_delete",
         }
+    }
+
+    fn is_write(self) -> bool {
+        !matches!(
+            self,
+            Self::List | Self::Read | Self::ReadRows | Self::SearchRows
+        )
     }
 
     /// Returns the columns to select, if the statement already has this many requests and
@@ -256,8 +264,13 @@ pub(super) fn by_request(rows: Vec<Row>, calls: usize) -> Result<Vec<Vec<Row>>, 
     Ok(replies)
 }
 
-/// Sends one statement with a function call for each schema.
 async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
+    let connection = pool.get().await?;
+    connection.watch(send(&connection, calls)).await
+}
+
+/// Sends one statement with a function call for each schema.
+pub(super) async fn send(client: &Client, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     let (mut statement, mut arrays, mut first) = (String::new(), Vec::new(), 0);
     for calls in calls.chunk_by(|a, b| a.schema == b.schema && a.guard == b.guard) {
         let (schema, function) = (&calls[0].schema, calls[0].function.name());
@@ -274,6 +287,9 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
                 "CASE WHEN {guard} THEN '{schema}' ELSE current_setting('{GUARD_SETTING}') END"
             ),
         };
+        if first == 0 && calls[0].function.is_write() {
+            let _ = write!(statement, " || {SHOW_WARNINGS}");
+        }
         let requests = Array::Numbers((first..).take(calls.len()).collect());
         let arguments = (0..calls[0].arguments.len()).map(|index| Array::of(calls, index));
         for array in [requests].into_iter().chain(arguments) {
@@ -284,9 +300,7 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
         first += calls.len() as i64;
     }
     let parameters: Vec<_> = arrays.iter().map(Array::parameter).collect();
-    let connection = pool.get().await?;
-    let rows = async { Ok(connection.query_typed(&statement, &parameters).await?) };
-    connection.watch(rows).await
+    Ok(client.query_typed(&statement, &parameters).await?)
 }
 
 /// The same argument of several calls.

@@ -2,7 +2,6 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio_postgres::error::SqlState;
 use treewarden_postgres::{ConnectError, ConnectErrorKind, describe, is_transient};
@@ -17,8 +16,10 @@ pub(super) enum Failure {
     Server(Arc<tokio_postgres::Error>),
     /// No server accepted a connection.
     Connect(ConnectError),
-    /// No connection was ready in time.
-    Silence(Duration),
+    /// No connection became ready, for this reason.
+    Unready(String),
+    /// The request was sent to a server that another one has replaced.
+    Abandoned,
     /// Another transaction has locked the store, and nothing was changed.
     Locked,
     /// A storage error that was derived from a response.
@@ -54,9 +55,9 @@ impl Failure {
     pub(super) fn may_pass(&self) -> bool {
         match self {
             Self::Server(error) => is_transient(error) || self.is_of_guard(),
-            // A certificate can be invalid for a moment while it is rotated.
-            Self::Connect(error) => error.kind() <= ConnectErrorKind::Certificate,
-            Self::Silence(_) | Self::Locked | Self::Unverified(_) => true,
+            // Proxies report outages with any code, and credentials lag while they are rotated.
+            Self::Connect(_) | Self::Unready(_) => true,
+            Self::Abandoned | Self::Locked | Self::Unverified(_) => true,
             Self::Found(..) | Self::Refused(_) | Self::Lost(_) => false,
         }
     }
@@ -73,7 +74,7 @@ impl Failure {
 
     /// Returns whether the request was not sent, because there was no connection.
     pub(super) fn is_unconnected(&self) -> bool {
-        matches!(self, Self::Connect(_) | Self::Silence(_))
+        matches!(self, Self::Connect(_) | Self::Unready(_))
     }
 
     /// Returns whether a working server has rolled the statement back.
@@ -108,7 +109,7 @@ impl Failure {
             Self::Refused(_) => true,
             Self::Found(kind, _) => *kind == StorageErrorKind::NotFound,
             // An earlier attempt may have been executed.
-            Self::Connect(_) | Self::Silence(_) | Self::Locked => false,
+            Self::Connect(_) | Self::Unready(_) | Self::Abandoned | Self::Locked => false,
             Self::Lost(_) | Self::Unverified(_) => false,
             Self::Server(error) => kind(error) == StorageErrorKind::Full,
         }
@@ -138,7 +139,9 @@ impl Failure {
             Self::Refused(text) | Self::Lost(text) | Self::Unverified(text) => {
                 (StorageErrorKind::Failed, text)
             }
-            Self::Silence(_) | Self::Locked => (StorageErrorKind::Failed, self.text()),
+            Self::Unready(_) | Self::Abandoned | Self::Locked => {
+                (StorageErrorKind::Failed, self.text())
+            }
             Self::Connect(error) => {
                 if error.kind() == ConnectErrorKind::Denied {
                     cause = io::ErrorKind::PermissionDenied;
@@ -167,7 +170,10 @@ impl Failure {
             Self::Server(_) if self.is_of_guard() => {
                 "the database was restarted or replaced".into()
             }
-            Self::Silence(time) => format!("failed to connect within {} s", time.as_secs()),
+            Self::Unready(text) => text.clone(),
+            Self::Abandoned => {
+                "the server does not respond, and another one has replaced it".into()
+            }
             Self::Locked => "another transaction has locked the store; see pg_locks".into(),
             Self::Connect(error) => error.to_string(),
             Self::Server(error) => describe(error),

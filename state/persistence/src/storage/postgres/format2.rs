@@ -3,8 +3,9 @@
 use tokio_postgres::Row;
 
 use super::batch::Argument::{Bytes, Number, Text};
-use super::batch::{Argument, Call, Function};
+use super::batch::{self, Argument, Call, Function};
 use super::failure::Failure;
+use super::format1::transaction;
 use super::home::Home;
 use super::link::{Attempt, Link};
 use super::operations::{Append, Change, Chunks, Listing};
@@ -87,10 +88,19 @@ pub(super) async fn claim(
 ) -> Result<(Right, Home), Failure> {
     let (link, none) = (&attempt.link, Right::default());
     let claim = |action| Action::new(action, "", floor).call(link, none, stamp);
-    let rows = match attempt.locked_since {
-        None => link.call(claim("claim")).await?,
+    let rows = match (link.reclaiming_member(), attempt.locked_since) {
+        (Some(member), _) => {
+            let (call, client) = (link.guarded(claim("claim"))?, link.server.pool.get().await?);
+            let row = format!("{}.log WHERE name = ''", link.schema);
+            let claiming = transaction(&client, async {
+                member.check_not_replaced(&client, &row, stamp).await?;
+                batch::send(&client, &[&call]).await
+            });
+            client.watch(claiming).await?
+        }
+        (None, None) => link.call(claim("claim")).await?,
         // A busy writer rarely leaves its row unlocked, so the claim has to queue for it.
-        Some(_) => {
+        (None, Some(_)) => {
             let batches = &link.server.batches;
             batches
                 .call_isolated(link.guarded(claim("wait and claim"))?)

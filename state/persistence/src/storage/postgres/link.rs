@@ -82,6 +82,11 @@ impl Link {
         }
     }
 
+    /// Returns the member if its next claim must not replace another process.
+    pub(super) fn reclaiming_member(&self) -> Option<&Member> {
+        self.member.as_ref().filter(|member| member.is_reclaiming())
+    }
+
     /// Runs a request on the server's runtime, and retries it while the server is unavailable.
     ///
     /// The future works with any executor. The request completes even if the future is dropped, so

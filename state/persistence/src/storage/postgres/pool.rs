@@ -3,15 +3,16 @@
 //! A request holds at most one connection, so a pool of any size makes progress.
 
 use std::ops::Deref;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use deadpool::managed::{self, Metrics, PoolError, QueueMode, RecycleError, RecycleResult};
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
 use treewarden_base::sync::MutexExt;
-use treewarden_postgres::Address;
+use treewarden_postgres::{Address, describe};
 
 use super::failure::Failure;
 use crate::storage::StorageErrorKind::Failed;
@@ -22,6 +23,13 @@ const VERSION_MIN: i32 = 12;
 const READY: Duration = Duration::from_secs(20);
 /// The interval of warnings about slow requests.
 pub(super) const SLOW: Duration = Duration::from_secs(10);
+/// A statement that takes this long starts the search for a new primary.
+const PROBE_AFTER: Duration = Duration::from_secs(3);
+const PROBE_EVERY: Duration = Duration::from_secs(1);
+/// After a refused connection, requests wait this long for a working one before another is opened.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(1);
+/// How long a refused connection is reported if none is opened afterwards.
+const REFUSAL_REPORTED_FOR: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Limits {
@@ -35,12 +43,23 @@ pub(super) struct Pool {
     /// Whether an outage was logged, and its end was not.
     is_unavailable: AtomicBool,
     last_warning: Mutex<Option<Instant>>,
+    has_slow_statement: Notify,
 }
 
 struct Connector {
     address: Address,
     /// Connections of earlier generations are not used again.
     generation: AtomicU64,
+    /// The start time of the server that the newest connection has reached, which identifies it.
+    instance: AtomicI64,
+    /// When and why the last attempt to connect failed.
+    refusal: Mutex<Option<(Instant, String)>>,
+}
+
+struct Pooled {
+    client: Client,
+    generation: u64,
+    instance: i64,
 }
 
 /// A connection that returns to the pool when it is dropped.
@@ -54,6 +73,8 @@ impl Pool {
         let connector = Connector {
             address,
             generation: AtomicU64::new(0),
+            instance: AtomicI64::new(0),
+            refusal: Mutex::default(),
         };
         // The last connection is reused first, so that surplus ones become idle.
         let connections = managed::Pool::builder(connector)
@@ -66,6 +87,7 @@ impl Pool {
             limits,
             is_unavailable: AtomicBool::new(false),
             last_warning: Mutex::default(),
+            has_slow_statement: Notify::new(),
         }
     }
 
@@ -78,13 +100,52 @@ impl Pool {
         self.connections.status().size > 0
     }
 
+    /// Returns why the server refuses new connections, if it has done so recently.
+    pub(super) fn refusal(&self) -> Option<String> {
+        self.refusal_within(REFUSAL_REPORTED_FOR)
+    }
+
+    fn refusal_within(&self, age: Duration) -> Option<String> {
+        let refusal = self.connections.manager().refusal.locked();
+        let (_, cause) = refusal.as_ref().filter(|(at, _)| at.elapsed() < age)?;
+        Some(cause.clone())
+    }
+
     pub(super) async fn get(&self) -> Result<Connection<'_>, Failure> {
         // Connecting needs a large future, which every request would otherwise contain.
-        match timeout(READY, Box::pin(self.connections.get())).await {
-            Ok(Ok(pooled)) => Ok(Connection { pool: self, pooled }),
-            Ok(Err(PoolError::Backend(failure))) => Err(failure),
-            Ok(Err(error)) => Err(Failure::found(Failed, format!("{error:?}"))),
-            Err(_) => Err(Failure::Silence(READY)),
+        let pooled = timeout(READY, Box::pin(self.take_or_open())).await;
+        let pooled = pooled.map_err(|_| {
+            let silence = || format!("failed to connect within {} s", READY.as_secs());
+            Failure::Unready(self.refusal_within(READY).unwrap_or_else(silence))
+        })??;
+        Ok(Connection { pool: self, pooled })
+    }
+
+    /// While the server refuses new connections, the requests share those that still work.
+    async fn take_or_open(&self) -> Result<managed::Object<Connector>, Failure> {
+        loop {
+            while self.refusal_within(REFUSAL_PAUSE).is_some()
+                && self.is_connected()
+                && self.connections.status().available == 0
+            {
+                sleep(Duration::from_millis(2)).await;
+            }
+            match self.connections.get().await {
+                Ok(pooled) => return Ok(pooled),
+                Err(PoolError::Backend(it)) if it.is_unconnected() && self.is_connected() => {}
+                Err(PoolError::Backend(failure)) => return Err(failure),
+                Err(error) => return Err(Failure::found(Failed, format!("{error:?}"))),
+            }
+        }
+    }
+
+    /// Opens a connection whenever a statement is slow, to find a server that has replaced the
+    /// current one. A frozen server neither responds nor closes its connections.
+    pub(super) async fn search_for_new_primary(self: Arc<Self>) {
+        loop {
+            self.has_slow_statement.notified().await;
+            let _ = timeout(READY, self.connections.manager().open()).await;
+            sleep(PROBE_EVERY).await;
         }
     }
 
@@ -126,17 +187,26 @@ impl Connection<'_> {
     ) -> Result<T, Failure> {
         let (pool, begun) = (self.pool, Instant::now());
         let mut work = Box::pin(work);
+        let (connector, mut next_warning) = (pool.connections.manager(), SLOW);
         let result = loop {
-            match timeout(SLOW, &mut work).await {
-                Ok(result) => break result,
-                Err(_) => pool.report_slow(begun.elapsed(), "a statement has not completed"),
+            if let Ok(result) = timeout(PROBE_EVERY, &mut work).await {
+                break result;
+            }
+            if self.pooled.instance != connector.instance.load(Relaxed) {
+                break Err(Failure::Abandoned);
+            }
+            if begun.elapsed() >= PROBE_AFTER {
+                pool.has_slow_statement.notify_one();
+            }
+            if begun.elapsed() >= next_warning {
+                next_warning += SLOW;
+                pool.report_slow(begun.elapsed(), "a statement has not completed");
             }
         };
         match &result {
             // After a failover, the other connections also lead to the wrong server.
             Err(failure) if failure.is_outage() => {
-                let generation = &pool.connections.manager().generation;
-                generation.fetch_max(self.pooled.1 + 1, Relaxed);
+                (connector.generation).fetch_max(self.pooled.generation + 1, Relaxed);
             }
             Ok(_) if pool.is_unavailable.swap(false, Relaxed) => {
                 tracing::info!(server = pool.place(), "PostgreSQL is available again");
@@ -151,37 +221,52 @@ impl Deref for Connection<'_> {
     type Target = Client;
 
     fn deref(&self) -> &Client {
-        &self.pooled.0
+        &self.pooled.client
+    }
+}
+
+impl Connector {
+    async fn open(&self) -> Result<Pooled, Failure> {
+        let generation = self.generation.load(Relaxed);
+        let client = self.address.connect().await.map_err(Failure::Connect)?;
+        let instance = check(&client, &self.address).await?;
+        self.instance.store(instance, Relaxed);
+        Ok(Pooled {
+            client,
+            generation,
+            instance,
+        })
     }
 }
 
 impl managed::Manager for Connector {
-    /// A client and its generation.
-    type Type = (Client, u64);
+    type Type = Pooled;
     type Error = Failure;
 
-    async fn create(&self) -> Result<Self::Type, Failure> {
-        let generation = self.generation.load(Relaxed);
-        let client = self.address.connect().await.map_err(Failure::Connect)?;
-        check(&client, &self.address).await?;
-        Ok((client, generation))
+    async fn create(&self) -> Result<Pooled, Failure> {
+        let opened = self.open().await;
+        let failure = opened.as_ref().err();
+        *self.refusal.locked() = failure.map(|failure| (Instant::now(), failure.text()));
+        opened
     }
 
-    async fn recycle(&self, pooled: &mut Self::Type, _: &Metrics) -> RecycleResult<Failure> {
-        let (client, generation) = pooled;
-        match client.is_closed() || *generation != self.generation.load(Relaxed) {
+    async fn recycle(&self, pooled: &mut Pooled, _: &Metrics) -> RecycleResult<Failure> {
+        match pooled.client.is_closed() || pooled.generation != self.generation.load(Relaxed) {
             true => Err(RecycleError::message("the connection is obsolete")),
             false => Ok(()),
         }
     }
 }
 
-/// Checks that the server can keep the storage's guarantees. Connecting has checked that it is
-/// writable, and each transaction sets `synchronous_commit`.
-async fn check(client: &Client, address: &Address) -> Result<(), Failure> {
-    let settings =
-        "SELECT current_setting('server_version_num')::int / 10000, current_setting('fsync')";
-    let settings = client.query_typed_one(settings, &[]).await?;
+/// Checks that the server can keep the storage's guarantees, and returns its start time. Connecting
+/// has checked that it is writable, and each transaction sets `synchronous_commit`.
+async fn check(client: &Client, address: &Address) -> Result<i64, Failure> {
+    let settings = "SELECT current_setting('server_version_num')::int / 10000, \
+                    current_setting('fsync'), \
+                    (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+    // A pooler may connect to its server only now.
+    let settings = client.query_typed_one(settings, &[]).await;
+    let settings = settings.map_err(|error| Failure::Unready(describe(&error)))?;
     let version: i32 = settings.try_get(0)?;
     if version < VERSION_MIN {
         let text = format!("PostgreSQL {version} is too old; {VERSION_MIN} or later is required");
@@ -194,5 +279,5 @@ async fn check(client: &Client, address: &Address) -> Result<(), Failure> {
                     durable in another way";
         return Err(Failure::found(Failed, text));
     }
-    Ok(())
+    Ok(settings.try_get(2)?)
 }

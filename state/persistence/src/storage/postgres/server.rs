@@ -46,6 +46,7 @@ impl Server {
         })?;
         let pool = Arc::new(Pool::new(address, limits));
         runtime.spawn(pool.clone().close_idle_connections());
+        runtime.spawn(pool.clone().search_for_new_primary());
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
             pool,

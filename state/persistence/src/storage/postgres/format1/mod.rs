@@ -89,7 +89,13 @@ pub(super) async fn claim(link: &Link, floor: i64, stamp: i64) -> Result<(Right,
     );
     let claim = async {
         let parameters = [(&floor as _, Type::INT8), (&stamp as _, Type::INT8)];
-        let raising = async { Ok(client.query_typed_one(&raise, &parameters).await?) };
+        let raising = async {
+            if let Some(member) = link.reclaiming_member() {
+                let row = format!("{schema}.store");
+                member.check_not_replaced(&client, &row, stamp).await?;
+            }
+            Ok(client.query_typed_one(&raise, &parameters).await?)
+        };
         let row = transaction(&client, raising).await?;
         let epoch = row.try_get(0)?;
         let home = Home::new(here(&client, schema).await?, row.try_get(1)?);

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use tokio_postgres::Client;
 use treewarden_base::sync::MutexExt;
 
 use super::claims::{Acknowledged, Tracked};
@@ -76,6 +77,33 @@ impl Member {
         }
     }
 
+    /// Returns whether this process has claimed the store of a single process before.
+    pub(in super::super) fn is_reclaiming(&self) -> bool {
+        self.service.0.state.locked().own_claim.is_some()
+    }
+
+    /// Fails if another process has claimed the store since this one did, because a replaced process
+    /// must not fence its successor. `row` selects the store's row, which stays locked for the
+    /// claim with `stamp` in the same transaction.
+    pub(in super::super) async fn check_not_replaced(
+        &self,
+        client: &Client,
+        row: &str,
+        stamp: i64,
+    ) -> Result<(), Failure> {
+        let select = format!("SELECT epoch, stamp FROM {row} FOR UPDATE");
+        for found in client.query_typed(&select, &[]).await? {
+            let (epoch, found_stamp): (i64, i64) = (found.try_get(0)?, found.try_get(1)?);
+            if let Some(own) = &mut self.service.0.state.locked().own_claim {
+                if epoch > own.epoch && found_stamp != own.stamp {
+                    return Err(own.superseded(epoch));
+                }
+                *own = Right { epoch, stamp };
+            }
+        }
+        Ok(())
+    }
+
     /// Records a claim that was sent after `guard` was current.
     pub(in super::super) fn claimed(
         &self,
@@ -84,6 +112,9 @@ impl Member {
         right: Right,
     ) -> Result<(), Failure> {
         let mut state = self.service.0.state.locked();
+        if store.is_empty() {
+            state.own_claim = Some(right);
+        }
         if state.guard.as_ref().map(|current| current.timeline) != Some(guard.timeline) {
             return Err(unverified());
         }

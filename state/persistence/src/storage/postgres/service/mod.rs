@@ -32,6 +32,7 @@ use self::verify::Verifier;
 use super::failure::Failure;
 use super::format1::transaction;
 use super::link::{Attempt, Link};
+use super::right::Right;
 use super::schema::Format;
 use super::{Postgres, block_on};
 use crate::storage::StorageError;
@@ -63,6 +64,9 @@ struct State {
     /// The last timeline that this process has used, and where.
     known: Option<(i64, Place)>,
     claims: Claims,
+    /// Once a single process has claimed its store: the last epoch that is known to be its own, and
+    /// the stamp of its last claim, whose outcome may be unknown. It outlasts timelines.
+    own_claim: Option<Right>,
     status: ServiceStatus,
 }
 
@@ -86,6 +90,8 @@ pub struct ServiceStatus {
     pub replacements: u64,
     /// How often the database has lost commits of this process.
     pub rollbacks: u64,
+    /// Why the last attempt to open a connection has failed, if it was recent.
+    pub connect_error: Option<String>,
 }
 
 impl PostgresService {
@@ -177,7 +183,10 @@ impl PostgresService {
     /// Returns the results of the checks so far.
     #[must_use]
     pub fn status(&self) -> ServiceStatus {
-        self.0.state.locked().status.clone()
+        ServiceStatus {
+            connect_error: self.0.link.server.pool.refusal(),
+            ..self.0.state.locked().status.clone()
+        }
     }
 }
 

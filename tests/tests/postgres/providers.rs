@@ -1,0 +1,151 @@
+//! PostgreSQL as providers run it: behind a proxy, with several hosts and a synchronous standby.
+
+use std::sync::atomic::Ordering::Relaxed;
+
+use futures_util::future::join_all;
+use treewarden_persistence::storage::{Postgres, PostgresService};
+use treewarden_persistence::{AppendError, Expected, NewEvent, Store, StoreOptions};
+use treewarden_test_support::{soon, until};
+
+use super::proxy::Proxy;
+use super::rows::Process;
+use super::server::Server;
+
+/// Opens a store that writes nothing in the background.
+async fn open(storage: Postgres) -> Store {
+    let options = StoreOptions::new().seal_after(std::time::Duration::from_secs(600));
+    soon(options.open(storage)).await.unwrap()
+}
+
+async fn write(store: &Store, payload: &[u8]) -> Result<u64, AppendError> {
+    let (journal, events) = (store.journal("a"), [NewEvent::new("paid", 1, payload)]);
+    Ok(journal.append(Expected::Any, &events).await?.sequence)
+}
+
+fn url_of_both(first: &Proxy, second: &Proxy) -> String {
+    let hosts = format!("127.0.0.1:{},127.0.0.1:{}", first.port, second.port);
+    format!("postgres://trusted@{hosts}/postgres?sslmode=disable&connect_timeout=3")
+}
+
+#[tokio::test]
+async fn silent_first_host_is_skipped() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let (silent, working) = (Proxy::to(server.port), Proxy::to(server.port));
+    silent.is_paused.store(true, Relaxed);
+    let store = open(Postgres::at(url_of_both(&silent, &working)).schema("silent_host")).await;
+    assert_eq!(write(&store, b"").await.unwrap(), 1);
+}
+
+#[tokio::test]
+async fn append_that_was_sent_to_a_frozen_primary_completes_on_the_promoted_standby() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (primary, standby) = (Proxy::to(server.port), Proxy::to(server.port));
+    let store = open(Postgres::at(url_of_both(&primary, &standby))).await;
+    write(&store, b"").await.unwrap();
+    server.take_copy();
+    primary.is_paused.store(true, Relaxed);
+    let requests = primary.requests.load(Relaxed);
+    let failover = async {
+        until("the request", || primary.requests.load(Relaxed) > requests).await;
+        server.fail_over_to_copy();
+    };
+    assert_eq!(
+        tokio::join!(soon(write(&store, b"")), failover).0.unwrap(),
+        2
+    );
+}
+
+#[tokio::test]
+async fn append_waits_while_a_proxy_refuses_connections_with_an_internal_error() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let store = open(Postgres::at(server.trusted_url_at(proxy.port))).await;
+    proxy.is_refusing.store(true, Relaxed);
+    server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'trusted'");
+    let outage = async {
+        until("some refusals", || proxy.refused.load(Relaxed) >= 3).await;
+        proxy.is_refusing.store(false, Relaxed);
+    };
+    assert_eq!(
+        tokio::join!(async { write(&store, b"").await.unwrap() }, outage).0,
+        1
+    );
+}
+
+#[tokio::test]
+async fn stores_share_the_old_connections_while_a_rotated_password_is_refused() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let storage = |name: usize| Postgres::at(server.url_at(server.port)).store(name.to_string());
+    let (service, mut stores) = (
+        PostgresService::new(&storage(0), "shop", None).unwrap(),
+        vec![],
+    );
+    for name in 0..4 {
+        stores.push(open(storage(name)).await);
+    }
+    server.sql("ALTER ROLE app PASSWORD 'rotated'");
+    // Each of these appends needs a statement of its own.
+    let large = vec![7; 600 << 10];
+    for written in join_all(stores.iter().map(|store| soon(write(store, &large)))).await {
+        assert_eq!(written.unwrap(), 1);
+    }
+    let cause = service.status().connect_error.unwrap();
+    assert!(cause.contains("check the user and the password"), "{cause}");
+}
+
+#[tokio::test]
+async fn commit_is_not_confirmed_if_its_wait_for_replication_is_cancelled() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql("ALTER ROLE trusted SET client_min_messages = error");
+    let url = server.trusted_url_at(server.port);
+    let log = open(Postgres::at(&url).schema("log")).await;
+    let rows = open(Process::new(url, "shop").storage(true)).await;
+    let require_standby = |names: &str| {
+        server.sql(&format!(
+            "ALTER SYSTEM SET synchronous_standby_names = '{names}'"
+        ));
+        server.sql("SELECT pg_reload_conf()");
+    };
+    let waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND usename = 'trusted'";
+    let waiting_process = || server.sql(&format!("SELECT pid {waiting}"));
+    for store in [log, rows] {
+        require_standby("absent");
+        // The server applies the setting asynchronously, so the first appends may not wait.
+        let confirmed = std::cell::Cell::new(0);
+        let writing = async {
+            loop {
+                confirmed.set(write(&store, b"").await.unwrap());
+            }
+        };
+        let cancelling = async {
+            until("a commit waits", || !waiting_process().is_empty()).await;
+            let (first, before) = (waiting_process(), store.journal("a").last_sequence());
+            server.sql(&format!("SELECT pg_cancel_backend(pid) {waiting}"));
+            until("the commit waits again", || {
+                assert!(
+                    confirmed.get() <= before,
+                    "an unreplicated commit was confirmed"
+                );
+                !["", &first].contains(&&*waiting_process())
+            })
+            .await;
+            require_standby("");
+            until("the confirmation", || confirmed.get() > before).await;
+        };
+        tokio::select! {
+            () = writing => {}
+            () = cancelling => {}
+        }
+        store.close().await.unwrap();
+    }
+}
