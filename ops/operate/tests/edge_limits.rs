@@ -5,6 +5,7 @@ use std::{convert::Infallible, time::Duration};
 use axum::{
     Router,
     body::Body,
+    http::StatusCode,
     response::{Sse, sse::Event},
     routing::{get, post},
 };
@@ -20,7 +21,7 @@ use treewarden_operate::{
 };
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
-use treewarden_test_support::{DEADLINE, until};
+use treewarden_test_support::{DEADLINE, until, until_async};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const LAST_CHUNK: &str = "0\r\n\r\n";
@@ -54,6 +55,10 @@ impl Server {
                 .route("/upload", post(async |body: String| body))
                 .route("/download", get(async || Body::from_stream(quiet("ready"))))
                 .route("/events", get(async move || Sse::new(events())))
+                .route(
+                    "/upgrade",
+                    get(async || (StatusCode::SWITCHING_PROTOCOLS, [("connection", "upgrade")])),
+                )
                 .route("/polite", get(polite)))
         });
         let tree = Supervisor::one_for_one("shop").child(http);
@@ -156,4 +161,24 @@ async fn streams_that_ignore_the_signal_end_without_a_kill() {
     assert!(rest(events).await.ends_with(LAST_CHUNK));
     // The client can tell that the download is incomplete.
     assert!(!rest(download).await.ends_with(LAST_CHUNK));
+}
+
+#[tokio::test]
+async fn handshake_during_the_notice_period_keeps_its_upgrade_header() {
+    let server = Server::start(|edge| edge.notice(HOUR)).await;
+    let tree = server.tree.clone();
+    tokio::spawn(async move { tree.shutdown().await });
+    let head = async |path: &str| {
+        let mut client = server.send(&format!("GET {path} HTTP/1.1\r\n\r\n")).await;
+        let mut head = String::new();
+        while !head.ends_with("\r\n\r\n") {
+            head.push(client.read_u8().await.unwrap().into());
+        }
+        head
+    };
+    until_async("the notice", async || {
+        head("/").await.contains("connection: close")
+    })
+    .await;
+    assert!(head("/upgrade").await.contains("connection: upgrade"));
 }

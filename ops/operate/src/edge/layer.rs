@@ -11,7 +11,7 @@ use std::{
 
 use axum::{
     extract::{MatchedPath, Request},
-    http::{HeaderMap, HeaderName, HeaderValue, Version, header::CONNECTION},
+    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Version, header::CONNECTION},
     response::Response,
 };
 use tower_layer::Layer;
@@ -171,7 +171,9 @@ impl Answer {
             headers.entry(REQUEST_ID).or_insert(id);
         }
         // HTTP/2 has no such header. The server closes those connections after the shutdown.
-        if self.is_http_1 && *self.shared.stage.borrow() > Stage::Serves {
+        // A WebSocket handshake needs its own value.
+        let is_upgrade = status == StatusCode::SWITCHING_PROTOCOLS;
+        if self.is_http_1 && !is_upgrade && *self.shared.stage.borrow() > Stage::Serves {
             headers.insert(CONNECTION, HeaderValue::from_static("close"));
         }
         response

@@ -1,4 +1,6 @@
 //! Decides which connections to close because their clients make no progress. Sans-I/O.
+//!
+//! An HTTP/2 connection waits for its client only if all of its streams do.
 
 use std::time::Duration;
 
@@ -8,6 +10,8 @@ use tokio::time::Instant;
 const EVICT_AFTER: Duration = Duration::from_secs(1);
 /// The same for a connection with a stalled upload or download.
 const EVICT_TRANSFER_AFTER: Duration = Duration::from_secs(10);
+/// In HTTP/2, a write of up to this size may only acknowledge pings or settings.
+const CONTROL_BYTES_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
@@ -53,10 +57,21 @@ impl Reason {
     }
 }
 
+/// What an HTTP/2 stream is waiting for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Wait {
+    Handler,
+    /// The next part of the request body.
+    Upload,
+    /// The client's flow control window.
+    Download,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Event {
     Received,
-    Sent,
+    /// This many bytes were written.
+    Sent(usize),
     /// The client does not read fast enough.
     SendBlocked,
     RequestStarted {
@@ -66,6 +81,11 @@ pub(super) enum Event {
     AwaitsBody(bool),
     /// Enough of a request body has arrived to count as progress.
     BodyAdvanced,
+    /// An HTTP/2 stream waits for something else. It starts and ends with [`Wait::Handler`].
+    StreamWaits {
+        before: Wait,
+        now: Wait,
+    },
     /// The connection now carries another protocol, such as WebSocket.
     Upgraded,
     ResponseEnded,
@@ -75,8 +95,12 @@ pub(super) enum Event {
 #[derive(Debug)]
 pub(super) struct Activity {
     requests: usize,
-    is_http_1: bool,
-    /// The last time that the server has sent something.
+    /// `None` until the first request.
+    is_http_1: Option<bool>,
+    /// The HTTP/2 streams that wait for an upload, and for a download.
+    uploads: usize,
+    downloads: usize,
+    /// The last time that the server has sent a part of a response.
     idle_since: Instant,
     header_since: Option<Instant>,
     body_since: Option<Instant>,
@@ -88,7 +112,9 @@ impl Activity {
     pub(super) fn new(now: Instant) -> Self {
         Self {
             requests: 0,
-            is_http_1: true,
+            is_http_1: None,
+            uploads: 0,
+            downloads: 0,
             idle_since: now,
             header_since: None,
             body_since: None,
@@ -100,11 +126,14 @@ impl Activity {
     pub(super) fn record(&mut self, event: Event, now: Instant) {
         match event {
             // Later bytes are no progress, because a slow client can send them forever.
-            Event::Received if self.requests == 0 && self.is_http_1 => {
+            Event::Received if self.requests == 0 && self.is_http_1 != Some(false) => {
                 self.header_since.get_or_insert(now);
             }
             Event::Received => {}
-            Event::Sent => {
+            Event::Sent(..=CONTROL_BYTES_MAX) if self.is_http_1 != Some(true) => {
+                (self.header_since, self.blocked_since) = (None, None)
+            }
+            Event::Sent(_) => {
                 (self.idle_since, self.header_since, self.blocked_since) = (now, None, None)
             }
             Event::SendBlocked => {
@@ -113,12 +142,22 @@ impl Activity {
             Event::RequestStarted { is_http_1 } => {
                 self.requests += 1;
                 self.body_advanced_at = now;
-                (self.is_http_1, self.header_since) = (is_http_1, None);
+                (self.is_http_1, self.header_since) = (Some(is_http_1), None);
             }
             Event::AwaitsBody(is_waiting) => {
                 self.body_since = is_waiting.then(|| self.body_since.unwrap_or(now));
             }
+            Event::BodyAdvanced if self.is_http_1 == Some(false) => self.idle_since = now,
             Event::BodyAdvanced => self.body_advanced_at = now,
+            Event::StreamWaits { before, now: next } => {
+                let moved =
+                    |count, wait| count + usize::from(next == wait) - usize::from(before == wait);
+                self.uploads = moved(self.uploads, Wait::Upload);
+                self.downloads = moved(self.downloads, Wait::Download);
+                if next == Wait::Download {
+                    self.idle_since = now;
+                }
+            }
             Event::Upgraded => self.requests += 1,
             Event::ResponseEnded => {
                 self.requests -= 1;
@@ -132,7 +171,7 @@ impl Activity {
     fn waiting_since(&self) -> Option<Instant> {
         // A response that streams in the meantime shows that the client is still there.
         let body_since = self.body_since.map(|since| since.max(self.idle_since));
-        let idle_since = (self.requests == 0).then_some(self.idle_since);
+        let idle_since = (self.requests == self.downloads).then_some(self.idle_since);
         self.header_since
             .or(self.blocked_since)
             .or(body_since)
@@ -141,7 +180,11 @@ impl Activity {
 
     /// Returns when the connection may be closed to make room for another one.
     pub(super) fn evictable_at(&self) -> Option<Instant> {
-        let since = self.waiting_since()?;
+        // An HTTP/2 upload has its own timeout, so it only counts here.
+        let all_wait = self.requests == self.uploads + self.downloads;
+        let since = self
+            .waiting_since()
+            .or(all_wait.then_some(self.idle_since))?;
         Some(match (self.requests, self.blocked_since) {
             (0, None) => since + EVICT_AFTER,
             (_, None) => self.body_advanced_at.max(self.idle_since) + EVICT_TRANSFER_AFTER,
@@ -165,6 +208,13 @@ mod tests {
     use super::*;
 
     const STARTED: Event = RequestStarted { is_http_1: true };
+    const STREAM: Event = RequestStarted { is_http_1: false };
+    const PING: [Event; 2] = [Received, Sent(17)];
+
+    fn waits(now: Wait) -> Event {
+        let before = Wait::Handler;
+        StreamWaits { before, now }
+    }
 
     /// Records one event every 10 seconds, and returns the second in which the connection times
     /// out.
@@ -195,6 +245,34 @@ mod tests {
     }
 
     #[test]
+    fn http2_pings_are_no_progress_but_response_data_is() {
+        let pings = PING.repeat(50);
+        assert_eq!(timeout_after(&[Sent(17); 100]), Some((75, IdleTimeout)));
+        for start in [[STREAM, ResponseEnded], [STREAM, waits(Wait::Download)]] {
+            assert_eq!(
+                timeout_after(&[&start[..], &pings].concat()),
+                Some((85, IdleTimeout))
+            );
+            assert_eq!(
+                timeout_after(&[&start[..], &[Sent(1000); 100]].concat()),
+                None
+            );
+        }
+    }
+
+    #[test]
+    fn http2_connection_is_evicted_only_if_all_streams_stall() {
+        let now = Instant::now();
+        let mut activity = Activity::new(now);
+        for event in [STREAM, STREAM, waits(Wait::Upload)] {
+            activity.record(event, now);
+        }
+        assert_eq!(activity.evictable_at(), None);
+        activity.record(waits(Wait::Download), now);
+        assert_eq!(activity.evictable_at(), Some(now + EVICT_TRANSFER_AFTER));
+    }
+
+    #[test]
     fn trickling_upload_can_be_evicted() {
         let start = Instant::now();
         let (mut activity, later) = (Activity::new(start), start + Duration::from_secs(9));
@@ -214,7 +292,7 @@ mod tests {
             timeout_after(&[STARTED, AwaitsBody(true), AwaitsBody(false)]),
             None
         );
-        assert_eq!(timeout_after(&[STARTED, SendBlocked, Sent]), None);
+        assert_eq!(timeout_after(&[STARTED, SendBlocked, Sent(1)]), None);
         assert_eq!(
             timeout_after(&[STARTED, Upgraded, ResponseEnded, Received]),
             None

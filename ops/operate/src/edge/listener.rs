@@ -212,7 +212,19 @@ impl Connection {
             (Half::Read, false) => {}
             (Half::Read, true) => self.client.record(Event::Received),
             (Half::Write, false) => self.client.record(Event::SendBlocked),
-            (Half::Write, true) => self.client.record(Event::Sent),
+            (Half::Write, true) => {}
+        }
+        result
+    }
+
+    fn poll_send(
+        &mut self,
+        cx: &mut Context<'_>,
+        write: impl FnOnce(Pin<&mut TcpStream>, &mut Context<'_>) -> Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        let result = self.poll_io(Half::Write, cx, write);
+        if let Poll::Ready(Ok(bytes)) = result {
+            self.client.record(Event::Sent(bytes));
         }
         result
     }
@@ -241,7 +253,7 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.poll_io(Half::Write, cx, |stream, cx| stream.poll_write(cx, bytes))
+        self.poll_send(cx, |stream, cx| stream.poll_write(cx, bytes))
     }
 
     fn poll_write_vectored(
@@ -249,9 +261,7 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.poll_io(Half::Write, cx, |stream, cx| {
-            stream.poll_write_vectored(cx, parts)
-        })
+        self.poll_send(cx, |stream, cx| stream.poll_write_vectored(cx, parts))
     }
 
     fn is_write_vectored(&self) -> bool {

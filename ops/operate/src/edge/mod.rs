@@ -40,6 +40,7 @@
 
 mod attached;
 mod clients;
+mod http2;
 mod layer;
 mod leave;
 mod limits;

@@ -29,7 +29,7 @@ impl Edge {
     /// its body, or to read the response. The default is 75 seconds.
     ///
     /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, or
-    /// quiet streams and WebSockets.
+    /// quiet streams and WebSockets. In HTTP/2, a stalled upload fails without its connection.
     #[must_use]
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {
         self.limits.idle_timeout = timeout;
@@ -212,6 +212,7 @@ fn serve_on<'a>(
             // Without a state, axum would build each route again for every request.
             routes: routes.layer(edge.layer()).with_state(()),
             shared: edge.shared.clone(),
+            idle_timeout: edge.limits.idle_timeout,
         };
         let server = axum::serve(port, service).with_graceful_shutdown(edge.left());
         let leaving = async {

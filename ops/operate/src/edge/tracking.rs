@@ -25,8 +25,9 @@ use tower_service::Service;
 use super::{
     EdgeListener,
     clients::Client,
+    http2::Stream,
     leave::{Shared, Stage},
-    limits::Event,
+    limits::{Event, Wait},
     server::LAST_ANSWERS,
 };
 
@@ -39,6 +40,7 @@ const KILL_MARGIN: Duration = Duration::from_millis(500);
 pub(super) struct Tracking {
     pub(super) routes: Router,
     pub(super) shared: Arc<Shared>,
+    pub(super) idle_timeout: Duration,
 }
 
 impl Service<IncomingStream<'_, EdgeListener>> for Tracking {
@@ -56,6 +58,7 @@ impl Service<IncomingStream<'_, EdgeListener>> for Tracking {
             shared: self.shared.clone(),
             client: stream.io().client.clone(),
             address: *stream.remote_addr(),
+            idle_timeout: self.idle_timeout,
         }))
     }
 }
@@ -66,6 +69,7 @@ pub(super) struct Tracked {
     shared: Arc<Shared>,
     client: Arc<Client>,
     address: SocketAddr,
+    idle_timeout: Duration,
 }
 
 impl Service<Request> for Tracked {
@@ -81,15 +85,25 @@ impl Service<Request> for Tracked {
         let is_http_1 = request.version() <= Version::HTTP_11;
         let is_tunnel = request.method() == Method::CONNECT;
         self.client.record(Event::RequestStarted { is_http_1 });
-        let in_progress = InProgress(self.client.clone());
+        let stream = (!is_http_1).then(|| {
+            Arc::new(Stream::new(
+                self.client.clone(),
+                &request,
+                self.idle_timeout,
+            ))
+        });
+        let in_progress = InProgress {
+            client: self.client.clone(),
+            stream: stream.clone(),
+        };
         request.extensions_mut().insert(ConnectInfo(self.address));
-        // One quiet stream of HTTP/2 must not close the connection of the others.
-        if is_http_1 && !request.body().is_end_stream() {
+        if !request.body().is_end_stream() {
             let client = self.client.clone();
             request = request.map(|body| {
                 Body::new(Upload {
                     body,
                     client,
+                    stream,
                     received: 0,
                 })
             });
@@ -97,9 +111,10 @@ impl Service<Request> for Tracked {
         let (handling, shared) = (self.routes.call(request), self.shared.clone());
         Box::pin(async move {
             let mut response = handling.await?;
+            in_progress.awaits(Wait::Handler);
             let status = response.status();
             if status == StatusCode::SWITCHING_PROTOCOLS || (is_tunnel && status.is_success()) {
-                in_progress.0.record(Event::Upgraded);
+                in_progress.client.record(Event::Upgraded);
             }
             let headers = response.headers_mut();
             let is_event_stream = (headers.get(header::CONTENT_TYPE))
@@ -108,13 +123,19 @@ impl Service<Request> for Tracked {
             if is_event_stream && is_http_1 {
                 headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
+            // Without this header, NGINX holds events back until its buffer is full.
+            if is_event_stream {
+                headers
+                    .entry("x-accel-buffering")
+                    .or_insert(HeaderValue::from_static("no"));
+            }
             let is_stream = response.body().size_hint().exact().is_none();
             let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
             Ok(response.map(|body| {
                 Body::new(Download {
                     body,
                     end,
-                    _in_progress: in_progress,
+                    in_progress,
                 })
             }))
         })
@@ -135,11 +156,24 @@ async fn end_of_stream(shared: Arc<Shared>, is_event_stream: bool) -> Option<axu
 }
 
 /// A request whose response has not been produced completely.
-struct InProgress(Arc<Client>);
+struct InProgress {
+    client: Arc<Client>,
+    /// `None` in HTTP/1.
+    stream: Option<Arc<Stream>>,
+}
+
+impl InProgress {
+    fn awaits(&self, wait: Wait) {
+        if let Some(stream) = &self.stream {
+            stream.response_awaits(wait);
+        }
+    }
+}
 
 impl Drop for InProgress {
     fn drop(&mut self) {
-        self.0.record(Event::ResponseEnded);
+        self.awaits(Wait::Handler);
+        self.client.record(Event::ResponseEnded);
     }
 }
 
@@ -149,6 +183,7 @@ struct Upload {
     received: usize,
     body: Body,
     client: Arc<Client>,
+    stream: Option<Arc<Stream>>,
 }
 
 impl HttpBody for Upload {
@@ -157,7 +192,15 @@ impl HttpBody for Upload {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
-        self.client.record(Event::AwaitsBody(frame.is_pending()));
+        match &self.stream {
+            None => self.client.record(Event::AwaitsBody(frame.is_pending())),
+            Some(stream) if frame.is_ready() => stream.upload_continues(),
+            Some(stream) if stream.awaits_upload(cx) => {
+                let error = axum::Error::new("the client has stopped sending the request body");
+                return Poll::Ready(Some(Err(error)));
+            }
+            Some(_) => {}
+        }
         if let Poll::Ready(Some(Ok(frame))) = &frame {
             self.received += frame.data_ref().map_or(0, Bytes::len);
             if self.received >= PROGRESS_BYTES {
@@ -179,14 +222,17 @@ impl HttpBody for Upload {
 
 impl Drop for Upload {
     fn drop(&mut self) {
-        self.client.record(Event::AwaitsBody(false));
+        match &self.stream {
+            None => self.client.record(Event::AwaitsBody(false)),
+            Some(stream) => stream.upload_continues(),
+        }
     }
 }
 
 struct Download {
     body: Body,
     end: Option<BoxFuture<'static, Option<axum::Error>>>,
-    _in_progress: InProgress,
+    in_progress: InProgress,
 }
 
 impl HttpBody for Download {
@@ -195,6 +241,11 @@ impl HttpBody for Download {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
+        // The server polls again as soon as the client's window allows it to send this frame.
+        self.in_progress.awaits(match frame {
+            Poll::Ready(_) => Wait::Download,
+            Poll::Pending => Wait::Handler,
+        });
         let (Poll::Pending, Some(end)) = (&frame, &mut self.end) else {
             return frame;
         };
