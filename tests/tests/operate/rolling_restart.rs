@@ -56,7 +56,7 @@ async fn a_node() {
 }
 
 /// A child process that is killed on drop.
-struct Running(Child);
+pub(super) struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -105,7 +105,7 @@ fn terminate(node: &mut Running) {
 }
 
 /// Returns a file from `ops/operate/deploy` in which only the addresses are replaced.
-fn deployed(name: &str, net: &str, front: &str) -> String {
+pub(super) fn deployed(name: &str, net: &str, front: &str) -> String {
     let file = read(&format!("ops/operate/deploy/{name}"));
     assert_eq!(
         (
@@ -117,8 +117,8 @@ fn deployed(name: &str, net: &str, front: &str) -> String {
     file.replace("0.0.0.0:80", front).replace("10.0.0.", net)
 }
 
-fn start_haproxy(program: &Path, folder: &TempDir, net: &str, front: &str) -> Running {
-    let file = write(folder, "haproxy.cfg", &deployed("haproxy.cfg", net, front));
+pub(super) fn start_haproxy(program: &Path, folder: &TempDir, config: &str) -> Running {
+    let file = write(folder, "haproxy.cfg", config);
     let started = Command::new(program)
         .arg("-db")
         .arg("-f")
@@ -128,8 +128,8 @@ fn start_haproxy(program: &Path, folder: &TempDir, net: &str, front: &str) -> Ru
     Running(started.expect("it starts"))
 }
 
-fn start_nginx(program: &Path, folder: &TempDir, net: &str, front: &str) -> Running {
-    write(folder, "service.conf", &deployed("nginx.conf", net, front));
+pub(super) fn start_nginx(program: &Path, folder: &TempDir, config: &str) -> Running {
+    write(folder, "service.conf", config);
     let path = folder.path().display();
     let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
     let temporary = temporary
@@ -261,12 +261,14 @@ fn a_rolling_restart_behind_haproxy_and_nginx_loses_no_request() {
         .collect();
     if let Some(program) = haproxy {
         let front = format!("{net}1:8000");
-        running.push(start_haproxy(&program, &folders[0], &net, &front));
+        let config = deployed("haproxy.cfg", &net, &front);
+        running.push(start_haproxy(&program, &folders[0], &config));
         proxies.push(("HAProxy", front.parse().unwrap()));
     }
     if let Some(program) = nginx {
         let front = format!("{net}2:8000");
-        running.push(start_nginx(&program, &folders[1], &net, &front));
+        let config = deployed("nginx.conf", &net, &front);
+        running.push(start_nginx(&program, &folders[1], &config));
         proxies.push(("NGINX", front.parse().unwrap()));
     }
     for (_, address) in &proxies {
