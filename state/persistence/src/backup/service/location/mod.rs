@@ -3,6 +3,8 @@
 pub(super) mod directory;
 #[cfg(feature = "s3")]
 mod s3;
+#[cfg(feature = "s3")]
+mod s3_settings;
 
 use std::fmt::Debug;
 use std::io;

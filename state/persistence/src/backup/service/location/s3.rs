@@ -2,36 +2,20 @@
 //! other tools can copy backups between the two.
 
 use std::error::Error as _;
+use std::ffi::OsString;
 use std::ops::Range;
 use std::path::Path;
-use std::time::Duration;
 use std::{fmt, io};
 
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Setting};
+use object_store::aws::AmazonS3;
 use object_store::path::Path as Key;
-use object_store::{ClientConfigKey, ObjectStore, ObjectStoreExt, RetryConfig};
-use tokio_rustls::rustls::crypto::ring;
+use object_store::{ObjectStore, ObjectStoreExt};
 
+use super::s3_settings::Settings;
 use super::{Location, Pending};
 use crate::backup::service::names::{Id, Name};
-
-/// How long a request is retried. The schedule retries a whole backup later.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Each of these combinations selects a source of credentials. Without one, the client would wait
-/// for the EC2 metadata service, and its error would not mention credentials.
-const CREDENTIALS: [&[Setting]; 5] = [
-    &[Setting::AccessKeyId, Setting::SecretAccessKey],
-    &[Setting::WebIdentityTokenFile, Setting::RoleArn],
-    &[Setting::ContainerCredentialsRelativeUri],
-    &[
-        Setting::ContainerCredentialsFullUri,
-        Setting::ContainerAuthorizationTokenFile,
-    ],
-    &[Setting::MetadataEndpoint],
-];
 
 pub(super) struct Bucket {
     client: AmazonS3,
@@ -41,12 +25,13 @@ pub(super) struct Bucket {
 impl Bucket {
     /// `address` is the URL without its scheme.
     pub(super) fn from_env(address: &str) -> Result<Self, String> {
-        let variables = std::env::vars_os()
-            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
-        Self::new(address, settings_from(variables))
+        Self::new(address, std::env::vars_os())
     }
 
-    fn new(address: &str, mut settings: AmazonS3Builder) -> Result<Self, String> {
+    fn new(
+        address: &str,
+        variables: impl IntoIterator<Item = (OsString, OsString)>,
+    ) -> Result<Self, String> {
         let (bucket, prefix) = address.split_once('/').unwrap_or((address, ""));
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || ".-_".contains(c);
         let is_valid =
@@ -55,41 +40,8 @@ impl Bucket {
             "the S3 URL is invalid; write s3://BUCKET/PREFIX, and put the endpoint and the \
              credentials in AWS_* variables",
         )?;
-        // A secret that was read from a file often ends with a line break.
-        for key in [
-            Setting::AccessKeyId,
-            Setting::SecretAccessKey,
-            Setting::Token,
-        ] {
-            if let Some(value) = settings.get_config_value(&key) {
-                settings = settings.with_config(key, value.trim());
-            }
-        }
-        let value = |key: &Setting| settings.get_config_value(key).filter(|it| !it.is_empty());
-        if !CREDENTIALS
-            .iter()
-            .any(|keys| keys.iter().all(|key| value(key).is_some()))
-        {
-            return Err(
-                "S3 needs credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
-                        AWS_METADATA_ENDPOINT for the role of an EC2 instance"
-                    .into(),
-            );
-        }
-        if let Some(endpoint) = value(&Setting::S3Endpoint).or(value(&Setting::Endpoint)) {
-            let allow_http = value(&Setting::Client(ClientConfigKey::AllowHttp));
-            check_endpoint(&endpoint, allow_http.is_some_and(|it| it != "false"))?;
-        }
-        // The HTTP client panics without a default provider. An error means that there is one.
-        drop(ring::default_provider().install_default());
-        let retry = RetryConfig {
-            retry_timeout: RETRY_TIMEOUT,
-            ..RetryConfig::default()
-        };
-        match settings.with_bucket_name(bucket).with_retry(retry).build() {
-            Ok(client) => Ok(Self { client, prefix }),
-            Err(error) => Err(format!("failed to configure S3: {}", to_io(error))),
-        }
+        let client = Settings::read(variables)?.client(bucket)?;
+        Ok(Self { client, prefix })
     }
 
     fn key(&self, file: &Path) -> Key {
@@ -103,37 +55,6 @@ impl Bucket {
             return None;
         };
         Name::parse(Id::parse(chain.as_ref())?, file.as_ref())
-    }
-}
-
-/// Works like [`AmazonS3Builder::from_env`], but sends checksums unless they are turned off.
-/// Buckets with Object Lock require them.
-fn settings_from(variables: impl IntoIterator<Item = (String, String)>) -> AmazonS3Builder {
-    let (mut settings, mut checksum) = (AmazonS3Builder::new(), "sha256".to_owned());
-    for (name, value) in variables.into_iter().filter(|it| it.0.starts_with("AWS_")) {
-        match name.to_ascii_lowercase().parse() {
-            Ok(Setting::Checksum) => checksum = value.trim().to_ascii_lowercase(),
-            Ok(key) => settings = settings.with_config(key, value),
-            // Other AWS tools have further variables.
-            Err(_) => {}
-        }
-    }
-    match &*checksum {
-        "none" => settings,
-        _ => settings.with_config(Setting::Checksum, checksum),
-    }
-}
-
-fn check_endpoint(endpoint: &str, allows_http: bool) -> Result<(), &'static str> {
-    let url = reqwest::Url::parse(endpoint).ok();
-    let url = url.filter(|url| url.password().is_none() && !endpoint.contains(char::is_whitespace));
-    match url.as_ref().map(reqwest::Url::scheme) {
-        Some("https") => Ok(()),
-        Some("http") if allows_http => Ok(()),
-        Some("http") => {
-            Err("the S3 endpoint is not encrypted; use https, or set AWS_ALLOW_HTTP=true")
-        }
-        _ => Err("the S3 endpoint is invalid; write AWS_ENDPOINT_URL=https://HOST:PORT"),
     }
 }
 
@@ -196,7 +117,7 @@ impl Location for Bucket {
 }
 
 /// Adds the root cause, such as a refused connection, which the client's message leaves out.
-fn to_io(error: object_store::Error) -> io::Error {
+pub(super) fn to_io(error: object_store::Error) -> io::Error {
     let mut message = error.to_string();
     let cause = std::iter::successors(error.source(), |cause| (*cause).source()).last();
     if let Some(cause) = cause
@@ -219,51 +140,38 @@ impl fmt::Debug for Bucket {
 mod tests {
     use super::*;
 
-    fn settings(endpoint: &str) -> AmazonS3Builder {
-        let settings = AmazonS3Builder::new().with_endpoint(endpoint);
-        settings
-            .with_access_key_id("id")
-            .with_secret_access_key("hunter2")
+    fn bucket(address: &str) -> Result<Bucket, String> {
+        let variables = [
+            ("AWS_ENDPOINT_URL", "https://127.0.0.1:1"),
+            ("AWS_ACCESS_KEY_ID", "id"),
+            ("AWS_SECRET_ACCESS_KEY", "hunter2"),
+        ];
+        Bucket::new(
+            address,
+            variables.map(|(name, value)| (name.into(), value.into())),
+        )
     }
 
     #[test]
-    fn invalid_settings_name_the_remedy_and_no_secret() {
-        let valid = || settings("https://127.0.0.1:1");
-        for (address, settings, remedy) in [
-            ("", valid(), "s3://BUCKET/PREFIX"),
-            ("id:hunter2@bucket/shop", valid(), "s3://BUCKET/PREFIX"),
-            ("bucket/shop?key=hunter2", valid(), "s3://BUCKET/PREFIX"),
-            ("bucket/../shop", valid(), "s3://BUCKET/PREFIX"),
-            (
-                "bucket",
-                valid().with_access_key_id(""),
-                "AWS_ACCESS_KEY_ID",
-            ),
-            ("bucket", settings("http://127.0.0.1:1"), "AWS_ALLOW_HTTP"),
-            ("bucket", settings("localhost:1"), "https://HOST:PORT"),
+    fn invalid_url_names_the_remedy_and_no_secret() {
+        for address in [
+            "",
+            "id:hunter2@bucket/shop",
+            "bucket/shop?key=hunter2",
+            "bucket/../shop",
         ] {
-            let error = Bucket::new(address, settings).unwrap_err();
+            let error = bucket(address).unwrap_err();
             assert!(
-                error.contains(remedy) && !error.contains("hunter2"),
+                error.contains("s3://BUCKET/PREFIX") && !error.contains("hunter2"),
                 "{error}"
             );
         }
     }
 
     #[test]
-    fn uploads_have_a_checksum_unless_it_is_turned_off() {
-        let checksum = |variable| settings_from(variable).get_config_value(&Setting::Checksum);
-        assert_eq!(checksum(None).as_deref(), Some("sha256"));
-        assert_eq!(
-            checksum(Some(("AWS_CHECKSUM_ALGORITHM".into(), "None".into()))),
-            None
-        );
-    }
-
-    #[test]
     fn only_objects_directly_in_the_prefix_belong_to_the_archive() {
         let id = "000001-20261221T031500.250Z";
-        let bucket = Bucket::new("bucket/my shop/", settings("https://127.0.0.1:1")).unwrap();
+        let bucket = bucket("bucket/my shop/").unwrap();
         let key = |prefix| Key::parse(format!("{prefix}/{id}/{id}.manifest")).unwrap();
         let name = bucket.name(&key("my shop")).unwrap();
         assert_eq!(bucket.key(&name.path()), key("my shop"));
