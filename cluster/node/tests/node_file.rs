@@ -468,6 +468,48 @@ fn error_names_the_file_field_and_allowed_values() {
     }
 }
 
+#[test]
+fn addresses_sizes_and_switches_have_several_spellings() {
+    let read = |text: &str| {
+        let config = NodeConfig::from_toml(&format!("cluster = 'prod'\nnode = 'a'\n{text}"));
+        format!("{:?}", config.unwrap())
+    };
+    for (text, same) in [
+        ("listen = ':7946'", "listen = '0.0.0.0:7946'"),
+        ("advertise = 'localhost:1'", "advertise = '127.0.0.1:1'"),
+        (
+            "links.window_bytes = '2 MiB'",
+            "links.window_bytes = 2097152",
+        ),
+        (
+            "membership.stream_fallback = 'no'",
+            "membership.stream_fallback = false",
+        ),
+    ] {
+        assert_eq!(read(text), read(same));
+        assert_ne!(read(text), read(""));
+    }
+}
+
+#[test]
+fn mistyped_lists_sizes_and_addresses_are_refused_by_name() {
+    let folder = Folder::new("mistyped");
+    for (field, value, bound) in [
+        ("consensus.voters", "['a,b,c']", "its own quotes"),
+        ("consensus.voters", "['a b c']", "its own quotes"),
+        ("consensus.voters", "['a', ' b', ' c']", "\" b\""),
+        ("metadata.roles", "['orders, mail']", "its own quotes"),
+        ("metadata.roles", "['orders', ' mail']", "without blanks"),
+        ("links.window_bytes", "'2GiB'", "to 1073741824 bytes"),
+        ("advertise", "':7946'", "an address with a port"),
+    ] {
+        let text = format!("cluster = 'prod'\nnode = 'a'\n{field} = {value}");
+        complains(&folder, &text, field, bound);
+    }
+    let unusual = "cluster = 'prod'\nnode = 'a 1'\nconsensus.voters = ['a 1', 'a 2', 'a 3']";
+    NodeConfig::from_toml(unusual).unwrap();
+}
+
 fn complains(folder: &Folder, text: &str, field: &str, bound: &str) {
     let file = folder.file(text);
     let error = match NodeConfig::from_file(&file) {

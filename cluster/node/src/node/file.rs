@@ -6,6 +6,7 @@
 
 mod error;
 mod reload;
+mod values;
 
 use std::{net::SocketAddr, ops::RangeInclusive, path::Path, time::Duration};
 
@@ -14,6 +15,7 @@ use treewarden_base::config::{Field, Section};
 pub use error::{NodeFileError, Wrong};
 pub(super) use reload::{Kept, Origin};
 
+use self::values::{address, bytes, names, switch};
 use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
     agent::{Preset, Rejoin, Seed},
@@ -89,11 +91,12 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     ];
     let preset = whole.word("preset", &presets)?.unwrap_or(Preset::Lan);
     let mut config = NodeConfig::new(cluster, node).preset(preset);
-    let address = |text: &str| text.parse::<SocketAddr>().ok();
     if let Some(addr) = whole.parsed("listen", ADDR, address)? {
         config = config.listen(addr);
     }
-    config.advertise = whole.parsed("advertise", ADDR, address)?;
+    // Other nodes cannot connect to `:PORT`.
+    let reachable = |text: &str| address(text).filter(|_| !text.trim().starts_with(':'));
+    config.advertise = whole.parsed("advertise", ADDR, reachable)?;
     for seed in whole.strings("seeds")?.unwrap_or_default() {
         let bound = "address:port, host:port or file:path";
         let invalid = |_| whole.invalid("seeds", format_args!("{seed:?}"), bound);
@@ -116,7 +119,8 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     config.links = links(whole.section_or_empty("links")?)?;
     config = partition(config, whole.section_or_empty("partition")?)?;
     if let Some(section) = whole.section("consensus")? {
-        config = config.consensus(consensus(section, folder)?);
+        let settings = consensus(section, folder, &config.name)?;
+        config = config.consensus(settings);
     }
     whole.finish()?;
     Ok(config)
@@ -150,7 +154,7 @@ fn secrets(
     }
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;
-    set(&mut is_plaintext, whole.boolean(field)?);
+    set(&mut is_plaintext, switch(whole, field)?);
     if is_plaintext {
         config = config.plaintext_links_on_loopback();
     }
@@ -177,7 +181,8 @@ fn secrets(
 fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     let mut metadata = Metadata {
         zone: section.string("zone")?.unwrap_or_default(),
-        roles: section.strings("roles")?.unwrap_or_default(),
+        // A role may have several words.
+        roles: names(&mut section, "roles", "a role")?.unwrap_or_default(),
         values: section.pairs("values")?.into_iter().flatten().collect(),
         ..Metadata::default()
     };
@@ -235,7 +240,10 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
         &mut c.indirect_probes,
         section.integer("indirect_probes", 0..=255)?,
     );
-    set(&mut c.stream_fallback, section.boolean("stream_fallback")?);
+    set(
+        &mut c.stream_fallback,
+        switch(&mut section, "stream_fallback")?,
+    );
     set(
         &mut c.gossip_interval,
         section.duration("gossip_interval", POSITIVE)?,
@@ -288,7 +296,7 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
     let packet_bytes_min = PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX;
     set(
         &mut c.packet_bytes_max,
-        section.integer("packet_bytes_max", packet_bytes_min..=65_000)?,
+        bytes(&mut section, "packet_bytes_max", packet_bytes_min..=65_000)?,
     );
     set(
         &mut c.members_max,
@@ -301,13 +309,13 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
     let mut lifeguard = section.section_or_empty("lifeguard")?;
     set(
         &mut c.lifeguard.local_health,
-        lifeguard.boolean("local_health")?,
+        switch(&mut lifeguard, "local_health")?,
     );
     set(
         &mut c.lifeguard.dynamic_suspicion,
-        lifeguard.boolean("dynamic_suspicion")?,
+        switch(&mut lifeguard, "dynamic_suspicion")?,
     );
-    set(&mut c.lifeguard.buddy, lifeguard.boolean("buddy")?);
+    set(&mut c.lifeguard.buddy, switch(&mut lifeguard, "buddy")?);
     lifeguard.finish()?;
     section.finish()?;
     config
@@ -323,7 +331,7 @@ fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
     let l = &mut links;
     set(
         &mut l.message_bytes_max,
-        section.integer("message_bytes_max", 4096..=MANY)?,
+        bytes(&mut section, "message_bytes_max", 4096..=MANY)?,
     );
     set(
         &mut l.window.messages,
@@ -331,11 +339,11 @@ fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
     );
     set(
         &mut l.window.bytes,
-        section.integer("window_bytes", 1..=1 << 30)?,
+        bytes(&mut section, "window_bytes", 1..=1 << 30)?,
     );
     set(
         &mut l.queue_bytes_max,
-        section.integer("queue_bytes_max", 1..=MANY)?,
+        bytes(&mut section, "queue_bytes_max", 1..=MANY)?,
     );
     set(&mut l.asks_max, section.integer("asks_max", 1..=MANY)?);
     set(
@@ -382,8 +390,12 @@ fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
 }
 
 /// Reads the voters of the Raft store.
-fn consensus(mut section: Section, folder: &Path) -> Result<ConsensusSettings, NodeFileError> {
-    let Some(voters) = section.strings("voters")? else {
+fn consensus(
+    mut section: Section,
+    folder: &Path,
+    node: &str,
+) -> Result<ConsensusSettings, NodeFileError> {
+    let Some(voters) = names(&mut section, "voters", node)? else {
         return Err(missing("consensus.voters"));
     };
     let dir = section.string("dir")?;
@@ -461,7 +473,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         }
         Policy::KeepOldest => {
             let mut even_if_alone = false;
-            set(&mut even_if_alone, section.boolean("even_if_alone")?);
+            set(&mut even_if_alone, switch(&mut section, "even_if_alone")?);
             let policy = with_role!(KeepOldest::new(patience));
             config.policy(match even_if_alone {
                 true => policy.even_if_alone(),
