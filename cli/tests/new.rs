@@ -69,6 +69,29 @@ fn container_listens_on_the_port_of_its_platform() {
     }
 }
 
+#[test]
+fn image_has_ca_certificates_and_copies_no_build_output_or_keys() {
+    let scratch = temp_dir();
+    for args in [&["plain"][..], &["durable", "--durable"]] {
+        assert!(new(scratch.path(), args).status.success());
+        let file = fs::read_to_string(scratch.path().join(args[0]).join("Dockerfile")).unwrap();
+        let (_, last_stage) = file.rsplit_once("\nFROM ").unwrap();
+        let (as_root, _) = last_stage.split_once("\nUSER ").unwrap();
+        let installs = |line: &str| line.starts_with("RUN ") && line.contains(" ca-certificates");
+        assert!(as_root.lines().any(installs), "{file}");
+    }
+    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    for context in [checkout, scratch.path().join("durable")] {
+        let [git, docker] = [".gitignore", ".dockerignore"]
+            .map(|name| fs::read_to_string(context.join(name)).unwrap());
+        for pattern in git.lines().chain([".git", "certs"]) {
+            let is_same =
+                |line: &str| line.trim_start_matches("**/") == pattern.trim_start_matches('/');
+            assert!(docker.lines().any(is_same), "{pattern} in {context:?}");
+        }
+    }
+}
+
 fn assert_has_no_placeholders(shop: &Path) {
     let files = [shop.to_owned(), shop.join("src"), shop.join("tests")];
     let files = files

@@ -6,6 +6,8 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,targe
     cargo build --release && cp target/release/my-service /usr/local/bin/
 
 FROM debian:trixie-slim
+# TLS to S3 and other servers needs the CA certificates, which this base image lacks.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/my-service /usr/local/bin/
 # Kubernetes needs a numeric user to verify runAsNonRoot.
 USER 65532:65532
