@@ -1,20 +1,20 @@
 //! `treewarden act`: lists and performs the operator actions of a running service.
 
+mod follow;
+
 use std::{
     io::{self, BufRead, Write},
     time::Duration,
 };
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use treewarden_operate::api_client::{self as client, encoded, plain, redacted};
 
+pub(crate) use self::follow::{follow_progress, send};
 use crate::escape;
 
 /// The timeout for listing actions.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
-/// The timeout for an action. Shrinking a pool or retiring a node waits for its work.
-const ACTION_TIME_MAX: Duration = Duration::from_secs(15 * 60);
-const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// An action to perform, or a target whose actions to list.
 #[derive(Clone, Debug)]
@@ -98,6 +98,8 @@ impl ActError {
 
 /// Lists the available actions, or performs one after reading a confirmation from `answers`.
 ///
+/// It waits until the action has finished, and writes its progress to the standard error.
+///
 /// # Errors
 ///
 /// Fails if the service cannot be reached, or if the action is invalid, unconfirmed or rejected.
@@ -138,38 +140,6 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
     writeln!(out, "{done}").map_err(ActError::Terminal)
 }
 
-/// Performs an action without a confirmation, and returns its result.
-pub(crate) fn send(
-    addr: &str,
-    by: &str,
-    (path, verb, value): (&str, &str, &str),
-) -> Result<String, ActError> {
-    let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
-    let answer = client::request(addr, "/api/actions", Some(&order), ACTION_TIME_MAX);
-    answer
-        .map_err(ActError::Lost)?
-        .outcome()
-        .map_err(ActError::Refused)
-}
-
-/// Prints each change in the progress of the work that `start` has started, until it is done.
-pub(crate) fn follow_progress(
-    start: &Act,
-    value: &str,
-    out: &mut dyn Write,
-) -> Result<(), ActError> {
-    let mut shown = String::new();
-    while !shown.starts_with("done: ") {
-        std::thread::sleep(POLL_EVERY);
-        let progress = send(&start.addr, &start.by, (&start.path, "progress", value))?;
-        if progress != shown {
-            writeln!(out, "{progress}").map_err(ActError::Terminal)?;
-            shown = progress;
-        }
-    }
-    Ok(())
-}
-
 /// Returns the rest of each path that starts with `prefix` and offers `verb`.
 pub(crate) fn subjects(addr: &str, prefix: &str, verb: &str) -> Result<Vec<String>, ActError> {
     let offered = offered_at(addr, "")?;
@@ -205,11 +175,7 @@ fn list(act: &Act, offered: &[Value]) -> String {
     let line = |action: &Value| {
         let value = match &action["input"] {
             Value::Null => String::new(),
-            input => format!(
-                " VALUE ({}; now {})",
-                text(&input["label"]),
-                text(&input["now"])
-            ),
+            input => format!(" VALUE ({})", describe(input)),
         };
         let path = escape::line(action["path"].as_str().unwrap_or_default());
         let verb = text(&action["verb"]);
@@ -226,13 +192,18 @@ fn checked_value(act: &Act, verb: &str, input: &Value) -> Result<String, ActErro
             "{verb} takes no value, but {value:?} was given"
         ))),
         (Some(value), _) => Ok(value.clone()),
-        (None, input) => {
-            let text = |name: &str| plain(input[name].as_str().unwrap_or(""));
-            Err(ActError::Usage(format!(
-                "{verb} needs a value: {}; the current value is {}",
-                text("label"),
-                text("now")
-            )))
-        }
+        (None, input) => Err(ActError::Usage(format!(
+            "{verb} needs a value: {}",
+            describe(input)
+        ))),
+    }
+}
+
+/// Describes the value of an action, with the current value if there is one.
+fn describe(input: &Value) -> String {
+    let [label, now] = ["label", "now"].map(|name| plain(input[name].as_str().unwrap_or("")));
+    match now.is_empty() {
+        true => label,
+        false => format!("{label}; now {now}"),
     }
 }

@@ -40,7 +40,8 @@ Exit codes:
 pub enum Ended {
     /// All experiments held, or the command had none to run.
     Fine,
-    /// An experiment failed or was inconclusive. The output says why.
+    /// An experiment failed, was inconclusive, or has a fault that would not start. The output
+    /// says why.
     WithProblems,
 }
 
@@ -116,11 +117,15 @@ pub(crate) fn execute(args: &Args, out: &mut dyn Write) -> Result<Ended, ChaosEr
             Ok(Ended::Fine)
         }
         Verb::Plan(_) => {
+            let mut ended = Ended::Fine;
             for experiment in &experiments {
-                let plan = experiment.plan().map_err(ChaosError::Run)?;
-                say(out, &format!("{}\n{plan}", experiment.name()))?;
+                let plan = experiment.preview().map_err(ChaosError::Run)?;
+                say(out, &format!("{}\n{}", experiment.name(), plan.text))?;
+                if !plan.would_start {
+                    ended = Ended::WithProblems;
+                }
             }
-            Ok(Ended::Fine)
+            Ok(ended)
         }
         Verb::Monkey(_) => monkey(args, experiments, out),
         Verb::Run(_) => {

@@ -6,6 +6,7 @@ mod chaos;
 mod common;
 #[cfg(target_os = "linux")]
 mod dev;
+mod long_actions;
 mod member;
 mod new;
 mod operate;

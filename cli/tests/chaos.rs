@@ -154,6 +154,22 @@ fn killed_experiment_leaves_no_fault_on_any_node() {
 }
 
 #[test]
+fn plan_fails_if_any_fault_would_not_start() {
+    let ((_node, page), scratch) = (node(), temp_dir());
+    let [wrong, right] =
+        [("wrong.toml", "/shop/*"), ("right.toml", "/app/*")].map(|(name, path)| {
+            let text = format!("{STEADY}\n[[fault]]\nkind = \"crash\"\npath = {path:?}\n");
+            write(&scratch, name, &text)
+        });
+    let (text, code) = run(&["plan", &wrong, &right, "--at", &page]);
+    assert!(
+        text.contains("would not start") && text.contains("crashes /app/"),
+        "{text}"
+    );
+    assert_eq!(code, Some(1));
+}
+
+#[test]
 fn an_experiment_is_planned_run_and_reported() {
     let (_node, page) = node();
     let scratch = temp_dir();

@@ -179,6 +179,22 @@ async fn an_action_reaches_exactly_the_named_target() {
     );
 }
 
+#[tokio::test]
+async fn help_of_an_action_names_the_current_value_only_if_it_has_one() {
+    let (tree, page) = service().await;
+    let action = |verb| Action::new("test", verb, "", async |_| Ok(String::new()));
+    let actions = [
+        action("resize").input("workers", 4),
+        action("find").input("its key", ""),
+    ];
+    tree.system().actions().add(move || Some(actions.to_vec()));
+    let (text, _) = run(&["act", "test", "--at", &page], "").await;
+    assert!(text.contains("resize VALUE (workers; now 4)\n"), "{text}");
+    assert!(text.contains("find VALUE (its key)\n"), "{text}");
+    let (text, _) = run(&["act", "test", "find", "--at", &page], "").await;
+    assert!(text.ends_with("find needs a value: its key\n"), "{text}");
+}
+
 /// Returns a service with no audit findings, and its dashboard address.
 async fn sound() -> (Tree, String) {
     let (tree, page) = service().await;

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use futures_util::future::try_join_all;
+use futures_util::stream::{FuturesUnordered, TryStreamExt};
 use tokio::sync::{Mutex, Semaphore};
 use treewarden_entities::admin::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
+use treewarden_operate::report_progress;
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::Failure;
 
@@ -43,12 +44,17 @@ impl Admin {
     async fn purge_layers(&self) -> Result<(), Failure> {
         let permits = Semaphore::new(CONCURRENT_PURGES);
         let turn = Mutex::new(self.volumes.as_ref());
-        let mut stores = Vec::new();
+        let mut stores = FuturesUnordered::new();
         for home in self.shared.homes()? {
             stores.push(self.purge_store(home, &permits, &turn));
         }
-        try_join_all(stores).await?;
+        let all = stores.len();
+        for purged in 0..all {
+            report_progress(format!("purged {purged} of {all} stores"));
+            stores.try_next().await?;
+        }
         if let Some(volumes) = &self.volumes {
+            report_progress("purged all stores; purging their replicas");
             volumes.purge(STEP_TIMEOUT).await?;
         }
         Ok(())

@@ -4,6 +4,7 @@ use std::{io, net::SocketAddr, path::PathBuf};
 
 use clap::{Args, ValueEnum};
 use treewarden_cluster::agent::{AgentError, Preset, Seed, seeds_from_env};
+use treewarden_operate::address;
 
 use super::{Failure, INVALID, print, up_to};
 use crate::{
@@ -106,10 +107,10 @@ pub(crate) struct Member {
     #[arg(long, value_name = "NAME", required_unless_present = "config")]
     node: Option<String>,
     /// The address to listen on, such as 10.0.0.1:7946
-    #[arg(long, value_name = "ADDR", required_unless_present = "config")]
+    #[arg(long, value_name = "ADDR", required_unless_present = "config", value_parser = address::parse)]
     bind: Option<SocketAddr>,
     /// The address at which others reach the member [default: the bound one]
-    #[arg(long, value_name = "ADDR")]
+    #[arg(long, value_name = "ADDR", value_parser = address::parse)]
     advertise: Option<SocketAddr>,
     /// Where to find the cluster; repeat it, or separate seeds with commas
     #[arg(long, value_delimiter = ',')]

@@ -27,8 +27,10 @@ pub const NAME: &str = env!("CARGO_PKG_NAME");
 #[serde(default)]
 pub struct Settings {
     /// The address of the HTTP server.
+    #[serde(with = "treewarden::operate::address")]
     pub listen: SocketAddr,
     /// The address of the metrics and health probes. The dashboard uses the next port, on loopback.
+    #[serde(with = "treewarden::operate::address")]
     pub operate: SocketAddr,
     /// How long the server keeps serving after SIGTERM. A load balancer must notice within this
     /// time.

@@ -142,10 +142,13 @@ fn drain(weak: &Weak<Shared>, path: &str) -> Action {
             let shared = shared?;
             // A task, so that the drain continues if the caller disconnects.
             let leaving = tokio::spawn(async move { service::leave(&shared, DRAIN_TIMEOUT).await });
-            Ok(match leaving.await? {
-                0 => "all ranges of this node have moved to other nodes".into(),
-                left => format!("{left} of the 256 ranges did not move to another node in time"),
-            })
+            match leaving.await? {
+                0 => Ok("all ranges of this node have moved to other nodes".into()),
+                left => Err(Failure::msg(format!(
+                    "{left} of the 256 ranges did not move to another node in time; check that \
+                     another node can take them, and repeat the drain"
+                ))),
+            }
         }
     })
 }

@@ -54,8 +54,8 @@ impl Settings {
 
     fn of(value: &str) -> Result<Self, SettingsError> {
         match value.trim().to_ascii_lowercase().as_str() {
-            "" | "off" | "false" | "0" => Ok(Self::off()),
-            "on" | "true" | "1" => Ok(Self::on()),
+            "" | "off" | "no" | "false" | "0" => Ok(Self::off()),
+            "on" | "yes" | "true" | "1" => Ok(Self::on()),
             _ => Err(SettingsError(value.into())),
         }
     }
@@ -98,6 +98,7 @@ mod tests {
         assert_eq!(is_on(""), Ok(false));
         assert_eq!(is_on("off"), Ok(false));
         assert_eq!(is_on(" On\n"), Ok(true));
+        assert_eq!((is_on("yes"), is_on("no")), (Ok(true), Ok(false)));
         let error = is_on("yse").expect_err("a slip is not a switch");
         assert!(error.to_string().contains("on or off"), "{error}");
     }

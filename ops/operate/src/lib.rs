@@ -39,6 +39,7 @@
 
 mod abort;
 mod actions;
+pub mod address;
 pub mod alerts;
 #[cfg(feature = "api-client")]
 #[doc(hidden)]
@@ -53,6 +54,7 @@ mod health;
 mod history;
 mod http;
 pub mod logs;
+mod memory;
 pub mod metrics;
 #[cfg(feature = "otlp")]
 mod otlp;
@@ -66,7 +68,7 @@ mod text;
 pub mod traces;
 mod verdict;
 
-pub use actions::ActError;
+pub use actions::{ActError, report_progress};
 pub use attached::Operate;
 pub use event::{Cursor, Event, EventPage};
 pub use health::{HealthReason, HealthReport, HealthStatus};
@@ -76,9 +78,10 @@ pub use reading::{ClusterNode, GroupReading, ProcessReading, Reading, WorkersRea
 pub use requests::{BOUNDS, Outcome, Requests, RequestsReading};
 pub use verdict::{Diagnosis, Finding};
 
-/// The parts that `treewarden-app` uses. This is an internal API, and can change in any release.
+/// The parts that other crates use. This is an internal API, and can change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::memory::{MemoryLimit, memory_limits};
     pub use crate::service::peers::{PEER_TIMEOUT, PEERS, PeerReply, node_report};
 }
 

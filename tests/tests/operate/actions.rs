@@ -1,7 +1,10 @@
 //! The actions of the dashboard, in a real browser.
 
-use treewarden_operate::Operate;
-use treewarden_runtime::System;
+use std::sync::Arc;
+
+use tokio::sync::Notify;
+use treewarden_operate::{Operate, report_progress};
+use treewarden_runtime::{Action, System};
 use treewarden_supervisor::{Child, Pool, Supervisor};
 use treewarden_test_support::until_async;
 
@@ -73,4 +76,42 @@ async fn browser_resizes_a_pool_after_one_confirmation() {
     .await;
     assert_eq!(browser.run("return document.images.length").await, 0);
     assert_eq!(browser.complaints().await, Vec::<String>::new());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn browser_shows_the_progress_and_the_result_of_a_long_action() {
+    let Some(browser) = Browser::start(1200).await else {
+        return;
+    };
+    let (system, finish) = (System::new("shop"), Arc::new(Notify::new()));
+    let finished = finish.clone();
+    let purge = Action::new("app/shop", "purge", "Takes long.", move |_| {
+        let finished = finished.clone();
+        async move {
+            report_progress("purged 3 stores");
+            finished.notified().await;
+            Ok("all stores are purged".into())
+        }
+    });
+    system.actions().add(move || Some(vec![purge.clone()]));
+    let (_server, _, page) = serve(&Operate::attach(&system));
+    browser.open(&format!("http://{page}/")).await;
+    confirm(&browser, "app/shop", "purge", "").await;
+    browser.until_text("#actions", "purged 3 stores").await;
+    finish.notify_one();
+    browser
+        .until_text("#actions", "Done: all stores are purged")
+        .await;
+    assert_eq!(browser.complaints().await, Vec::<String>::new());
+}
+
+/// Opens the dialog of an action, and confirms it.
+pub(crate) async fn confirm(browser: &Browser, path: &str, verb: &str, value: &str) {
+    let open = format!(
+        "dialog.replaceChildren(); openAction({{ path: {path:?}, verb: {verb:?}, value: {value:?} }})"
+    );
+    browser.run(&open).await;
+    browser.until_text("#actions", "Yes, ").await;
+    let submit = "document.querySelector('[name=by]').value = 'eve'; document.querySelector('#actions .do').click()";
+    browser.run(submit).await;
 }

@@ -1,6 +1,6 @@
 //! The dashboard, metrics, probes and drills of the runbook, with whole services and real tools.
 
-mod actions;
+pub(crate) mod actions;
 mod alerts;
 pub(crate) mod app;
 mod audit;
@@ -8,8 +8,10 @@ pub(crate) mod counter;
 mod drills;
 mod entity;
 mod figures;
+mod http2;
 mod page;
 mod pods;
+mod proxied_streams;
 mod rolling_restart;
 mod scrape;
 mod server;

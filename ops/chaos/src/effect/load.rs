@@ -9,6 +9,7 @@ use std::{
 };
 
 use tokio::runtime::Handle;
+use treewarden_operate::internal::{MemoryLimit, memory_limits};
 
 use super::{Effect, Plan};
 
@@ -74,7 +75,7 @@ pub(super) fn workers(threads: u64, runtime: Handle) -> Plan {
 }
 
 pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
-    let room = room().ok_or("the memory fault is only supported on Linux")?;
+    let room = room(&memory_limits()).ok_or("the memory fault is only supported on Linux")?;
     if mebibytes > room / MEBIBYTE {
         return Err(format!(
             "no more than {} MiB can be allocated now, so that a fifth of the memory stays free",
@@ -119,31 +120,10 @@ fn ballast(mebibytes: u64, is_over: &AtomicBool) -> Vec<Vec<u8>> {
 
 /// Returns how many bytes the fault may allocate, given the limits of the machine and the
 /// container.
-fn room() -> Option<u64> {
-    let machine = std::fs::read_to_string("/proc/meminfo").ok()?;
-    let machine = room_of_machine(&machine)?;
-    let number = |file| {
-        let text = std::fs::read_to_string(format!("/sys/fs/cgroup/{file}")).ok()?;
-        text.trim().parse::<u64>().ok()
-    };
-    let container = number("memory.max").zip(number("memory.current"));
-    Some(match container {
-        Some((max, used)) => machine.min(room_of(max, used)),
-        None => machine,
-    })
-}
-
-fn room_of(all: u64, used: u64) -> u64 {
-    ((all as f64 * MEMORY_SHARE_MAX) as u64).saturating_sub(used)
-}
-
-fn room_of_machine(meminfo: &str) -> Option<u64> {
-    let kibibytes = |name: &str| -> Option<u64> {
-        let line = meminfo.lines().find(|line| line.starts_with(name))?;
-        line.split_whitespace().nth(1)?.parse().ok()
-    };
-    let (all, free) = (kibibytes("MemTotal:")?, kibibytes("MemAvailable:")?);
-    Some(1024 * room_of(all, all.saturating_sub(free)))
+fn room(limits: &[MemoryLimit]) -> Option<u64> {
+    let room =
+        |it: &MemoryLimit| ((it.bytes as f64 * MEMORY_SHARE_MAX) as u64).saturating_sub(it.used);
+    limits.iter().map(room).min()
 }
 
 #[cfg(test)]
@@ -151,11 +131,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fifth_of_the_memory_stays_free() {
-        let text = "MemTotal:       1000 kB\nMemFree: 1 kB\nMemAvailable:    500 kB\n";
-        assert_eq!(room_of_machine(text), Some(300 * 1024));
-        let full = "MemTotal: 1000 kB\nMemAvailable: 100 kB\n";
-        assert_eq!(room_of_machine(full), Some(0));
-        assert_eq!(room_of_machine("nothing"), None);
+    fn a_fifth_of_each_memory_limit_stays_free() {
+        let limit = |bytes, used| MemoryLimit { bytes, used };
+        assert_eq!(room(&[limit(1000, 500), limit(500, 0)]), Some(300));
+        assert_eq!(room(&[limit(1000, 900)]), Some(0));
+        assert_eq!(room(&[]), None);
     }
 }

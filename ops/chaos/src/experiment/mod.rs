@@ -22,7 +22,7 @@ pub use kept::register_reports;
 #[allow(deprecated)]
 pub use kept::show_reports;
 pub use report::{Conclusion, FaultReport, MeasureReport, Moment, Report, Spread};
-pub use run::RunError;
+pub use run::{Preview, RunError};
 
 use crate::{
     order::{Fault, Order},

@@ -69,6 +69,16 @@ pub enum RunError {
     },
 }
 
+/// What the faults of an experiment would affect now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Preview {
+    /// One line for each fault on each node.
+    pub text: String,
+    /// Whether every fault would start.
+    pub would_start: bool,
+}
+
 impl Experiment {
     /// Returns a description of what each fault would affect now. It changes nothing.
     ///
@@ -76,21 +86,29 @@ impl Experiment {
     ///
     /// Returns [`RunError::Away`] if a node does not respond.
     pub fn plan(&self) -> Result<String, RunError> {
-        let mut text = String::new();
+        self.preview().map(|preview| preview.text)
+    }
+
+    /// Like [`plan`](Self::plan), and also returns whether every fault would start.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`RunError::Away`] if a node does not respond.
+    pub fn preview(&self) -> Result<Preview, RunError> {
+        let (mut text, mut would_start) = (String::new(), true);
         for (number, planned) in self.faults.iter().enumerate() {
             let order = self.order_of(number, "plan");
             for node in self.nodes_of(number) {
                 let place = &self.nodes[node];
                 place.look(None).map_err(|why| away(place, why))?;
-                let said = match place.order("plan", &order.to_string(), "") {
-                    Ok(said) => said,
-                    Err(why) => format!("would not start: {why}"),
-                };
+                let said = place.order("plan", &order.to_string(), "");
+                would_start &= said.is_ok();
+                let said = said.unwrap_or_else(|why| format!("would not start: {why}"));
                 let at = planned.at.as_secs();
                 text += &format!("{at:>4} s  {}  {said}\n", place.name);
             }
         }
-        Ok(text)
+        Ok(Preview { text, would_start })
     }
 
     /// Runs the experiment, and blocks until it is over. `by` names the operator in the service's

@@ -6,14 +6,17 @@
 mod access;
 mod audit;
 mod routes;
+mod runs;
 
 use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemEvent};
 
+use self::runs::{PROGRESS, Progress};
 use crate::Operate;
 
 pub(crate) use access::{Access, TOKEN_MIN, Token};
 pub(crate) use audit::{AUDIT, Refusals};
 pub(crate) use routes::routes;
+pub use runs::report_progress;
 
 /// The maximum length of an operator's name, in characters.
 const NAME_MAX: usize = 64;
@@ -115,7 +118,17 @@ impl Operate {
         &self,
         path: &str,
         verb: &str,
+        order: ActionOrder,
+    ) -> Result<String, ActError> {
+        self.act_with(path, verb, order, Progress::default()).await
+    }
+
+    async fn act_with(
+        &self,
+        path: &str,
+        verb: &str,
         mut order: ActionOrder,
+        progress: Progress,
     ) -> Result<String, ActError> {
         order.by = name_of(&order.by);
         let offered = self.actions(path);
@@ -139,7 +152,7 @@ impl Operate {
             let what = format!("{}{value}, by {}", action.verb, order.by);
             tracing::info!(target: AUDIT, path = %action.path, "{what}");
             operate.note(&action, "action.begun", Severity::Info, what.clone());
-            let result = action.act(order).await;
+            let result = PROGRESS.scope(progress, action.act(order)).await;
             let (kind, severity, came) = match &result {
                 // Stored data must not remain in the history after its entity is purged.
                 Ok(said) if said.contains('\n') || is_inspection(&action) => {

@@ -1,38 +1,78 @@
 //! The HTTP API for actions.
 //!
 //! `GET /api/actions?path=` lists the actions at a path. `POST /api/actions` runs one, and takes a
-//! JSON body with `path`, `verb`, `value` and `by`.
+//! JSON body with `path`, `verb`, `value` and `by`. With `?async=true`, a long action returns
+//! status 202 and the ID of its run, which the client polls with
+//! `POST /api/actions/wait?run=ID`.
 
 use axum::{
     Json, Router,
     extract::{DefaultBodyLimit, Query, State, rejection::JsonRejection},
     http::{HeaderMap, StatusCode, header},
     response::{IntoResponse, Response},
-    routing::get,
+    routing::{get, post},
 };
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use treewarden_runtime::{Action, ActionOrder};
 
-use super::{Access, ActError, Refusals, access::Refused};
-use crate::Operate;
+use super::{
+    Access, ActError, Refusals,
+    access::Refused,
+    runs::{Progress, Reply, Runs},
+};
+use crate::{Operate, http::KeepOpen};
 
 /// The maximum size of a request body, in bytes.
 const ORDER_MAX: usize = 16 * 1024;
 
-type Served = State<(Operate, Access, Refusals)>;
+#[derive(Clone)]
+struct Api {
+    operate: Operate,
+    access: Access,
+    refusals: Refusals,
+    runs: Runs,
+}
+
+impl Api {
+    /// Like [`Access::check`], and records a refusal.
+    fn authorize(&self, head: &HeaderMap) -> Result<Option<String>, Reply> {
+        self.access.check(head).map_err(|Refused { status, why }| {
+            self.refusals.record(why);
+            refusal(status, why)
+        })
+    }
+}
 
 pub(crate) fn routes(operate: &Operate, access: Access, refusals: Refusals) -> Router {
     Router::new()
         .route("/api/actions", get(offered).post(act))
+        .route("/api/actions/wait", post(poll))
         .layer(DefaultBodyLimit::max(ORDER_MAX))
-        .with_state((operate.clone(), access, refusals))
+        .with_state(Api {
+            operate: operate.clone(),
+            access,
+            refusals,
+            runs: Runs::default(),
+        })
 }
 
 #[derive(Debug, Deserialize)]
 struct Where {
     #[serde(default)]
     path: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Poll {
+    run: String,
+}
+
+/// This is in the query, because earlier releases reject unknown fields in the body.
+#[derive(Debug, Deserialize)]
+struct Mode {
+    #[serde(default, rename = "async")]
+    is_async: bool,
 }
 
 #[derive(Debug, Deserialize)]
@@ -46,7 +86,7 @@ struct Wanted {
     by: String,
 }
 
-fn answer(status: StatusCode, body: &Value) -> Response {
+fn answer((status, body): Reply) -> Response {
     let head = [
         (header::CONTENT_TYPE, "application/json"),
         (header::CACHE_CONTROL, "no-store"),
@@ -54,12 +94,14 @@ fn answer(status: StatusCode, body: &Value) -> Response {
     (status, head, format!("{body}\n")).into_response()
 }
 
-fn refuse(status: StatusCode, why: impl ToString) -> Response {
-    answer(status, &json!({ "error": why.to_string() }))
+fn refusal(status: StatusCode, why: impl ToString) -> Reply {
+    (status, json!({ "error": why.to_string() }))
 }
 
 async fn offered(
-    State((operate, access, _)): Served,
+    State(Api {
+        operate, access, ..
+    }): State<Api>,
     Query(place): Query<Where>,
     head: HeaderMap,
 ) -> Response {
@@ -72,31 +114,51 @@ async fn offered(
     let shown = actions.iter().filter(|action| !action.is_for_programs);
     let actions: Vec<_> = shown.map(one).collect();
     let body = json!({ "actions": actions, "token": access.wants_token(&head) });
-    answer(StatusCode::OK, &body)
+    answer((StatusCode::OK, body))
 }
 
 async fn act(
-    State((operate, access, refusals)): Served,
+    State(api): State<Api>,
+    Query(mode): Query<Mode>,
     head: HeaderMap,
+    connection: KeepOpen,
     wanted: Result<Json<Wanted>, JsonRejection>,
 ) -> Response {
     // Access is checked first, so that an error does not reveal which paths and actions exist.
-    let known = match access.check(&head) {
+    let known = match api.authorize(&head) {
         Ok(known) => known,
-        Err(Refused { status, why }) => {
-            refusals.record(why);
-            return refuse(status, why);
-        }
+        Err(refusal) => return answer(refusal),
     };
-    let wanted = match wanted {
+    let Wanted {
+        path,
+        verb,
+        value,
+        by,
+    } = match wanted {
         Ok(Json(wanted)) => wanted,
-        Err(error) => return refuse(error.status(), error.body_text()),
+        Err(error) => return answer(refusal(error.status(), error.body_text())),
     };
-    let by = known.unwrap_or(wanted.by);
-    let order = ActionOrder::by(by).value(wanted.value);
-    match operate.act(&wanted.path, &wanted.verb, order).await {
-        Ok(said) => answer(StatusCode::OK, &json!({ "done": said })),
-        Err(error @ ActError::Unknown { .. }) => refuse(StatusCode::NOT_FOUND, error),
-        Err(error) => refuse(StatusCode::CONFLICT, error),
-    }
+    let _open = connection.hold();
+    let order = ActionOrder::by(known.unwrap_or(by)).value(value);
+    let progress = Progress::default();
+    let (operate, reported) = (api.operate, progress.clone());
+    let action = Box::pin(async move {
+        match operate.act_with(&path, &verb, order, reported).await {
+            Ok(said) => (StatusCode::OK, json!({ "done": said })),
+            Err(error @ ActError::Unknown { .. }) => refusal(StatusCode::NOT_FOUND, error),
+            Err(error) => refusal(StatusCode::CONFLICT, error),
+        }
+    });
+    answer(match mode.is_async {
+        true => api.runs.start(action, progress).await,
+        false => action.await,
+    })
+}
+
+/// A result can contain stored data, so it needs the same access as its action.
+async fn poll(State(api): State<Api>, Query(poll): Query<Poll>, head: HeaderMap) -> Response {
+    answer(match api.authorize(&head) {
+        Ok(_) => api.runs.wait(&poll.run).await,
+        Err(refusal) => refusal,
+    })
 }

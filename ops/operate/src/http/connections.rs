@@ -5,17 +5,19 @@
 //! not count as progress, because a slow client can send them forever.
 
 use std::{
+    convert::Infallible,
     future::poll_fn,
     io,
     net::SocketAddr,
     pin::Pin,
     sync::{Arc, Mutex, Weak},
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 
 use axum::{
-    extract::{ConnectInfo, Request, connect_info::Connected},
+    extract::{ConnectInfo, FromRequestParts, Request, connect_info::Connected},
+    http::request::Parts,
     serve::{IncomingStream, Listener},
 };
 use tokio::{
@@ -53,6 +55,33 @@ struct SlotState {
     /// The connection with the earliest time is evicted first.
     used_at: Mutex<Instant>,
     abort: Abort,
+    /// Each running action has a clone.
+    holds: Arc<()>,
+}
+
+impl SlotState {
+    fn is_held(&self) -> bool {
+        Arc::strong_count(&self.holds) > 1
+    }
+}
+
+/// An extractor for the connection of a request, unless another server has accepted it.
+pub(crate) struct KeepOpen(Option<Slot>);
+
+impl KeepOpen {
+    /// Until the result is dropped, the connection does not time out, and is evicted last.
+    pub(crate) fn hold(self) -> Option<Arc<()>> {
+        self.0.map(|slot| slot.0.holds.clone())
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for KeepOpen {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
+        let slot = parts.extensions.get::<ConnectInfo<Slot>>();
+        Ok(Self(slot.map(|slot| slot.0.clone())))
+    }
 }
 
 impl Connections {
@@ -72,7 +101,7 @@ impl Connections {
     /// Closes the least recently used connections until at most `keep` remain.
     fn evict_down_to(&mut self, keep: usize) {
         let mut slots = self.live_slots();
-        slots.sort_by_cached_key(|slot| *slot.used_at.locked());
+        slots.sort_by_cached_key(|slot| (slot.is_held(), *slot.used_at.locked()));
         let excess = slots.len().saturating_sub(keep);
         slots.drain(..excess).for_each(|slot| slot.abort.abort());
         self.slots = slots.iter().map(Arc::downgrade).collect();
@@ -81,7 +110,7 @@ impl Connections {
     /// Closes the connections that have not been used since `since`.
     fn evict_unused(&mut self, since: Instant) {
         for slot in self.live_slots() {
-            if *slot.used_at.locked() <= since {
+            if *slot.used_at.locked() <= since && !slot.is_held() {
                 slot.abort.abort();
             }
         }
@@ -111,6 +140,7 @@ impl Listener for Connections {
         let slot = Arc::new(SlotState {
             used_at: Mutex::new(Instant::now()),
             abort: Abort::default(),
+            holds: Arc::default(),
         });
         self.slots.push(Arc::downgrade(&slot));
         let connection = Connection {
@@ -170,8 +200,13 @@ impl Connection {
             self.idle.as_mut().reset(Instant::now() + IDLE_TIMEOUT);
             return done;
         }
-        let timed_out = self.idle.as_mut().poll(cx);
-        timed_out.map(|()| Err(io::ErrorKind::TimedOut.into()))
+        loop {
+            ready!(self.idle.as_mut().poll(cx));
+            if !self.slot.0.is_held() {
+                return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+            }
+            self.idle.as_mut().reset(Instant::now() + IDLE_TIMEOUT);
+        }
     }
 }
 

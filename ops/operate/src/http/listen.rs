@@ -133,6 +133,16 @@ impl Listen {
         self
     }
 
+    /// Validates the token and the TLS files, without binding a port.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error with which [`serve`](fn@crate::serve) would reject this configuration.
+    pub fn check(&self) -> io::Result<()> {
+        self.access(self.acceptor()?.is_some())?;
+        self.required_token().map(drop)
+    }
+
     #[cfg(feature = "tls")]
     pub(super) fn acceptor(&self) -> io::Result<Option<Acceptor>> {
         let acceptor = self.tls.clone().map(|files| Acceptor::new(files.into()));

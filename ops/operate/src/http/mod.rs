@@ -10,6 +10,8 @@ mod guard;
 mod listen;
 mod port;
 mod probes;
+#[cfg(test)]
+mod tests;
 mod wire;
 
 use std::{
@@ -29,6 +31,7 @@ use tokio::{runtime::Runtime, sync::watch};
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Shutdown};
 
+pub(crate) use self::connections::KeepOpen;
 pub use self::listen::Listen;
 use self::{
     connections::{Connections, Slot},

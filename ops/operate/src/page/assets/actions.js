@@ -57,6 +57,32 @@ function confirmAction(action, token) {
   form.querySelector("input").focus();
 }
 
+/** These actions only start their work. The hidden action `progress` of the same path reports on it. */
+const STARTS_WORK = /^(start backup\/|upgrade\S* formats\/|(remove|replace) nodes$)/;
+const oneSecond = () => new Promise((resolve) => setTimeout(resolve, 1000));
+
+/** Repeats a request that changes nothing, for up to a minute without a response. */
+async function retried(request, show) {
+  for (const end = Date.now() + 60e3; Date.now() < end; await oneSecond()) {
+    const said = await request();
+    if (said) return said;
+    show("the process does not respond");
+  }
+}
+
+async function followWork(path, progress, show) {
+  for (;; await oneSecond()) {
+    const said = await progress();
+    // A migration continues while its status is unavailable.
+    const text = said?.done ?? (path.startsWith("formats/") ? said?.error : null);
+    if (text == null) return said;
+    const [state, first, second] = text.split(" ");
+    if (state === "done:") return { done: text.slice(6) };
+    if (state === "done") return { done: `took the ${second} backup ${first}` };
+    show(state === "running" ? `copied ${first} of ${second} ranges` : text);
+  }
+}
+
 async function act(action, { value = action.value ?? "", by, token }) {
   localStorage.setItem("name", by);
   const headers = { "Content-Type": "application/json", "Treewarden-Action": "1" };
@@ -64,12 +90,25 @@ async function act(action, { value = action.value ?? "", by, token }) {
     sessionStorage.setItem("token", token);
     headers.Authorization = `Bearer ${token}`;
   }
-  const body = JSON.stringify({ path: action.path, verb: action.verb, value, by });
-  const answer = await api("actions", { method: "POST", headers, body });
-  const said = await answer?.json().catch(() => null);
   const title = `${action.verb} ${action.path}`;
+  const [began, status] = [Date.now(), make("p", { role: "status" })];
+  dialog.querySelector("form").append(status);
+  const show = (text) => status.replaceChildren(`Running for ${Math.round((Date.now() - began) / 1000)} s`, text ? `: ${text}` : "");
+  const post = async (target, order) => {
+    const answer = await api(target, { method: "POST", headers, body: order && JSON.stringify({ path: action.path, by, ...order }) });
+    return answer?.status < 500 ? answer.json().catch(() => null) : null;
+  };
+  let said = await post("actions?async=true", { verb: action.verb, value });
+  while (said?.run) {
+    show(said.progress);
+    said = await retried(() => post(`actions/wait?run=${said.run}`), show);
+  }
+  if (said?.done && STARTS_WORK.test(title)) {
+    const order = { verb: "progress", value: said.done.split(" ").at(-1) };
+    said = await followWork(action.path, () => retried(() => post("actions", order), show), show);
+  }
   if (said?.done == null) {
-    const why = said?.error ?? "The process did not respond, so the action may or may not have run. Check the events.";
+    const why = said?.error ?? "The process did not respond, so the result is unknown. Check the events.";
     return showDialog(title, make("p", { class: "error", role: "alert" }, why));
   }
   if (action.onDone?.(said.done)) return;

@@ -1,0 +1,129 @@
+//! Sends an action, and waits for its result however long it takes.
+//!
+//! A request that starts an action is never repeated. A poll changes nothing, so it is retried.
+
+use std::{
+    io::{self, Write},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use serde_json::json;
+use treewarden_operate::api_client::{self as client, Response, encoded, plain};
+
+use super::{Act, ActError};
+
+/// The timeout for starting an action. Release 0.1.3 responds only once the action has finished.
+const START_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+const POLL_TIMEOUT: Duration = Duration::from_secs(20);
+const POLL_EVERY: Duration = Duration::from_millis(500);
+/// How long polls may fail, for example while a tunnel reconnects.
+const OUTAGE_MAX: Duration = Duration::from_secs(60);
+/// The longest time between two lines of progress.
+const SHOW_EVERY: Duration = Duration::from_secs(10);
+
+/// Performs an action without a confirmation, and returns its result.
+pub(crate) fn send(
+    addr: &str,
+    by: &str,
+    (path, verb, value): (&str, &str, &str),
+) -> Result<String, ActError> {
+    let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
+    let mut lines = ProgressLines::new();
+    let mut response = post(addr, "/api/actions?async=true", &order, START_TIMEOUT)?;
+    while response.status == 202 {
+        let running = response.json();
+        let [run, progress] = ["run", "progress"].map(|it| running[it].as_str().unwrap_or(""));
+        lines.show(progress);
+        let target = format!("/api/actions/wait?run={}", encoded(run));
+        response = retried(&mut lines, || post(addr, &target, "", POLL_TIMEOUT))?;
+        // Any other status is about the poll, and says nothing about the action.
+        if ![200, 202, 409].contains(&response.status.as_u16()) {
+            return Err(unknown(&response));
+        }
+    }
+    response.outcome().map_err(ActError::Refused)
+}
+
+/// Prints each change in the progress of the work that `start` has started, until it is done.
+pub(crate) fn follow_progress(
+    start: &Act,
+    value: &str,
+    out: &mut dyn Write,
+) -> Result<(), ActError> {
+    let (mut shown, mut lines) = (String::new(), ProgressLines::new());
+    while !shown.starts_with("done: ") {
+        sleep(POLL_EVERY);
+        let poll = || send(&start.addr, &start.by, (&start.path, "progress", value));
+        let progress = match retried(&mut lines, poll) {
+            // A migration continues while its status is unavailable.
+            Err(ActError::Refused(why)) if start.path.starts_with("formats/") => {
+                format!("waiting: {why}")
+            }
+            progress => progress?,
+        };
+        if progress != shown {
+            writeln!(out, "{progress}").map_err(ActError::Terminal)?;
+            shown = progress;
+        }
+    }
+    Ok(())
+}
+
+fn post(addr: &str, target: &str, body: &str, timeout: Duration) -> Result<Response, ActError> {
+    let response = client::request(addr, target, Some(body), timeout).map_err(ActError::Lost)?;
+    // Such a status comes from a proxy that has lost the service.
+    match response.status.is_server_error() {
+        true => Err(unknown(&response)),
+        false => Ok(response),
+    }
+}
+
+fn unknown(response: &Response) -> ActError {
+    ActError::Lost(io::Error::other(response.describe()))
+}
+
+fn retried<T>(
+    lines: &mut ProgressLines,
+    poll: impl Fn() -> Result<T, ActError>,
+) -> Result<T, ActError> {
+    let started = Instant::now();
+    loop {
+        match poll() {
+            Err(ActError::Lost(error)) if started.elapsed() < OUTAGE_MAX => {
+                lines.show(&format!("the service does not respond ({error}); retrying"));
+                sleep(POLL_EVERY);
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Writes to the standard error, so that the output of a command is only its result.
+struct ProgressLines {
+    started: Instant,
+    shown: (String, Instant),
+}
+
+impl ProgressLines {
+    fn new() -> Self {
+        let started = Instant::now();
+        let shown = (String::new(), started);
+        Self { started, shown }
+    }
+
+    fn show(&mut self, text: &str) {
+        if text == self.shown.0 && self.shown.1.elapsed() < SHOW_EVERY {
+            return;
+        }
+        self.shown = (text.into(), Instant::now());
+        let seconds = self.started.elapsed().as_secs();
+        let colon = if text.is_empty() { "" } else { ": " };
+        // A failed write only loses a line of progress.
+        let _ = writeln!(
+            io::stderr(),
+            "running for {seconds} s{colon}{}",
+            plain(text)
+        );
+    }
+}
