@@ -80,7 +80,9 @@ pub(super) struct Settings {
     #[serde(with = "config::time")]
     pub(super) call_timeout: Duration,
     pub(super) handler_timeout: Option<Time>,
+    #[serde(deserialize_with = "super::config_values::mebibytes")]
     pub(super) entity_memory_mib: Option<u64>,
+    #[serde(deserialize_with = "super::config_values::kibibytes")]
     pub(super) index_cache_kib: Option<u64>,
     pub(super) format_level: u32,
     #[serde(with = "config::time")]
@@ -90,14 +92,18 @@ pub(super) struct Settings {
     pub(super) subscriptions_max: usize,
     #[serde(with = "config::time")]
     pub(super) drain_timeout: Duration,
+    #[serde(deserialize_with = "super::config_values::switch")]
     pub(super) suspects_wait: bool,
+    #[serde(deserialize_with = "super::config_values::mebibytes")]
     pub(super) disk_reserve_mib: u64,
     pub(super) backup_dir: Option<PathBuf>,
     pub(super) backup_every: Option<Time>,
     pub(super) backup_keep: Option<Time>,
     pub(super) restore_from: Option<PathBuf>,
     pub(super) restore_id: Option<String>,
+    #[serde(with = "treewarden_operate::address")]
     pub(super) listen: SocketAddr,
+    #[serde(with = "treewarden_operate::address")]
     pub(super) operate: SocketAddr,
     pub(super) notice: Option<Time>,
     #[serde(with = "config::time")]

@@ -31,6 +31,8 @@ mod builder;
 #[cfg(feature = "cluster")]
 mod clocks;
 mod config;
+mod config_check;
+mod config_values;
 mod data_dir;
 mod deployment;
 mod disk;

@@ -1,6 +1,7 @@
 //! [`App::run`]: a whole program around an app.
 
 use std::env;
+use std::io::{self, Write};
 use std::process::ExitCode;
 #[cfg(feature = "cluster")]
 use std::sync::Arc;
@@ -34,6 +35,9 @@ impl App {
     /// It then serves the routes, metrics, probes and the dashboard. If `TREEWARDEN_TOKEN` is set,
     /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
     ///
+    /// With the argument `--check-config`, it only [checks and prints](AppConfig::show) the
+    /// settings.
+    ///
     /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
     /// is wrong, and 1 after any other failure. The cause is written to standard error.
     pub async fn run(
@@ -42,9 +46,12 @@ impl App {
     ) -> ExitCode {
         let mut process = Process::default();
         let code = treewarden_supervisor::run(async {
+            if env::args_os().any(|argument| argument == "--check-config") {
+                return check_config(name).map(|()| None);
+            }
             let mut app = process.open(name).await?;
             let routes = build(&mut app).await.map_err(build_failure)?;
-            app.serve(routes).await
+            app.serve(routes).await.map(Some)
         })
         .await;
         process.finish().await;
@@ -63,10 +70,6 @@ impl App {
     /// The children stop in reverse, so the HTTP server leaves while the entities still reply.
     fn with_servers(self, operate: &Operate, routes: Router) -> Supervisor {
         let (settings, read) = (self.config.settings.clone(), self.config.read.clone());
-        let mut listen = Listen::from(settings.operate);
-        if let Some(token) = env::var_os("TREEWARDEN_TOKEN") {
-            listen = listen.token(token.to_string_lossy()).require_token();
-        }
         let mut edge = (operate.edge(&self.config.name))
             .notice(notice(&settings))
             .drain_timeout(settings.http_drain_timeout)
@@ -80,7 +83,7 @@ impl App {
         });
         let tree = Supervisor::one_for_one("service")
             .intensity(10, Duration::from_secs(10))
-            .child(treewarden_operate::child(listen))
+            .child(treewarden_operate::child(listen(&settings)))
             .child(self.child())
             .child(http);
         match &read {
@@ -156,7 +159,23 @@ fn raise_descriptor_limit() {
     }
 }
 
-fn notice(settings: &Settings) -> Duration {
+fn check_config(name: &str) -> Result<(), Failure> {
+    let config = AppConfig::from_env(name).map_err(Failure::permanent)?;
+    let text = config.show().map_err(Failure::permanent)?;
+    let checked = listen(&config.settings).check();
+    checked.map_err(|error| Failure::permanent(format!("TREEWARDEN_TOKEN is invalid: {error}")))?;
+    Ok(io::stdout().write_all(text.as_bytes())?)
+}
+
+fn listen(settings: &Settings) -> Listen {
+    let listen = Listen::from(settings.operate);
+    match env::var_os("TREEWARDEN_TOKEN") {
+        Some(token) => listen.token(token.to_string_lossy()).require_token(),
+        None => listen,
+    }
+}
+
+pub(crate) fn notice(settings: &Settings) -> Duration {
     match settings.notice {
         Some(notice) => notice.0,
         None if settings.listen.ip().is_loopback() => Duration::ZERO,

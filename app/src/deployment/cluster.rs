@@ -58,18 +58,34 @@ pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, 
     Ok(Some(node.consensus(settings)))
 }
 
+/// Checks the node file, unless the program has replaced it.
+pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    let (None, Some(file)) = (&config.node, &config.settings.node_file) else {
+        return Ok(());
+    };
+    let node = NodeConfig::from_file(file)?;
+    voter_count(&node)?;
+    let checked = node.check();
+    checked.map_err(|error| AppError::Invalid(format!("{}: {error}", file.display())))
+}
+
+fn voter_count(node: &NodeConfig) -> Result<usize, AppError> {
+    let voters = node.consensus_settings().map(|it| it.voters().len());
+    voters.ok_or_else(|| {
+        AppError::invalid(
+            "the node's configuration has no section [consensus]; add it on all nodes, with the \
+             same voters = [\"a\", \"b\", \"c\"]",
+        )
+    })
+}
+
 impl Cluster {
     pub(super) async fn open(
         system: &System,
         config: &mut AppConfig,
         node: NodeConfig,
     ) -> Result<Self, AppError> {
-        let Some(voters) = node.consensus_settings().map(|it| it.voters().len()) else {
-            return Err(AppError::invalid(
-                "the node's configuration has no section [consensus]; add it on all nodes, with \
-                 the same voters = [\"a\", \"b\", \"c\"]",
-            ));
-        };
+        let voters = voter_count(&node)?;
         let name = &*config.name;
         let mode = match config.settings.database_url {
             Some(_) => Mode::ClusterOnPostgres,

@@ -65,6 +65,17 @@ impl Deployment {
         Ok(Self::Single(Single::open(system, config).await?))
     }
 
+    /// Checks the node's configuration and the database URL, and opens nothing.
+    pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+        #[cfg(feature = "cluster")]
+        cluster::check(config)?;
+        #[cfg(not(feature = "cluster"))]
+        if config.settings.node_file.is_some() {
+            return Err(AppError::missing_feature("node_file", "app-cluster"));
+        }
+        database::Database::of(config, None).map(drop)
+    }
+
     pub(super) fn is_cluster(&self) -> bool {
         !matches!(self, Self::Single(_))
     }

@@ -1,7 +1,8 @@
 //! The default memory budgets, and the division of the entities' budget among their types.
 
 use std::fs;
-use std::path::Path;
+
+use treewarden_operate::internal::memory_limits;
 
 /// The default budget is this fraction of the memory that the process may use.
 const DEFAULT_DIVISOR: u64 = 4;
@@ -9,8 +10,8 @@ const DEFAULT_DIVISOR: u64 = 4;
 pub(super) const FALLBACK: u64 = 1 << 30;
 const INDEX_CACHE_MAX: u64 = 128 << 20;
 
-pub(super) fn default_budget() -> u64 {
-    let limit = limit(|path| fs::read_to_string(path).ok());
+pub(crate) fn default_budget() -> u64 {
+    let limit = memory_limits().iter().map(|limit| limit.bytes).min();
     limit.map_or(FALLBACK, |bytes| bytes / DEFAULT_DIVISOR)
 }
 
@@ -37,31 +38,6 @@ fn field(text: &str, name: &str) -> Option<u64> {
         .checked_mul(1024)
 }
 
-/// Returns the least of the machine's memory and the limits of all enclosing control groups.
-fn limit(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
-    let machine = read(Path::new("/proc/meminfo")).and_then(|text| field(&text, "MemTotal:"));
-    let mut limits = Vec::from_iter(machine);
-    for line in read(Path::new("/proc/self/cgroup"))
-        .unwrap_or_default()
-        .lines()
-    {
-        let mut parts = line.splitn(3, ':').skip(1);
-        let (root, file) = match parts.next() {
-            Some("") => ("/sys/fs/cgroup", "memory.max"),
-            Some(names) if names.split(',').any(|name| name == "memory") => {
-                ("/sys/fs/cgroup/memory", "memory.limit_in_bytes")
-            }
-            _ => continue,
-        };
-        let group = parts.next().unwrap_or_default().trim_start_matches('/');
-        for group in Path::new(group).ancestors() {
-            let text = read(&Path::new(root).join(group).join(file));
-            limits.extend(text.and_then(|text| text.trim().parse::<u64>().ok()));
-        }
-    }
-    limits.into_iter().min()
-}
-
 /// Returns the limit of each type, given what each uses. A type may always grow to an equal share,
 /// and can borrow what the others leave.
 pub(super) fn divide(budget: u64, used: &[u64]) -> Vec<u64> {
@@ -86,24 +62,6 @@ pub(super) fn divide(budget: u64, used: &[u64]) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn limit_is_the_least_of_the_machine_and_its_control_groups() {
-        let with = |groups: &str| {
-            let files = [
-                ("/proc/meminfo", "MemTotal:   8 kB\nMemFree: 1 kB\n"),
-                ("/proc/self/cgroup", groups),
-                ("/sys/fs/cgroup/pod/memory.max", "4096\n"),
-                ("/sys/fs/cgroup/pod/app/memory.max", "max\n"),
-                ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "2048\n"),
-            ];
-            limit(|path| Some(files.iter().find(|it| Path::new(it.0) == path)?.1.into()))
-        };
-        assert_eq!(with("0::/\n"), Some(8192));
-        assert_eq!(with("0::/pod/app\n"), Some(4096));
-        assert_eq!(with("5:cpu:/pod\n4:memory:/docker/7\n"), Some(2048));
-        assert_eq!(limit(|_| None), None);
-    }
 
     #[test]
     fn type_borrows_free_memory_and_the_largest_gives_it_back() {

@@ -28,7 +28,7 @@ use self::admission::Admission;
 pub(crate) use self::calls::Calls;
 use self::handlers::Handlers;
 pub(crate) use self::handlers::{Command, Running, Source};
-pub(crate) use self::memory::{default_index_cache, resident};
+pub(crate) use self::memory::{default_budget, default_index_cache, resident};
 use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;
 use crate::App;

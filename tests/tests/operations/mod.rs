@@ -5,7 +5,9 @@ mod auction;
 mod deploys;
 mod formats;
 mod nodes;
+mod results;
 mod s3;
+mod settings;
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

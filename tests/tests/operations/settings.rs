@@ -1,0 +1,91 @@
+//! A program of `App::run` prints and checks its settings with `--check-config`.
+
+use std::fs;
+use std::process::Command;
+
+use treewarden_test_support::{DEADLINE, built, temp_dir};
+
+/// Returns the exit code and the output. The command must leave its directory unchanged.
+fn check(variables: &[(&str, &str)], node_file: &str) -> (Option<i32>, String) {
+    let dir = temp_dir();
+    fs::write(dir.path().join("node.toml"), node_file).unwrap();
+    let output = Command::new("timeout")
+        .arg(DEADLINE.as_secs().to_string())
+        .args([&built("test_node"), "mailer", "--check-config"])
+        .current_dir(dir.path())
+        .env_clear()
+        .envs(variables.iter().copied())
+        .output()
+        .unwrap();
+    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(!text.contains("hunter2"), "{text}");
+    (output.status.code(), text)
+}
+
+#[test]
+fn effective_settings_are_printed_without_secrets() {
+    let variables = [
+        ("TREEWARDEN__ENTITY_MEMORY_MIB", "1.5GiB"),
+        ("TREEWARDEN__INDEX_CACHE_KIB", "64 MiB"),
+        ("TREEWARDEN__DISK_RESERVE_MIB", "1GB"),
+        ("TREEWARDEN__SUSPECTS_WAIT", "yes"),
+        ("TREEWARDEN__LISTEN", ":8080"),
+        ("TREEWARDEN__OPERATE", "localhost:9000\n"),
+        (
+            "TREEWARDEN__DATABASE_URL",
+            "postgres://app:hunter2@127.0.0.1:1/shop",
+        ),
+        ("TREEWARDEN_TOKEN", "hunter2-hunter2-hunter2"),
+    ];
+    let (code, text) = check(&variables, "");
+    assert_eq!(code, Some(0), "{text}");
+    for line in [
+        "entity_memory_mib = 1536\n",
+        "index_cache_kib = 65536\n",
+        "disk_reserve_mib = 954\n",
+        "suspects_wait = true\n",
+        "listen = \"0.0.0.0:8080\"\n",
+        "operate = \"127.0.0.1:9000\"\n",
+        "notice = \"5s\"\n",
+        "data_dir = \"data/mailer\"\n",
+        "127.0.0.1:1/shop",
+    ] {
+        assert!(text.contains(line), "{line:?} in {text}");
+    }
+}
+
+#[test]
+fn check_names_the_setting_that_a_start_would_refuse() {
+    let node_file = "cluster = 'shop'\nnode = 'a'\n[consensus]\nvoters = ['a']";
+    for (name, value, expected) in [
+        ("TREEWARDEN__ENTITY_MEMORY_MIB", "half", "ENTITY_MEMORY_MIB"),
+        ("TREEWARDEN__ENTITY_MEMORY_MIB", "-1GiB", "512MiB"),
+        (
+            "TREEWARDEN__ENTITY_MEMORY_MIB",
+            "0MiB",
+            "entity_memory_mib is 0",
+        ),
+        ("TREEWARDEN__SUSPECTS_WAIT", "maybe", "true or false"),
+        ("TREEWARDEN__LISTEN", "shop:8080", "IP:PORT"),
+        ("TREEWARDEN__LOG", "shop=loud", "shop=loud"),
+        (
+            "TREEWARDEN__DATABASE_URL",
+            "mysql://app:hunter2@127.0.0.1/shop",
+            "database_url",
+        ),
+        (
+            "TREEWARDEN__BACKUP_DIR",
+            "s3://backups/shop",
+            "AWS_ACCESS_KEY_ID",
+        ),
+        ("TREEWARDEN__NODE_FILE", "node.toml", "no cluster key"),
+        ("TREEWARDEN_TOKEN", "hunter2", "TREEWARDEN_TOKEN"),
+    ] {
+        let (code, text) = check(&[(name, value)], node_file);
+        assert!(
+            code == Some(2) && text.contains(expected),
+            "{name}: {code:?}: {text}"
+        );
+    }
+}
