@@ -264,6 +264,15 @@ fn info(place: &StoreLocation) -> Result<report::Answer, StoreError> {
 }
 
 fn check(place: &StoreLocation) -> Result<report::Answer, StoreError> {
+    if let StoreLocation::Postgres { .. } = place {
+        let checked = place
+            .postgres()?
+            .check_rows_blocking()
+            .map_err(BackupError::Store);
+        if let Some(checked) = checked.map_err(about(place.shown()))? {
+            return Ok(report::check_of_rows(&checked));
+        }
+    }
     let mut files = place.files()?;
     let shown = Shown::new("checked");
     let backup = place.backup();

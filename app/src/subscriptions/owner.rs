@@ -342,7 +342,9 @@ async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(
     let watchers = &shared.subscriptions.watchers;
     let session = watchers.session(changes.session, &store)?;
     for (id, source, position) in changes.added {
-        let origin = position.origin.filter(|it| it.history == store.history());
+        let origin = position
+            .origin
+            .filter(|it| Cursor::log(it.history, it.end).belongs_to(&store));
         let watch = Watch {
             source,
             position,

@@ -216,7 +216,7 @@ async fn read_journal(
         return Ok(Page::ended(start, End::Unreadable(cause)));
     }
     let origin = Some(Origin {
-        history: store.history(),
+        history: store.opening(),
         end,
         journal: number.filter(|_| last > 0),
     });
@@ -261,7 +261,7 @@ pub(super) async fn read_last(
     let mut page = Page::ended(Start::After(after), End::Deleted);
     page.position.origin = Some(origin);
     let follow = Follow::journal(&*source.journal).with_deletions();
-    let cursor = Cursor::log(store.history(), since);
+    let cursor = Cursor::log(store.opening(), since);
     let (mut follower, mut bytes) = (follow.open(store, cursor).ok()?, 0);
     loop {
         let batch = follower.page().await.ok()?;

@@ -174,6 +174,20 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
     Answer { text, json, ended }
 }
 
+pub(super) fn check_of_rows(checked: &Checked) -> Answer {
+    let text = match &checked.damages[..] {
+        [] => format!(
+            "no damage found: verified {} in rows\n",
+            text::size(checked.bytes)
+        ),
+        damages => damages.iter().map(|it| it.what.clone() + "\n").collect(),
+    };
+    Answer {
+        text,
+        ..check(checked, false)
+    }
+}
+
 pub(super) fn backup(report: &BackupReport) -> Answer {
     let (new, all) = (text::size(report.bytes), text::size(report.bytes_all));
     let took = text::duration(report.took);

@@ -3,6 +3,7 @@
 mod actors;
 mod command;
 mod copies;
+mod damage;
 mod format1;
 mod libpq;
 mod outages;

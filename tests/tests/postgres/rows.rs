@@ -99,7 +99,12 @@ async fn reads_fetch_little_more_than_their_data_and_a_takeover_almost_nothing()
         all.commit().await.unwrap();
     }
 
-    let store = Process::new(url, "rows_traffic").open();
+    let storage = Process::new(url, "rows_traffic").storage(true);
+    let store = treewarden_persistence::StoreOptions::new()
+        .scrub_rate(0)
+        .open(storage)
+        .await
+        .unwrap();
     check("a takeover of 4 MB", 10_000, 40);
     for key in 0..20 {
         assert_eq!(payloads(&store.journal(key.to_string())).len(), 20);

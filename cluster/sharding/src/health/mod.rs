@@ -39,6 +39,7 @@ enum Cause {
     Fenced,
     Refusals,
     Compaction,
+    Rows,
 }
 
 /// Registers the health check, which lasts as long as the sharding.
@@ -66,6 +67,7 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
             (Cause::Stores, stores(kind, &name)),
             (Cause::Fenced, fenced(kind, &name)),
             (Cause::Compaction, compaction(kind, &name)),
+            (Cause::Rows, rows(kind, &name)),
             (Cause::Shards, shards(kind, &name)),
             (Cause::Rejected, rejected(kind, &name)),
         ]);
@@ -175,6 +177,15 @@ fn fenced(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
 fn compaction(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
     let error = kind.reported_stores()?.health().compaction_error?;
     Some(Store::compaction_problem(name, &error))
+}
+
+fn rows(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
+    let damages = kind.reported_stores()?.health().row_damages;
+    let ((first, damage), ranges) = (damages.first()?, list(damages.iter().map(|it| it.0)));
+    Some(Store::row_problem(
+        name,
+        &format!("ranges {ranges}; range {first}: {damage}"),
+    ))
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {

@@ -116,6 +116,8 @@ pub(crate) struct Health {
     pub(crate) damaged_files: u64,
     /// The error of one store whose compaction fails.
     pub(crate) compaction_error: Option<String>,
+    /// The ranges with damaged rows, each with its description.
+    pub(crate) row_damages: Vec<(usize, String)>,
 }
 
 impl Stores {
@@ -401,6 +403,9 @@ impl Stores {
                 let stats = store.stats();
                 health.unwritable += u64::from(stats.is_full);
                 health.damaged_files += stats.damaged_files;
+                health
+                    .row_damages
+                    .extend(store.row_damage().map(|it| (range, it)));
                 if let Some(error) = store.compaction_error() {
                     health.compaction_error = Some(format!("range {range}: {error}"));
                 }

@@ -113,7 +113,12 @@ fn check(found: &Found, newest: &Header, headers: &[Header]) -> Result<(), Backu
     }
     plan::check_history(manifest, newest)
         .and_then(|()| plan::check_segments(manifest, headers))
-        .map_err(|Diverged { position }| BackupError::OtherHistory { position })
+        .map_err(|Diverged { position }| BackupError::OtherHistory { position })?;
+    if plan::lacks_opening(manifest, newest) {
+        let what = "its files were replaced with an earlier copy of them".into();
+        return Err(BackupError::SourceLostData { what });
+    }
+    Ok(())
 }
 
 /// Returns the headers of the log's segments in order. Retries if the segments change.

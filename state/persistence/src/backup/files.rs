@@ -33,6 +33,7 @@ pub struct StoreFiles {
 /// A read-only view of a store at one point in time.
 pub struct StoreView {
     view: View,
+    histories: Vec<History>,
 }
 
 /// A description of one log file.
@@ -103,7 +104,8 @@ impl StoreFiles {
     pub fn view(&mut self) -> Result<StoreView, BackupError> {
         let view = View::new(&mut *self.storage)?;
         let view = view.ok_or(BackupError::NoStore)?;
-        Ok(StoreView { view })
+        let histories = crate::log::history::without_openings(&view.shared.histories);
+        Ok(StoreView { view, histories })
     }
 
     /// The earlier name of [`view`](Self::view).
@@ -249,7 +251,7 @@ impl StoreView {
     /// Returns the store's histories, the oldest first.
     #[must_use]
     pub fn histories(&self) -> &[History] {
-        &self.shared().histories
+        &self.histories
     }
 
     /// Returns the position after the last entry.

@@ -173,7 +173,7 @@ impl Backup {
             store: manifest.store,
             files: manifest.segments.len(),
             bytes: manifest.bytes(),
-            histories: manifest.histories,
+            histories: crate::log::history::without_openings(&manifest.histories),
             cuts: manifest.cuts,
             broken: found.broken,
         })

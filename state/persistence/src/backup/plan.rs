@@ -3,6 +3,7 @@
 
 use super::manifest::{Kept, Manifest};
 use crate::log::format::header::Header;
+use crate::log::history::{self, is_same, without_openings};
 use crate::log::scan::Expected;
 use crate::log::survey::start_of;
 
@@ -30,16 +31,19 @@ pub(super) struct Diverged {
 /// Checks that the backup can continue with this store. The store must have the same entries as the
 /// backup at the same positions.
 pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Diverged> {
-    let Some(last) = backup.histories.last() else {
+    let (own, store) = (
+        without_openings(&backup.histories),
+        without_openings(&newest.histories),
+    );
+    let Some(last) = own.last() else {
         return Ok(());
     };
-    let store = &newest.histories;
     let Some(at) = store.iter().position(|history| history == last) else {
         // The store lacks the backup's last history, so one of them continued without the other.
-        let common = backup.histories.iter().zip(store);
+        let common = own.iter().zip(&store);
         let common = common.take_while(|(ours, theirs)| ours == theirs).count();
         let first = |histories: &[crate::History]| histories.get(common).map(|one| one.first);
-        let position = first(&backup.histories).or(first(store));
+        let position = first(&own).or(first(&store));
         return Err(Diverged {
             position: position.unwrap_or_default(),
         });
@@ -52,6 +56,14 @@ pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Di
     }
 }
 
+/// Returns whether the store was rolled back to before the opening that the backup has last seen.
+pub(super) fn lacks_opening(backup: &Manifest, newest: &Header) -> bool {
+    backup.histories.last().is_some_and(|last| {
+        !newest.histories.contains(last)
+            && !history::has(&newest.histories, last.id, backup.position())
+    })
+}
+
 /// Checks that the backup's segments are the same as the store's segments with the same numbers.
 ///
 /// A replica that takes over numbers its segments independently. The original store may have
@@ -61,12 +73,13 @@ pub(super) fn check_segments(backup: &Manifest, store: &[Header]) -> Result<(), 
     let (Some(last), Some(newest)) = (backup.histories.last(), store.last()) else {
         return Ok(());
     };
-    let Some(at) = newest.histories.iter().position(|history| history == last) else {
+    let histories = without_openings(&newest.histories);
+    let Some(at) = histories.iter().position(|it| is_same(it.id, last.id)) else {
         return Ok(());
     };
-    let later = &newest.histories[at + 1..];
+    let later = &histories[at + 1..];
     for header in store {
-        if let Some(history) = header.histories.last()
+        if let Some(history) = without_openings(&header.histories).last()
             && later.contains(history)
             && backup.find(header.segment).is_some()
         {

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use crate::Store;
 use crate::abbreviated::Abbreviated;
-use crate::log::History;
+use crate::log::{History, history};
 
 /// The position of a reader. It converts to and from a short text, which is all that a reader needs
 /// to save.
@@ -87,11 +87,7 @@ impl Cursor {
             Stage::Existing { history, begun, .. } => (history, begun),
             Stage::Log { history, position } => (history, position),
         };
-        let Some(at) = histories.iter().position(|known| known.id == history) else {
-            return false;
-        };
-        let next = histories.get(at + 1);
-        next.is_none_or(|next| position <= next.first)
+        history::has(histories, history, position)
     }
 }
 

@@ -59,7 +59,7 @@ impl Follower {
         let stage = match cursor.stage {
             // Read the position after creating the bookmark, so that its file is retained.
             Stage::Start => Stage::Existing {
-                history: store.history(),
+                history: shared.opening(),
                 begun: shared.index().position,
                 journal: 0,
                 sequence: 0,

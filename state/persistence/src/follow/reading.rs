@@ -53,7 +53,7 @@ impl Reading {
         };
         Ok(Self {
             filter,
-            history: shared.histories.last().map_or(0, |last| last.id),
+            history: shared.opening(),
             position,
             existing,
             existing_rows: existing_rows.map(|next| Box::new(ExistingRows::new(position, next))),

@@ -45,12 +45,15 @@ impl Shared {
 
     /// Returns the damage in the files that the log still has, oldest first.
     pub(crate) fn damages(&self) -> Vec<Damage> {
+        if let Some(table) = &self.rows {
+            let summary = table.integrity.findings.borrow().summary();
+            return Vec::from_iter(summary.map(|it| crate::rows::findings::damage(0, &it)));
+        }
         let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
         let index = self.index();
         known.retain(|damage| {
-            self.rows.is_some()
-                || segment_of(&damage.file)
-                    .is_some_and(|segment| index.begun().contains_key(&(segment as u32)))
+            segment_of(&damage.file)
+                .is_some_and(|segment| index.begun().contains_key(&(segment as u32)))
         });
         known
     }
@@ -69,8 +72,6 @@ impl Shared {
     pub(super) fn remedy(&self) -> &'static str {
         if self.is_replicated {
             REPLICA_REMEDY
-        } else if self.rows.is_some() {
-            "Check the database server, restore the row or the service from a backup, and restart"
         } else if self.is_internal {
             "The store is the Raft log of a cluster node. Check the disk, and restart the node \
              while the other nodes are healthy: it rebuilds its data if it needs the damaged part"

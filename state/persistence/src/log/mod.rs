@@ -47,6 +47,7 @@ pub(crate) mod end;
 mod error;
 pub(crate) mod format;
 pub(crate) mod gap;
+pub(crate) mod history;
 mod hold;
 pub(crate) mod index;
 mod opening;
@@ -116,7 +117,7 @@ pub(crate) struct Shared {
     pub(crate) unpinned: tokio::sync::Notify,
     /// The error of the last compaction, if it has failed.
     pub(crate) compaction_error: Mutex<Option<String>>,
-    /// The histories, oldest first. The last one is current.
+    /// The histories and their [openings](history), oldest first. The last one is current.
     pub(crate) histories: Vec<History>,
     /// See [`Storage::is_replicated`].
     pub(crate) is_replicated: bool,
@@ -144,6 +145,11 @@ impl Shared {
             is_replicated: false,
             is_internal: false,
         }
+    }
+
+    /// Returns the ID of this [opening](history), which readers remember with their positions.
+    pub(crate) fn opening(&self) -> u64 {
+        self.histories.last().map_or(0, |last| last.id)
     }
 
     /// Returns the files of the log.

@@ -21,13 +21,13 @@ use treewarden_base::lease::Token;
 use super::end::Recorder;
 use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
-use super::format::header::{self, Header, History};
+use super::format::header::{self, Header};
 use super::format::{FIRST_VERSION, StoreId};
 use super::index::IndexCache;
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
-use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, segment_of, token};
+use super::{Log, OpenError, Shared, batch, gap, history, now_ms, segment, segment_of, token};
 use crate::pool::block_on;
 use crate::rows::refuse_as_log;
 use crate::storage::closing::{Cancellation, claim_unless};
@@ -215,15 +215,10 @@ impl Log {
             crate::log_limited!(warn, store = %header.store, "this store was moved or copied, so it starts a new history");
         }
         let begins_history = opening.begins_history || is_copy || standby.is_some();
-        if header.histories.is_empty() || survey.has_given_up || begins_history {
-            // Positions may be reused for other events. The entries that are written again keep
-            // their positions in the old history.
-            let kept = unproven.map_or(0, |unproven| unproven.head.count.into());
-            header.histories.push(History {
-                id: random()?,
-                first: position + kept,
-            });
-        }
+        // The entries that are written again keep their positions in the previous opening.
+        let kept = unproven.map_or(0, |unproven| unproven.head.count.into());
+        let start = (position + kept, survey.has_given_up || begins_history);
+        history::open(&mut header.histories, start, history::LOG_OPENINGS)?;
         let is_labeled = files.iter().any(|file| file.name.as_str() == INTERNAL);
         if opening.is_internal && !is_labeled {
             let label = FileName::new(INTERNAL).expect("a valid name");

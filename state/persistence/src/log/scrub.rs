@@ -15,7 +15,7 @@ use crate::pool::{self, AbortOnDrop, Lane, Task};
 use crate::storage::StorageErrorKind;
 
 /// The pause between two passes.
-const EVERY: Duration = Duration::from_hours(24);
+pub(crate) const EVERY: Duration = Duration::from_hours(24);
 /// The first pass is delayed by the time that scrubbing this many bytes takes, because a store that
 /// was just opened is busy with recoveries.
 const HEAD_START: u64 = 1 << 20;
@@ -43,13 +43,30 @@ pub(crate) struct Pacer {
 }
 
 impl Pacer {
-    pub(super) fn count(&mut self, bytes: u64) {
+    pub(crate) fn new(bytes_per_second: u64, scrubbed: Arc<Scrubbed>) -> Self {
+        Self {
+            bytes_per_second,
+            scrubbed,
+            owed: 0,
+        }
+    }
+
+    pub(crate) fn time_for(&self, bytes: u64) -> Duration {
+        time_for(bytes, self.bytes_per_second)
+    }
+
+    /// Waits for the turn to start a pass.
+    pub(crate) async fn stagger(&self) {
+        pool::sleep(self.reserve_shared(START_COST)).await;
+    }
+
+    pub(crate) fn count(&mut self, bytes: u64) {
         self.owed += bytes;
         self.scrubbed.bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
     /// Waits until both the store's rate and the shared rate allow another read.
-    pub(super) async fn pause(&mut self) {
+    pub(crate) async fn pause(&mut self) {
         let bytes = std::mem::take(&mut self.owed);
         let own = time_for(bytes, self.bytes_per_second);
         pool::sleep(own.max(self.reserve_shared(bytes))).await;
@@ -70,20 +87,11 @@ fn time_for(bytes: u64, bytes_per_second: u64) -> Duration {
 }
 
 /// Scrubs a log in the background until the result is dropped.
-pub(crate) fn start(
-    shared: Arc<Shared>,
-    scrubbed: Arc<Scrubbed>,
-    bytes_per_second: u64,
-) -> AbortOnDrop {
-    let mut pacer = Pacer {
-        bytes_per_second,
-        scrubbed,
-        owed: 0,
-    };
+pub(crate) fn start(shared: Arc<Shared>, mut pacer: Pacer) -> AbortOnDrop {
     AbortOnDrop(Task::spawn(Lane::Background, async move {
-        pool::sleep(time_for(HEAD_START, bytes_per_second)).await;
+        pool::sleep(pacer.time_for(HEAD_START)).await;
         loop {
-            pool::sleep(pacer.reserve_shared(START_COST)).await;
+            pacer.stagger().await;
             // Boxed, so that the task is small between passes.
             Box::pin(pass(&shared, &mut pacer)).await;
             if let Err(error) = Box::pin(shared.scrub_index(&mut pacer)).await {

@@ -185,6 +185,45 @@ impl Inner {
         Ok((letters, last))
     }
 
+    /// Deletes the events up to the last unreadable one, after it has moved their dead letters to
+    /// the end.
+    pub(super) async fn discard_damaged(&self) -> Result<(), OutboxError> {
+        let (journal, mut letters, mut damaged) = (&self.dead, BTreeSet::new(), 0);
+        let all = journal.first_sequence()..=journal.last_sequence();
+        let replay = journal
+            .replay_past_damage(all, &mut |piece| {
+                match piece {
+                    Err((sequence, _)) => damaged = sequence,
+                    Ok(events) => events.iter().for_each(|mut event| match event.name {
+                        TAKEN => _ = varint::take(&mut event.payload).map(|it| letters.remove(&it)),
+                        _ => _ = letters.insert(event.sequence),
+                    }),
+                }
+                true
+            })
+            .await;
+        replay?;
+        for &sequence in letters.range(..damaged) {
+            let (mut replay, taken) = (journal.replay(sequence..=sequence), numbers(&[sequence]));
+            let letter = replay.next().await?.and_then(|events| events.iter().next());
+            if let Some(Event {
+                name,
+                version,
+                payload,
+                ..
+            }) = letter
+            {
+                let moved = [
+                    NewEvent::new(name, version, payload),
+                    NewEvent::new(TAKEN, VERSION, &taken),
+                ];
+                journal.append(Expected::Any, &moved).await?;
+            }
+        }
+        journal.delete_to(damaged).await?;
+        Ok(())
+    }
+
     /// Removes dead letters. If `again` is set, the same transactions queue them again.
     async fn take(&self, letters: &[DeadLetter], again: bool) -> Result<usize, OutboxError> {
         let identity = self.identity();

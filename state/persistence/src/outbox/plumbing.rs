@@ -32,6 +32,11 @@ pub async fn count_dead(outbox: &Outbox<()>) -> Result<usize, OutboxError> {
     Ok(Inner::dead_now(&outbox.inner).await?.0.len())
 }
 
+/// Gives up the unreadable records among the dead letters.
+pub async fn discard_damaged_dead(outbox: &Outbox<()>) -> Result<(), OutboxError> {
+    outbox.inner.discard_damaged().await
+}
+
 pub fn rules_of(options: &SenderOptions) -> Rules {
     options.rules.clone()
 }

@@ -44,6 +44,18 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
     }
 }
 
+/// Waits until one of two futures has finished.
+pub(crate) async fn race(one: impl Future, other: impl Future) {
+    let (mut one, mut other) = (pin!(one), pin!(other));
+    std::future::poll_fn(|cx| {
+        match one.as_mut().poll(cx).is_ready() || other.as_mut().poll(cx).is_ready() {
+            true => Poll::Ready(()),
+            false => Poll::Pending,
+        }
+    })
+    .await;
+}
+
 /// Lets the tasks that are waiting for this thread run first.
 pub(crate) async fn yield_now() {
     let mut has_yielded = false;

@@ -98,6 +98,10 @@ impl Entry {
         (self.journal, self.kind, self.sequence, self.position)
     }
 
+    pub(super) fn is_intact(&self) -> bool {
+        self.checksum == self.expected_checksum()
+    }
+
     pub(super) fn expected_checksum(&self) -> u32 {
         let numbers = [
             self.journal,
@@ -172,6 +176,10 @@ pub(crate) enum Request {
         prefix: Arc<str>,
         bytes: usize,
     },
+    /// Finds the size of the entries at these positions, in the rows with this key. It need not
+    /// check the claim.
+    #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
+    Size(u64, Range<u64>),
 }
 
 /// A set of journals.
@@ -202,6 +210,7 @@ pub struct Found {
     /// The end of the positions that were searched. A backend bounds the entries that it visits,
     /// but always finishes a position.
     pub(crate) reached: u64,
+    pub(crate) size: u64,
     pub(crate) journals: Vec<JournalRow>,
     pub(crate) entries: Vec<Entry>,
 }

@@ -13,6 +13,7 @@ use treewarden_base::sync::MutexExt;
 use super::head::Head;
 use super::header::{Header, Segment};
 use super::old_log::OldLog;
+use super::totals::Change;
 use super::{Commit, Entry, EntryKind, JournalRow, Table};
 use crate::log::compose::{Kept, check_expected};
 use crate::log::format::entry::{Kind, Record};
@@ -110,6 +111,7 @@ struct Draft<'w, 't> {
     heads: HashMap<&'t Arc<str>, Option<Head>>,
     journals: BTreeMap<u64, JournalRow>,
     new: NewEntries,
+    changes: Vec<Change>,
     kept: Vec<Kept<'t>>,
 }
 
@@ -171,7 +173,10 @@ impl RowWriter {
         if let Some(error) = self.ended.as_ref().map(Ended::refusal) {
             return all.iter().map(|it| it.refuse(&error)).collect();
         }
-        if all.iter().all(|it| it.writes().is_empty()) {
+        // An empty commit saves the totals if a pass has changed them.
+        if all.iter().all(|it| it.writes().is_empty())
+            && self.table.integrity.current().1 == self.header.totals
+        {
             return vec![Ok(Committed::NOTHING); all.len()];
         }
 
@@ -184,6 +189,7 @@ impl RowWriter {
                 written_ms: now_ms(),
                 ..NewEntries::default()
             },
+            changes: Vec::new(),
             kept: Vec::new(),
         };
         let mut outcomes = Vec::from_iter(
@@ -195,9 +201,11 @@ impl RowWriter {
             heads,
             journals,
             new,
+            changes,
             kept,
             ..
         } = draft;
+        self.table.integrity.describe(&mut header, &changes);
         if header == self.header {
             return outcomes;
         }
@@ -223,6 +231,7 @@ impl RowWriter {
         if ends_segment || env::since(self.segment_begun) >= SEGMENT_AGE_MAX {
             (self.is_sweep_due, self.segment_begun) = (true, env::now());
         }
+        self.table.integrity.committed(&header, &changes);
         self.header = header;
         self.publish(heads, kept);
         outcomes
@@ -281,8 +290,7 @@ impl RowWriter {
             .for_each(|(name, head)| heads.set(name, head));
         kept.into_iter()
             .for_each(|(recent, write, last)| recent.locked().add(write, last));
-        (heads.total, index.position, index.next_number) =
-            (header.journals, header.position, header.next_journal);
+        (index.position, index.next_number) = (header.position, header.next_journal);
         if !index
             .begun()
             .keys()
@@ -356,15 +364,27 @@ impl<'t> Draft<'_, 't> {
             _ => {}
         }
         for (binding, write) in named(transaction) {
-            let found = self
-                .head(&binding.name)
-                .map(|head| (head.number, head.last));
-            check_expected(found, binding, write)?;
+            let head = *self.head(&binding.name);
+            check_expected(head.map(|it| (it.number, it.last)), binding, write)?;
+            // The journal has lost all rows, so an event would use a sequence number again.
+            if head.is_some_and(|it| !it.has_entries)
+                && matches!(write.kind, Kind::Events | Kind::Snapshot)
+            {
+                return Err(AppendError::Conflict {
+                    journal: binding.name.clone(),
+                    expected: 0,
+                    found: 1,
+                });
+            }
         }
         let (position, mut sequence) = (self.header.position, 0);
         (self.new.position, self.header.position) = (position, position + 1);
         for (binding, write) in named(transaction) {
+            let before = *self.head(&binding.name);
             sequence = self.write(binding, write);
+            let range = (self.writer.table.backend.options().placement)(&binding.name);
+            let after = *self.head(&binding.name);
+            self.changes.extend(Change::new(range, before, after));
             if let (Some(recent), Kind::Events) = (&binding.recent, write.kind) {
                 self.kept.push((recent, write, sequence));
             }
@@ -385,7 +405,6 @@ impl<'t> Draft<'_, 't> {
         };
         if found.is_none() {
             self.header.next_journal += 1;
-            self.header.journals += 1;
             self.journals.insert(number, row());
             binding.see(number);
         }
@@ -412,7 +431,6 @@ impl<'t> Draft<'_, 't> {
             Kind::Erased => {
                 self.new.mark(number, EntryKind::Erased, head.last);
                 self.journals.entry(number).or_insert_with(row).erased = Some(position);
-                self.header.journals = self.header.journals.saturating_sub(1);
                 *self.head(&binding.name) = None;
                 return 0;
             }

@@ -1,7 +1,9 @@
 //! [`Header`]: all that a new owner needs to continue a store. Each commit replaces it.
 //!
-//! It is encoded as a checksum and a sequence of varints, the first of which is the format.
+//! It is encoded as a checksum and a sequence of varints, the first of which is the format. The
+//! totals come last, so release 0.1.3 ignores them, and drops them with its first commit.
 
+use super::totals::Totals;
 use super::{Commit, Query, Request, RowBackend};
 use crate::log::format::varint;
 use crate::log::{History, OpenError, StoreId, random};
@@ -25,6 +27,7 @@ pub(super) struct Header {
     pub(super) histories: Vec<History>,
     /// The oldest first. The list is empty until a conversion has finished.
     pub(super) segments: Vec<Segment>,
+    pub(super) totals: Option<Totals>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +84,7 @@ impl Header {
         }
     }
 
-    fn encode(&self) -> Vec<u8> {
+    pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = vec![0; 4];
         let mut put = |numbers: &[u64]| numbers.iter().for_each(|it| varint::put(&mut bytes, *it));
         put(&[
@@ -98,12 +101,15 @@ impl Header {
         self.segments
             .iter()
             .for_each(|it| put(&[it.number.into(), it.first, it.bytes, it.garbage]));
+        if let Some(totals) = &self.totals {
+            totals.encode(&mut bytes);
+        }
         let checksum = crc32c::crc32c(&bytes[4..]);
         bytes[..4].copy_from_slice(&checksum.to_le_bytes());
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Option<Self> {
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         let (checksum, mut bytes) = bytes.split_first_chunk()?;
         let is_intact = *checksum == crc32c::crc32c(bytes).to_le_bytes();
         let mut take = || varint::take(&mut bytes);
@@ -132,6 +138,9 @@ impl Header {
                 bytes,
                 garbage: take()?,
             });
+        }
+        if !bytes.is_empty() {
+            header.totals = Some(Totals::decode(bytes)?);
         }
         Some(header)
     }

@@ -1,10 +1,11 @@
 //! [`MemoryRows`]: the tables of one store in memory, for simulations. Sans-I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use super::EntryKind::{self, Erased, Event, Snapshot, State};
+use super::header::Header;
 use super::{
     Commit, END, Entry, Found, Garbage, JournalRow, Query, Request, RowOptions, Select, Span,
 };
@@ -38,6 +39,44 @@ impl MemoryRows {
     #[must_use]
     pub fn count(&self) -> usize {
         self.journals.len() + self.entries.len()
+    }
+
+    /// Removes an entry of a journal, or with `None` its own row, as a lost page does.
+    pub fn lose(&mut self, journal: &str, sequence: Option<u64>) {
+        let number = self.names[journal];
+        let is_lost = |key: &Key| (key.0, Some(key.2)) == (number, sequence);
+        self.entries.retain(|key, _| !is_lost(key));
+        self.positions.retain(|(_, key)| !is_lost(key));
+        if sequence.is_none() {
+            self.names.remove(journal);
+            self.journals.remove(&number);
+        }
+    }
+
+    /// Returns the names of the journals.
+    pub fn names(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.names.keys()
+    }
+
+    /// Flips the last bit of the payloads of some entries.
+    pub fn flip(&mut self, journal: &str, sequences: RangeInclusive<u64>) {
+        let number = self.names[journal];
+        for entry in self
+            .entries
+            .values_mut()
+            .filter(|it| it.journal == number && sequences.contains(&it.sequence))
+        {
+            match Arc::make_mut(&mut entry.payload).last_mut() {
+                Some(byte) => *byte ^= 1,
+                None => entry.checksum ^= 1,
+            }
+        }
+    }
+
+    /// Rewrites the header as a commit of release 0.1.3 does.
+    pub fn forget_totals(&mut self) {
+        let header = self.header.as_deref().and_then(Header::decode);
+        self.header = header.map(|it| Header { totals: None, ..it }.encode());
     }
 
     /// Applies a commit.
@@ -97,6 +136,9 @@ impl MemoryRows {
                     found.journals.extend(self.journal(number).cloned());
                     found.entries.extend(self.head(number, before));
                 }
+            }
+            Request::Size(_, positions) => {
+                found.size = self.at(positions).map(|it| it.size() as u64).sum()
             }
             Request::Names(scan) => found.journals = self.scan(&scan),
             Request::Entries(spans, bytes) => {

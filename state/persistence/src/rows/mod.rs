@@ -23,28 +23,39 @@
 //! | `opening` | chooses the engine, and opens a store |
 //! | `commit` | group commit |
 //! | `sweep` | deletes garbage |
+//! | `totals` | sums that reveal lost rows (pure) |
+//! | `integrity`, `check` | verifies the rows, as their owner or from outside |
+//! | `findings` | the known damage, and its remedies (pure) |
 //! | `convert`, `verify` | copies a running log into rows |
 //! | `old_log` | deletes a converted log |
 //!
 //! [`Storage`]: crate::storage::Storage
 
 mod backend;
+#[cfg(feature = "postgres")]
+mod check;
 mod commit;
 pub(crate) mod convert;
+pub(crate) mod findings;
 pub(crate) mod head;
 mod header;
+pub(crate) mod integrity;
 mod memory;
 mod old_log;
 mod opening;
 pub(crate) mod read;
 pub(crate) mod sweep;
 mod table;
+pub(crate) mod totals;
 mod verify;
 
 pub use self::backend::{Commit, Found, Garbage, Query, RowBackend, RowOptions};
 pub(crate) use self::backend::{Entry, EntryKind, JournalRow, Request, Select, Span};
+#[cfg(feature = "postgres")]
+pub(crate) use self::check::check;
 pub(crate) use self::commit::RowWriter;
 pub use self::convert::ConvertError;
+pub use self::findings::remedy;
 pub use self::memory::MemoryRows;
 pub(crate) use self::opening::refuse_as_log;
 pub(crate) use self::table::Table;

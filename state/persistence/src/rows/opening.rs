@@ -5,15 +5,15 @@ use std::sync::Arc;
 use treewarden_base::lease::Token;
 
 use super::header::{Header, Segment};
+use super::integrity::Integrity;
 use super::old_log::OldLog;
 use super::read::heads;
 use super::table::Heads;
 use super::{Commit, END, MARKER, RowBackend, RowWriter, Select, Table};
-use crate::log::format::header::HISTORIES_MAX;
 use crate::log::{
-    self, History, OpenError, Shared, StoreId, file_of, new_store_id, random, segment_of, token,
+    self, OpenError, Shared, StoreId, file_of, history, new_store_id, segment_of, token,
 };
-use crate::storage::StorageErrorKind::{Failed, InUse, NotFound};
+use crate::storage::StorageErrorKind::{Failed, Full, InUse, NotFound};
 use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{DurableEnd, FileInfo, Storage, StorageError};
 
@@ -94,25 +94,22 @@ impl RowWriter {
             Some(header) if !header.segments.is_empty() => header,
             None if is_new => Header {
                 segments: vec![Segment::new(1, 1)],
+                totals: Some(Default::default()),
                 ..Header::new(new_store_id()?, 1)?
             },
             _ => return Err(incomplete("store_head")),
         };
         let heads = resident(&*backend, &header).await?;
-        if is_new || storage.is_copy() {
-            header.histories.push(History {
-                id: random()?,
-                first: header.position,
-            });
-            header
-                .histories
-                .drain(..header.histories.len().saturating_sub(HISTORIES_MAX));
-            backend
-                .write(Commit {
-                    creates_marker: is_new,
-                    ..header.next_commit()
-                })
-                .await?;
+        let start = (header.position, is_new || storage.is_copy());
+        history::open(&mut header.histories, start, history::ROW_OPENINGS)?;
+        let commit = Commit {
+            creates_marker: is_new,
+            ..header.next_commit()
+        };
+        match backend.write(commit).await {
+            // A full database still serves reads, and the next commit records the opening.
+            Err(error) if error.kind == Full && !start.1 => header.version -= 1,
+            written => written?,
         }
         if is_new {
             // A release that ignores the marker then reports a lost log instead of starting one.
@@ -129,6 +126,7 @@ impl RowWriter {
             backend,
             key: header.key,
             heads: heads.into(),
+            integrity: Integrity::new(&header),
             swept: header.swept.into(),
             fenced: Default::default(),
         });

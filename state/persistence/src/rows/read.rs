@@ -3,14 +3,12 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
+use super::findings::{Unreadable, damage};
 use super::head::Head;
-use super::{
-    END, Entry, Found, JournalRow, MARKER, Query, Request, RowBackend, Select, Span, Table,
-};
-use crate::abbreviated::Abbreviated;
+use super::{END, Entry, Found, JournalRow, Query, Request, RowBackend, Select, Span, Table};
 use crate::log::format::entry::Record;
-use crate::log::{Damage, ReadError, Shared};
-use crate::storage::{FileName, StorageError, StorageErrorKind};
+use crate::log::{ReadError, Shared};
+use crate::storage::StorageError;
 use crate::{Scan, Snapshot, SnapshotError};
 
 /// The number of journals or spans in one query.
@@ -25,13 +23,11 @@ pub(crate) async fn heads(
     select: Select,
     before: u64,
 ) -> Result<Vec<(JournalRow, Head)>, StorageError> {
-    heads_in(
-        backend.read(Query(Request::Heads(select, before))).await?,
-        before,
-    )
+    let found = backend.read(Query(Request::Heads(select, before))).await?;
+    Ok(heads_in(found, before))
 }
 
-pub(super) fn heads_in(found: Found, before: u64) -> Result<Vec<(JournalRow, Head)>, StorageError> {
+pub(super) fn heads_in(found: Found, before: u64) -> Vec<(JournalRow, Head)> {
     let (mut heads, mut journals) = (HashMap::new(), BTreeMap::new());
     for entry in &found.entries {
         heads
@@ -40,18 +36,17 @@ pub(super) fn heads_in(found: Found, before: u64) -> Result<Vec<(JournalRow, Hea
             .apply(entry);
     }
     for row in found.journals {
-        let head = heads.get(&row.number).copied();
-        if head.is_none() && before == END && row.erased.is_none() {
-            let attempt = format!(
-                "load the journal {:?}, whose rows in store_entry are missing; restore a backup",
-                Abbreviated(&row.name)
-            );
-            return Err(StorageError::new(StorageErrorKind::Failed, attempt));
+        let mut head = heads
+            .get(&row.number)
+            .copied()
+            .unwrap_or(Head::new(row.number));
+        // The journal has lost all its rows. It must not look empty, so its first entry is missing.
+        if !head.has_entries && before == END && row.erased.is_none() {
+            head.last = 1;
         }
-        let head = head.unwrap_or(Head::new(row.number));
         journals.insert(row.number, (row, head));
     }
-    Ok(journals.into_values().collect())
+    journals.into_values().collect()
 }
 
 impl JournalRow {
@@ -62,7 +57,7 @@ impl JournalRow {
 
 impl Entry {
     pub(crate) fn verify(&self, shared: &Shared) -> Result<(), ReadError> {
-        if self.checksum == self.expected_checksum() {
+        if self.is_intact() {
             return Ok(());
         }
         let Self {
@@ -71,10 +66,18 @@ impl Entry {
         let what = format!(
             "the row of store_entry with journal {journal} and sequence {sequence} has a wrong checksum"
         );
-        let file = FileName::new(MARKER).expect("a valid name");
-        let damage = Damage::in_file(file, self.position, &what);
-        shared.found(&damage);
-        Err(ReadError::Damaged(damage))
+        if let Some(table) = &shared.rows {
+            let entry = Span {
+                kind: self.kind,
+                position: Some(self.position),
+                ..Span::events(*journal, *sequence, *sequence)
+            };
+            table.integrity.found(Unreadable {
+                entry,
+                journal: None,
+            });
+        }
+        Err(ReadError::Damaged(damage(self.position, &what)))
     }
 
     /// Returns the entry as a log would. The numbers of types exist only in memory.
@@ -130,14 +133,28 @@ impl ReadAhead {
     }
 
     /// Returns consecutive entries from the start of `span`, or none if the first one is missing.
-    /// A query fetches about `bytes`.
+    /// They end before a damaged one. A query fetches about `bytes`.
     pub(crate) async fn read(
         &mut self,
         shared: &Shared,
         backend: &dyn RowBackend,
-        mut span: Span,
+        span: Span,
         bytes: usize,
     ) -> Result<Vec<Entry>, ReadError> {
+        let mut entries = self.read_unverified(backend, span, bytes).await?;
+        if let Some(damaged) = entries.iter().position(|it| !it.is_intact()) {
+            entries[0].verify(shared)?;
+            entries.truncate(damaged);
+        }
+        Ok(entries)
+    }
+
+    pub(crate) async fn read_unverified(
+        &mut self,
+        backend: &dyn RowBackend,
+        mut span: Span,
+        bytes: usize,
+    ) -> Result<Vec<Entry>, StorageError> {
         if let Some(skipped) = self.fetched.iter().position(|it| it.starts(&span)) {
             self.fetched.drain(..skipped);
         } else {
@@ -158,12 +175,7 @@ impl ReadAhead {
                 .into();
         }
         let mut entries = Vec::new();
-        while let Some(entry) = self
-            .fetched
-            .front()
-            .filter(|it| it.starts(&span) && span.first <= span.last)
-        {
-            entry.verify(shared)?;
+        while span.first <= span.last && self.fetched.front().is_some_and(|it| it.starts(&span)) {
             entries.extend(self.fetched.pop_front());
             span.first += 1;
         }
@@ -222,7 +234,10 @@ impl Table {
             .read(shared, &*self.backend, span, RESPONSE_BYTES)
             .await?;
         match events.is_empty() && current()?.state().is_none() {
-            true => Err(missing(name, span.first)),
+            true => {
+                self.integrity.confirm(&*self.backend, span).await?;
+                Err(missing(name, span.first))
+            }
             false => Ok(events),
         }
     }
@@ -234,7 +249,11 @@ impl Table {
         names: &[Arc<str>],
         up_to: u64,
     ) -> Result<Vec<Option<Snapshot>>, SnapshotError> {
-        let locate = |name: &Arc<str>| self.head(name)?.values().find(|it| it.first <= up_to);
+        let locate = |name: &Arc<str>| {
+            let head = self.head(name)?;
+            let lost = (!head.has_entries).then(|| Span::events(head.number, 1, 1));
+            head.values().chain(lost).find(|it| it.first <= up_to)
+        };
         let spans = Vec::from_iter(names.iter().map(locate));
         let mut ahead = ReadAhead::new(spans.iter().flatten().copied());
         let mut values = Vec::new();
@@ -254,6 +273,7 @@ impl Table {
                 // It may have been replaced and swept in the meantime.
                 next = locate(name);
                 if next == Some(span) {
+                    drop(self.integrity.confirm(&*self.backend, span).await);
                     return Err(failed(missing(name, span.first)));
                 }
             });

@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use treewarden_base::sync::MutexExt;
 
 use super::head::Head;
+use super::integrity::Integrity;
 use super::read::heads;
 use super::{END, RowBackend, Select};
 use crate::log::index::is_resident;
@@ -27,6 +28,7 @@ pub(crate) struct Table {
     pub(crate) backend: Arc<dyn RowBackend>,
     pub(super) key: u64,
     pub(super) heads: Mutex<Heads>,
+    pub(crate) integrity: Integrity,
     /// It reaches the header with the next commit.
     pub(super) swept: AtomicU64,
     /// Set when a load has found that another writer has the store.
@@ -37,8 +39,6 @@ pub(crate) struct Table {
 pub(super) struct Heads {
     resident: BTreeMap<Arc<str>, Head>,
     held: HashMap<Arc<str>, Held>,
-    /// The number of all journals of the store.
-    pub(super) total: u64,
 }
 
 #[derive(Default)]
@@ -78,7 +78,7 @@ impl Table {
     pub(crate) fn counts(&self) -> (usize, usize) {
         let heads = self.heads.locked();
         (
-            heads.total as usize,
+            self.integrity.journals() as usize,
             heads.resident.len() + heads.held.len(),
         )
     }

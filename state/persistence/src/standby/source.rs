@@ -12,6 +12,7 @@ use super::message::{Answer, Ask, At, Next};
 use crate::log::format::frame::Holds;
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
+use crate::log::history::{is_same, without_openings};
 use crate::log::scan::{Expected, frame_at};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::{History, OpenError, Shared, StoreId, file_of};
@@ -233,11 +234,13 @@ impl Log<'_> {
         if at.store != self.store {
             return Some(0);
         }
-        let known = self.histories.iter().position(|one| one.id == at.history);
+        // The header of the replica's segment shows whether it belongs to another opening.
+        let histories = without_openings(self.histories);
+        let known = histories.iter().position(|one| is_same(one.id, at.history));
         let Some(known) = known else {
-            return Some(self.histories.last().map_or(0, |last| last.first));
+            return Some(histories.last().map_or(0, |last| last.first));
         };
-        let next = self.histories.get(known + 1)?;
+        let next = histories.get(known + 1)?;
         (next.first < at.expected.position).then_some(next.first)
     }
 

@@ -94,11 +94,14 @@ impl Store {
 
     fn problems(group: &Group<Registered>) -> Option<Vec<HealthProblem>> {
         let members = group.members();
-        let mut stores = members.iter().filter_map(|member| member.current());
-        let error = stores.find_map(|inner| Self { inner }.compaction_error());
-        let problem =
-            |error: &String| Self::compaction_problem(&format!("store/{}", group.name), error);
-        Some(error.iter().map(problem).collect())
+        let stores = members.iter().filter_map(|member| member.current());
+        let stores = Vec::from_iter(stores.map(|inner| Self { inner }));
+        let component = format!("store/{}", group.name);
+        let compaction = stores.iter().find_map(Self::compaction_error);
+        let compaction = compaction.map(|it| Self::compaction_problem(&component, &it));
+        let rows = stores.iter().find_map(Self::row_damage);
+        let rows = rows.map(|it| Self::row_problem(&component, &it));
+        Some(compaction.into_iter().chain(rows).collect())
     }
 
     fn figures(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {

@@ -269,7 +269,10 @@ impl Journal {
     /// Fails if the snapshot cannot be read. An older one may be intact: call this again with the
     /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
-        if self.try_load() && self.numbers().is_none_or(|it| it.snapshots[0].is_none()) {
+        if self.try_load()
+            && self.numbers().is_none_or(|it| it.snapshots[0].is_none())
+            && !self.is_lost()
+        {
             return Ok(None);
         }
         let journal = self.clone();

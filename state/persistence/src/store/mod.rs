@@ -7,6 +7,7 @@
 //! | `transaction` | atomic writes to several journals |
 //! | `appending` | the future of an append |
 //! | `replay` | reading events |
+//! | `salvage` | reading around damaged events |
 //! | `scan` | pages of names |
 //! | `reads` | where reads run |
 //! | `bookmarks` | retains the log for followers |
@@ -19,6 +20,7 @@
 //! | `writer` | the task that writes |
 //! | `engine` | the log or the rows that the writer writes to |
 //! | `tidier` | the compaction task |
+//! | `scrubber` | the task that verifies rows |
 //! | `budget` | one limit for the garbage of many stores |
 
 mod appending;
@@ -35,7 +37,9 @@ mod purge;
 mod queue;
 mod reads;
 mod replay;
+mod salvage;
 mod scan;
+mod scrubber;
 mod tidier;
 mod transaction;
 mod validity;
@@ -65,7 +69,7 @@ pub(crate) use self::transaction::NAME_MAX;
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
-use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId};
+use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId, history};
 use crate::pool::{AbortOnDrop, Task, block_on};
 use crate::rows::Table;
 use crate::storage::closing::{self, Ended};
@@ -256,11 +260,22 @@ impl Store {
 
     /// Returns the ID of the current [`History`](crate::History).
     ///
-    /// The ID stays the same as long as no acknowledged write can have been lost. It changes when
-    /// the store is restored, copied, truncated at damage, or taken over by a standby.
+    /// The ID changes when the store is restored, copied, truncated at damage, or taken over by a
+    /// standby. It stays the same if the disk is rolled back in place, which only cursors and
+    /// backups detect.
     #[must_use]
     pub fn history(&self) -> u64 {
-        self.inner.shared.histories.last().map_or(0, |last| last.id)
+        let mut ids = self.inner.shared.histories.iter().map(|it| it.id);
+        ids.find(|id| history::is_same(*id, self.opening()))
+            .unwrap_or(0)
+    }
+
+    /// Returns the ID that a [`Cursor`](crate::follow::Cursor) of this opening has. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn opening(&self) -> u64 {
+        self.inner.shared.opening()
     }
 
     /// Returns whether the store permanently rejects appends, because its storage has failed or

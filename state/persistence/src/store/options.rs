@@ -17,7 +17,7 @@ use super::reads::Reads;
 use super::writer::{Counters, Gather, Tidier, Writer};
 use super::{CompactionBudget, Inner, Mode, Store};
 use crate::log::index::IndexCache;
-use crate::log::scrub::{self, Scrubbed};
+use crate::log::scrub::{self, Pacer, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
 use crate::pool::{Lane, Task, block_on};
 use crate::rows::RowWriter;
@@ -312,8 +312,13 @@ impl StoreOptions {
             false => Tidier::Background(None),
         };
         let scrubbed = Arc::new(Scrubbed::default());
-        let scrubber = (!self.is_inline && !has_rows && self.scrub_rate > 0)
-            .then(|| scrub::start(shared.clone(), scrubbed.clone(), self.scrub_rate));
+        let scrubber = (!self.is_inline && self.scrub_rate > 0).then(|| {
+            let pacer = Pacer::new(self.scrub_rate, scrubbed.clone());
+            match has_rows {
+                true => super::scrubber::start(shared.clone(), queue.clone(), pacer),
+                false => scrub::start(shared.clone(), pacer),
+            }
+        });
         let budget = self.budget.clone().filter(|_| !self.is_inline && !has_rows);
         let writer = Writer {
             budget: budget.clone(),

@@ -1,6 +1,8 @@
 //! The row engine on a database in memory. `postgres::rows` runs it on PostgreSQL.
 
+mod damage;
 mod fixture;
+mod rollback;
 
 use std::time::Duration;
 

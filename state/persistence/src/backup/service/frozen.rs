@@ -20,8 +20,9 @@ use crate::log::index::Journal;
 use crate::log::index::pinned::Pinned;
 use crate::log::prefetch::{Prefetch, Prefetched, Upcoming};
 use crate::log::read::{Batch, Cursor, read_snapshot_with};
-use crate::log::{Hold, ReadError, Shared};
-use crate::rows::Span;
+use crate::log::{Hold, ReadError, Shared, history};
+use crate::rows::integrity::Purpose;
+use crate::rows::{Span, remedy};
 
 /// The number of journals in one page of a listing.
 pub(super) const PAGE: usize = 1024;
@@ -30,12 +31,17 @@ pub(super) const BLOCK_BYTES: usize = 1 << 20;
 /// A longer journal is copied again instead of being compared with the earlier backup.
 const COMPARED_BYTES_MAX: u64 = 8 << 20;
 
+/// Distinguishes a mark from those of release 0.1.3, which may follow a rollback in their chain.
+const VERIFIED: u64 = 0x7477_6d61_726b_0002;
+
 #[derive(Serialize, Deserialize)]
 pub(super) enum Request {
     /// Returns a page of [`Listed`], from this offset.
     List(usize),
     /// Returns a [`Piece`].
     Read(Vec<Want>),
+    /// Returns whether the store has everything that it had at this mark. Release 0.1.3 refuses it.
+    Continues(Mark),
 }
 
 /// What the index has about a journal.
@@ -92,9 +98,9 @@ impl Frozen {
                 .as_ref()
                 .map_or(0, |table| 1024 * table.counts().0 as u64);
         let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
-        let mark = |history, position, segment| Mark {
+        let mark = |history: u64, position, segment| Mark {
             store: live.store.0,
-            history,
+            history: history ^ VERIFIED,
             position,
             segment,
         };
@@ -103,14 +109,14 @@ impl Frozen {
             // Another history keeps these segments from being compared with those of a converted
             // log.
             (
-                mark(!store.history(), rows.position, age_class(rows.position)),
+                mark(!live.opening(), rows.position, age_class(rows.position)),
                 View::Rows(rows),
             )
         } else {
             let pinned = Arc::new(Pinned::new(live));
             let listings = Listings::new(store, &pinned, range, placement);
             (
-                mark(store.history(), pinned.position, pinned.segment),
+                mark(live.opening(), pinned.position, pinned.segment),
                 View::Log(pinned, listings),
             )
         };
@@ -128,6 +134,18 @@ impl Frozen {
         position == self.mark.position && !self.store.is_closed() && !self.store.has_failed()
     }
 
+    fn continues(&self, earlier: Mark) -> bool {
+        let (histories, id) = (
+            &self.store.inner.shared.histories,
+            earlier.history ^ VERIFIED,
+        );
+        let proves = |id| history::proves(histories, id, earlier.position);
+        // The log may have been converted to rows since.
+        earlier.store == self.mark.store
+            && earlier.position <= self.mark.position
+            && (proves(id) || proves(!id))
+    }
+
     pub(super) async fn serve(
         self: Arc<Self>,
         range: u16,
@@ -135,7 +153,10 @@ impl Frozen {
     ) -> Result<Bytes, String> {
         let failed = |error| format!("failed to list the journals: {error}");
         match (&self.view, request) {
+            (_, Request::Continues(earlier)) => Ok(format::encode(&self.continues(earlier))),
             (View::Rows(rows), Request::List(offset)) => {
+                let counted = self.store.scrub_rows(Purpose::Totals).await;
+                counted.map_err(|error| error.to_string())?;
                 Ok(format::encode(&rows.list(range, offset).await?))
             }
             (View::Rows(rows), Request::Read(wants)) => {
@@ -216,7 +237,13 @@ pub(super) async fn read_piece(
     let (mut changes, mut bodies) = (Vec::new(), Vec::new());
     let (mut served, mut partial, mut spent) = (0, None, 0);
     for want in wants {
-        let failed = |error| format!("failed to read {:?}: {error}", want.journal);
+        let failed = |error: ReadError| {
+            let text = format!("failed to read {:?}: {error}", want.journal);
+            match error.is_damage() {
+                true => format!("{text}; {}", remedy(&want.journal)),
+                false => text,
+            }
+        };
         let copied = copy(contents, want, &mut spent).await;
         let (change, body, is_complete) = copied.map_err(failed)?;
         match is_complete {

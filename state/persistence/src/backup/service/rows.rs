@@ -12,7 +12,8 @@ use super::restoring::MARKER;
 use crate::log::{ReadError, Shared};
 use crate::rows::head::Head;
 use crate::rows::read::{RESPONSE_BYTES, ReadAhead, heads, missing};
-use crate::rows::{Entry, JournalRow, Select, Span, Table};
+use crate::rows::totals::{Slot, Totals};
+use crate::rows::{Entry, JournalRow, Select, Span, Table, remedy};
 
 /// The assumed size of an event, because a head does not have the sizes.
 const EVENT_BYTES: u64 = 1024;
@@ -26,6 +27,7 @@ pub(super) struct FrozenRows {
     shared: Arc<Shared>,
     table: Arc<Table>,
     pub(super) position: u64,
+    totals: Option<Totals>,
     /// Whether the store has all ranges.
     is_divided: bool,
     listings: Mutex<BTreeMap<u16, Listing>>,
@@ -33,19 +35,20 @@ pub(super) struct FrozenRows {
 
 #[derive(Default)]
 struct Listing {
-    /// The journal number at which the page with each offset starts.
-    starts: BTreeMap<usize, u64>,
+    /// The journal number at which the page with each offset starts, and the weight before it.
+    starts: BTreeMap<usize, (u64, u64)>,
     /// The last page, from which the backup reads.
     page: Arc<HashMap<Arc<str>, Head>>,
 }
 
 impl FrozenRows {
     pub(super) fn new(shared: &Arc<Shared>, table: &Arc<Table>, is_divided: bool) -> Self {
-        let position = shared.index().position;
+        let (position, totals) = table.integrity.current();
         Self {
             shared: shared.clone(),
             table: table.clone(),
             position,
+            totals,
             is_divided,
             listings: Mutex::default(),
         }
@@ -60,10 +63,10 @@ impl FrozenRows {
             .starts
             .get(&offset)
             .copied();
-        let mut first = start
-            .or((offset == 0).then_some(0))
+        let (mut first, mut weight) = start
+            .or((offset == 0).then_some((0, 0)))
             .ok_or("a page of journals was skipped")?;
-        let mut page = Vec::new();
+        let (mut page, mut weights) = (Vec::new(), Vec::new());
         while page.len() < PAGE {
             let limit = (PAGE - page.len()).max(PAGE / 4);
             let select = match self.is_divided {
@@ -84,6 +87,8 @@ impl FrozenRows {
                 .get(limit - 1)
                 .filter(|(row, _)| row.created < self.position);
             let next = last.map(|(row, _)| row.number + 1);
+            let counted = found.iter().filter(|(row, _)| self.has(row));
+            weights.extend(counted.map(|(row, head)| (row.number, head.weight())));
             page.extend(
                 found.into_iter().filter(|(row, head)| {
                     (head.last > 0 || !head.has_entries) && self.includes(row)
@@ -96,15 +101,28 @@ impl FrozenRows {
             return Err("the store has changed too much since the backup began".into());
         }
         if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
-            return Err(missing(&row.name, 1).to_string());
+            let (integrity, backend) = (&self.table.integrity, &*self.table.backend);
+            drop(
+                integrity
+                    .confirm(backend, Span::events(row.number, 1, 1))
+                    .await,
+            );
+            return Err(format!("{}; {}", missing(&row.name, 1), remedy(&row.name)));
         }
         page.truncate(PAGE);
+        let end = page.get(PAGE - 1).map(|(row, _)| row.number + 1);
+        weights.retain(|(number, _)| end.is_none_or(|end| *number < end));
+        weight = weights
+            .iter()
+            .fold(weight, |sum, it| sum.wrapping_add(it.1));
+        if end.is_none() {
+            self.check_total(range, weight)?;
+        }
         let mut listings = self.listings.locked();
         let listing = listings.entry(range).or_default();
-        listing.starts.extend(
-            page.last()
-                .map(|(row, _)| (offset + page.len(), row.number + 1)),
-        );
+        listing
+            .starts
+            .extend(end.map(|end| (offset + PAGE, (end, weight))));
         listing.page = Arc::new(
             page.iter()
                 .map(|(row, head)| (row.name.clone(), *head))
@@ -113,11 +131,37 @@ impl FrozenRows {
         Ok(page.iter().map(|(row, head)| listed(row, head)).collect())
     }
 
+    /// Fails if the journals of a part weigh less than the writer has recorded. If the cut has no
+    /// totals, the store has been verified since.
+    fn check_total(&self, range: u16, weight: u64) -> Result<(), String> {
+        let integrity = &self.table.integrity;
+        if integrity
+            .current()
+            .1
+            .is_some_and(|it| it.get(Slot::EarlierLoss) > 0)
+        {
+            return Err(integrity.found_loss(Slot::EarlierLoss));
+        }
+        let is_of_part =
+            |slot| matches!(slot, Slot::Range(Some(it)) if it == range || !self.is_divided);
+        let expected = self.totals.as_ref().map(|totals| {
+            let sums = totals.iter().filter(|it| is_of_part(it.0));
+            sums.fold(0_u64, |sum, it| sum.wrapping_add(it.1))
+        });
+        match expected.is_none_or(|it| it == weight) {
+            true => Ok(()),
+            false => Err(integrity.found_loss(Slot::Range(Some(range)))),
+        }
+    }
+
     fn includes(&self, row: &JournalRow) -> bool {
-        let is_local = *row.name == *MARKER || row.name.starts_with("$follower/");
+        *row.name != *MARKER && !row.name.starts_with("$follower/") && self.has(row)
+    }
+
+    /// Returns whether a journal is in a range at the cut.
+    fn has(&self, row: &JournalRow) -> bool {
         let placement = self.table.backend.options().placement;
-        !is_local
-            && row.created < self.position
+        row.created < self.position
             && !row.is_erased_before(self.position)
             && placement(&row.name).is_some()
     }
@@ -205,6 +249,9 @@ impl Excerpt<'_> {
             .ahead
             .read(shared, &*table.backend, span, bytes)
             .await?;
+        if entries.is_empty() {
+            table.integrity.confirm(&*table.backend, span).await?;
+        }
         let value = |it: Entry| Value {
             name: it.name.to_string(),
             version: it.version,

@@ -14,12 +14,13 @@ use tokio::sync::Mutex;
 
 use super::archive::{Archive, now_ms};
 use super::chain::{ServiceBackup, ServiceBackupInfo};
-use super::cut::{Cut, Source};
+use super::cut::{Cut, Source, UNKNOWN_REQUEST};
 use super::error::{Result, ServiceBackupError};
 use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, PartId, Summary};
 use super::frozen::{Listed, PAGE, Piece, Request, Want};
 use super::names::{Id, Kind, Name};
 use super::upgraded::is_upgraded_journal;
+use crate::log::history;
 
 /// The number of parts that are copied at a time.
 const CONCURRENCY: usize = 8;
@@ -67,6 +68,12 @@ impl Taking<'_> {
         let marks = cut.marks();
         self.check_owner(&manifests, &marks).await?;
         if !self.continues(&links, &marks, at_ms) {
+            links.clear();
+        }
+        if let Some((_, parent)) = links.last()
+            && let Some((part, reason)) = find_break(&*cut, parent).await
+        {
+            tracing::warn!(%part, after = parent.id, reason, "starting a new chain of backups");
             links.clear();
         }
         let number = manifests.last().map_or(0, |newest| newest.id.number) + 1;
@@ -222,6 +229,42 @@ impl Taking<'_> {
     }
 }
 
+/// Returns why a part may not have everything that it had at an earlier mark.
+async fn doubt(cut: &dyn Cut, part: &PartId, earlier: Mark) -> Result<Option<&'static str>> {
+    let response = cut
+        .call(part, format::encode(&Request::Continues(earlier)))
+        .await;
+    match response.map(|it| format::decode(&it)) {
+        Ok(Some(true)) => Ok(None),
+        Ok(_) => Ok(Some(
+            "the store cannot prove that it continues the last backup: it was rolled back, has \
+             lost commits or was opened over 30 times, or an earlier release took that backup",
+        )),
+        Err(error) if error.contains(UNKNOWN_REQUEST) => Ok(Some(
+            "the owner of the range runs an earlier release, which cannot detect a rollback",
+        )),
+        Err(error) => Err(ServiceBackupError::Unavailable(format!("{part}: {error}"))),
+    }
+}
+
+/// Returns a part that does not continue a backup, and the reason. If a part is unavailable, its
+/// copy asks again.
+async fn find_break(cut: &dyn Cut, parent: &Manifest) -> Option<(PartId, &'static str)> {
+    let ask = |index: usize| async move {
+        let Part { id, mark, .. } = &parent.parts[index];
+        Some((id.clone(), doubt(cut, id, *mark).await.ok()??))
+    };
+    let mut breaks = stream::iter(0..parent.parts.len())
+        .map(ask)
+        .buffered(CONCURRENCY);
+    while let Some(found) = breaks.next().await {
+        if found.is_some() {
+            return found;
+        }
+    }
+    None
+}
+
 /// The copy of one cut.
 struct Copying<'a> {
     backup: &'a ServiceBackup,
@@ -249,7 +292,10 @@ impl Copying<'_> {
 
     async fn update(&self, index: usize, part: &mut Part, mark: Mark) -> Result<()> {
         let before = std::mem::replace(&mut part.mark, mark);
-        let is_same_log = (before.store, before.history) == (mark.store, mark.history);
+        // Otherwise all journals are compared by their content. A later cut can follow a failover.
+        let is_same_log = before.store == mark.store
+            && history::is_same(before.history, mark.history)
+            && doubt(self.cut, &part.id, before).await?.is_none();
         let finished_below = if is_same_log { before.segment } else { 0 };
         let mut known = self.backup.fold(index).await?;
         (part.journals, part.events) = (0, 0);
@@ -301,7 +347,13 @@ impl Copying<'_> {
     }
 
     async fn call<R: DeserializeOwned>(&self, part: &PartId, request: &Request) -> Result<R> {
-        let failed = |cause: &str| ServiceBackupError::Unavailable(format!("{part}: {cause}"));
+        let failed = |cause: &str| {
+            let app = format!("act app/{}", self.backup.newest().1.service);
+            ServiceBackupError::Unavailable(format!(
+                "{part}: {}",
+                cause.replace("act app/APP", &app)
+            ))
+        };
         let response = self.cut.call(part, format::encode(request)).await;
         let response = response.map_err(|cause| failed(&cause))?;
         format::decode(&response).ok_or_else(|| failed("the response is malformed"))

@@ -639,3 +639,62 @@ async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
         assert!(RestoreState::of(&store).await.unwrap().unwrap().is_finished);
     }
 }
+
+/// A cut as release 0.1.3 makes it.
+struct Released(Box<dyn Cut>, u64);
+
+impl Cut for Released {
+    fn marks(&self) -> BTreeMap<PartId, Mark> {
+        let marks = self.0.marks().into_iter();
+        marks
+            .map(|(part, mark)| {
+                (
+                    part,
+                    Mark {
+                        history: self.1,
+                        ..mark
+                    },
+                )
+            })
+            .collect()
+    }
+
+    fn call<'a>(
+        &'a self,
+        part: &'a PartId,
+        request: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, String>> {
+        let is_known = !matches!(
+            format::decode(&request),
+            Some(frozen::Request::Continues(_))
+        );
+        self.0
+            .call(part, if is_known { request } else { Bytes::new() })
+    }
+}
+
+struct ReleasedSource(OneStore);
+
+impl Source for ReleasedSource {
+    fn cut(&self) -> BoxFuture<'_, Result<Box<dyn Cut>, String>> {
+        let opening = (self.0.store)().unwrap().opening();
+        Box::pin(async move { Ok(Box::new(Released(self.0.cut().await?, opening)) as _) })
+    }
+
+    fn is_scheduler(&self) -> bool {
+        false
+    }
+}
+
+#[tokio::test]
+async fn chain_with_marks_of_an_earlier_release_is_not_extended() {
+    let service = Service::start(1 << 20).await;
+    service.append("a", &[b"one"]).await;
+    let source = ReleasedSource(service.source());
+    let released = Backups::new(&service.system, "shop", Some(service.config()), source);
+    let (current, mut are_full) = (service.backups(), Vec::new());
+    for backups in [&released, &released, &current, &current] {
+        are_full.push(backups.take().await.unwrap().is_full);
+    }
+    assert_eq!(are_full, [true, true, true, false]);
+}

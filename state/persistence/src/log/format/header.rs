@@ -42,7 +42,7 @@ pub(crate) struct Header {
     pub(crate) epoch: u64,
     /// Segments with a lower number were no longer needed.
     pub(crate) oldest: u64,
-    /// The histories, oldest first. The last one is current.
+    /// The histories and their [openings](crate::log::history), oldest first.
     pub(crate) histories: Vec<History>,
 }
 

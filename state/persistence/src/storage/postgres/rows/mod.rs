@@ -4,6 +4,7 @@
 //! commit carries a random tag, so a repeated one is recognized and has no effect.
 
 mod calls;
+mod check;
 pub(super) mod tables;
 
 use std::sync::Arc;
@@ -99,6 +100,18 @@ impl RowBackend for PostgresRows {
 
     fn read(&self, query: Query) -> StorageFuture<'_, Found> {
         self.run("read rows", async move {
+            if let Request::Size(key, positions) = query.0 {
+                let measuring = self.link.request(move |Attempt { link, .. }| {
+                    let positions = positions.clone();
+                    async move {
+                        let client = link.server.pool.get().await?;
+                        client
+                            .watch(tables::size(&client, &link.schema, key, positions))
+                            .await
+                    }
+                });
+                return measuring.await;
+            }
             let (right, known) = self.member().acknowledged();
             let function = match query.0 {
                 Request::Changes { .. }

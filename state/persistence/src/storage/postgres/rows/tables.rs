@@ -1,10 +1,12 @@
 //! Finds and creates the tables of `rows.sql`.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
+use crate::rows::{Entry, Found};
 use crate::storage::postgres::failure::Failure;
 use crate::storage::postgres::format1::{DURABLY, transaction};
 use crate::storage::postgres::link::Link;
@@ -62,6 +64,25 @@ pub(in super::super) async fn commits(
     rows.iter()
         .map(|row| Ok((row.try_get(0)?, row.try_get(1)?)))
         .collect()
+}
+
+/// Returns the size of a store's entries at these positions.
+pub(super) async fn size(
+    client: &Client,
+    schema: &Schema,
+    key: u64,
+    Range { start, end }: Range<u64>,
+) -> Result<Found, Failure> {
+    let select = format!(
+        "SELECT coalesce(sum({} + length(payload)), 0) FROM {schema}.store_entry \
+         WHERE store = {key} AND position > 0 AND position >= {start} AND position < {end}",
+        Entry::OVERHEAD
+    );
+    let size: i64 = client.query_typed_one(&select, &[]).await?.try_get(0)?;
+    Ok(Found {
+        size: size.cast_unsigned(),
+        ..Found::default()
+    })
 }
 
 pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failure> {

@@ -1,0 +1,79 @@
+//! Reads what is left of a damaged journal.
+
+use std::ops::RangeInclusive;
+
+use super::{Events, Journal};
+use crate::log::ReadError;
+use crate::rows::Span;
+use crate::rows::read::ReadAhead;
+
+/// A batch of intact events, or the sequence number and the error of one unreadable event.
+type Piece<'a> = Result<&'a Events, (u64, ReadError)>;
+
+impl ReadError {
+    /// Returns whether the data is damaged or missing, so that a retry fails too. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::Damaged(_) | Self::Missing { .. })
+    }
+}
+
+/// Not part of the public API.
+#[doc(hidden)]
+impl Journal {
+    /// Returns whether all rows of this loaded journal are missing. It then has one unreadable
+    /// entry, and accepts only a state or a deletion.
+    #[must_use]
+    pub fn is_lost(&self) -> bool {
+        let head = self.store().rows().and_then(|it| it.head(self.name()));
+        head.is_some_and(|it| !it.has_entries)
+    }
+
+    /// Visits the events in order, and continues after damaged ones while `visit` returns `true`.
+    pub async fn replay_past_damage(
+        &self,
+        sequences: RangeInclusive<u64>,
+        visit: &mut (dyn FnMut(Piece<'_>) -> bool + Send),
+    ) -> Result<(), ReadError> {
+        let ((mut next, last), mut count) = (sequences.into_inner(), u64::MAX);
+        while next <= last {
+            let end = last.min(next.saturating_add(count - 1));
+            let mut replay = self.replay(next..=end);
+            while next <= end {
+                let piece = match replay.next().await {
+                    Ok(None) => return Ok(()),
+                    Ok(Some(events)) => Ok(events),
+                    Err(error) if !error.is_damage() => return Err(error),
+                    Err(error) if count == 1 => Err((next, error)),
+                    // A batch fails as a whole, so find the event with small reads.
+                    Err(_) => break,
+                };
+                next += piece.as_ref().map_or(1, |it| it.iter().len() as u64);
+                if !visit(piece) {
+                    return Ok(());
+                }
+            }
+            count = if next > end {
+                count.saturating_mul(2)
+            } else {
+                1
+            };
+        }
+        Ok(())
+    }
+
+    /// Returns the payload of an event in a row, whatever its checksum is.
+    pub async fn unverified_payload(&self, sequence: u64) -> Result<Option<Vec<u8>>, ReadError> {
+        let Some((table, number)) = self.store().rows().zip(self.number()) else {
+            return Ok(None);
+        };
+        let (mut reader, span) = (
+            ReadAhead::default(),
+            Span::events(number, sequence, sequence),
+        );
+        let mut entries = reader.read_unverified(&*table.backend, span, 1).await?;
+        Ok(entries.pop().map(|it| it.payload.to_vec()))
+    }
+}
