@@ -20,6 +20,7 @@ use treewarden_runtime::Failure;
 use super::activities::{Link, MOVED_LEASE, without_input};
 use super::attempt::{Attempt, Attempted, Cause, failure};
 use super::backlog::sender_id;
+use super::damage;
 use super::delivered::Delivered;
 use super::distant::Mover;
 use super::drain::{Busy, Phase};
@@ -66,6 +67,7 @@ async fn next_step(round: Round, mut outcomes: Outcomes) -> Step {
 struct Courier<'a> {
     shared: &'a Arc<Shared>,
     range: Range,
+    state: &'a RangeState,
     ledger: &'a Arc<Followed<Ledger>>,
     timers: &'a Arc<Followed<Ledger>>,
     holds: &'a Arc<Holds>,
@@ -102,6 +104,7 @@ pub(super) async fn run(
     let mut courier = Courier {
         shared,
         range: state.range,
+        state,
         ledger,
         timers: &state.timers,
         holds: &state.holds,
@@ -140,8 +143,11 @@ impl Courier<'_> {
         let (drain, is_outbox) = (&self.shared.messaging().drain, self.kind.is_outbox());
         let is_activity = self.kind.is_activity();
         if is_outbox && !is_activity {
-            let dead = plumbing::count_dead(&self.journals).await?;
-            self.ledger.with(|ledger, _| ledger.dead_letters = dead);
+            match plumbing::count_dead(&self.journals).await {
+                Ok(dead) => self.ledger.with(|ledger, _| ledger.dead_letters = dead),
+                // The pending letters do not need the dead ones.
+                Err(error) => damage::report_dead(self.state, &self.kind, error)?,
+            }
         }
         // Its deadline rarely changes, so it is not registered again in each iteration.
         let mut nap = Box::pin(sleep_until(Instant::now()));
@@ -570,29 +576,41 @@ impl Courier<'_> {
         let (Some(first), Some(last)) = (old.first(), old.last()) else {
             return Ok(copies);
         };
-        let mut replay = self.ledger.journal.replay(first.0..=last.0);
-        while let Some(events) = replay.next().await? {
-            for event in events.iter() {
-                let Ok(at) = old.binary_search_by_key(&event.sequence, |old| old.0) else {
-                    continue;
-                };
-                let (_, id, attempts) = old[at];
-                let letter = records::letter(event.payload).map_err(Failure::boxed)?;
-                let mut copy = Vec::with_capacity(event.payload.len() + 8);
-                Letter {
+        let mut failure = None;
+        let mut copy = |sequence: u64, payload: Result<&[u8], Failure>| {
+            let Ok(at) = old.binary_search_by_key(&sequence, |old| old.0) else {
+                return true;
+            };
+            let ((_, id, attempts), mut copy) = (old[at], Vec::new());
+            match payload.and_then(|it| records::letter(it).map_err(Failure::boxed)) {
+                Ok(letter) => Letter {
                     id,
                     attempts,
                     ..letter
                 }
-                .put(&mut copy);
-                bytes += copy.len();
-                copies.push(copy);
-                if bytes >= COPIED_BYTES {
-                    return Ok(copies);
-                }
+                .put(&mut copy),
+                Err(error) => failure = Some(error),
             }
-        }
-        Ok(copies)
+            bytes += copy.len();
+            copies.push(copy);
+            failure.is_none() && bytes < COPIED_BYTES
+        };
+        let (ledger, journal) = (self.ledger, &self.ledger.journal);
+        journal
+            .replay_past_damage(first.0..=last.0, &mut |piece| match piece {
+                Ok(events) => events.iter().all(|it| copy(it.sequence, Ok(it.payload))),
+                Err((sequence, error)) => {
+                    let letter = old.iter().find(|old| old.0 == sequence);
+                    let kept = letter.and_then(|old| ledger.with(|it, _| it.queue.find(old.1))?.1);
+                    copy(
+                        sequence,
+                        kept.as_deref()
+                            .ok_or_else(|| damage::failure(journal, error)),
+                    )
+                }
+            })
+            .await?;
+        failure.map_or(Ok(copies), Err)
     }
 }
 
@@ -617,7 +635,12 @@ pub(super) async fn payload(
         Some((place, None)) => place,
     };
     let mut replay = ledger.journal.replay(place..=place + READ_AHEAD);
-    let events = replay.next().await?;
+    let mut single = ledger.journal.replay(place..=place);
+    let events = match replay.next().await {
+        Err(error) if error.is_damage() => single.next().await,
+        events => events,
+    };
+    let events = events.map_err(|error| damage::failure(&ledger.journal, error))?;
     let Some((events, first)) = events.and_then(|it| Some((it, it.iter().next()?))) else {
         return Err(ledger.unreadable(place, &"it is missing".into()));
     };

@@ -16,6 +16,7 @@ use treewarden_persistence::outbox::plumbing::is_same_opening;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
+use super::damage;
 use super::handover::Handover;
 use super::quarantine::{Quarantine, Subject, Suspect};
 use super::records::Record;
@@ -126,7 +127,10 @@ impl Holds {
     async fn read_journal(&self) -> Result<(), Failure> {
         let (journal, mut stored) = (&self.journal, Stored::default());
         if journal.last_sequence() > 0
-            && let Some(it) = journal.snapshot(u64::MAX).await?
+            && let Some(it) = journal
+                .snapshot(u64::MAX)
+                .await
+                .map_err(|it| damage::failure(journal, it.error))?
         {
             stored = Stored::decode(&it.name, it.version, &it.payload)
                 .map_err(|error| Failure::msg(format!("failed to read {journal:?}: {error}")))?;
@@ -154,6 +158,22 @@ impl Holds {
             result = Some(change(state));
         });
         result.expect("the closure has run")
+    }
+
+    /// Replaces an unreadable record with the holds in memory, or else with none if `may_lose` is set.
+    pub(super) async fn rewrite(&self, may_lose: bool) -> Result<(), Failure> {
+        let give_up = || async {
+            if !may_lose {
+                return Err(Failure::msg("the holds are not in memory"));
+            }
+            let mut suspects = Vec::new();
+            self.quarantine.complete(self.range, &mut suspects);
+            self.change(|state| state.stored.suspects = suspects);
+            Ok(())
+        };
+        self.loaded.get_or_try_init(give_up).await?;
+        *self.saved.lock().await = None;
+        self.save().await
     }
 
     /// Writes the changes, if there are any. Concurrent callers share a write.

@@ -31,6 +31,8 @@ pub(super) struct Keys {
     first: u64,
     /// The number of records before that one that have not expired.
     sealed: u64,
+    /// The unreadable ones of `records`. Their keys are unknown, so no block can include them.
+    damaged: VecDeque<u64>,
     /// The number of records in all ranges.
     total: Arc<AtomicUsize>,
 }
@@ -42,6 +44,7 @@ impl Keys {
             records: VecDeque::new(),
             first: 1,
             sealed: 0,
+            damaged: VecDeque::new(),
             total,
         }
     }
@@ -52,11 +55,15 @@ impl Keys {
     }
 
     pub(super) fn insert(&mut self, sequence: u64, entity: &str, key: &str) {
+        let digest = digest([entity, key]);
+        self.sequences.insert(digest, sequence);
+        self.push(sequence, digest);
+    }
+
+    fn push(&mut self, sequence: u64, digest: Digest) {
         if self.records.is_empty() {
             self.first = sequence;
         }
-        let digest = digest([entity, key]);
-        self.sequences.insert(digest, sequence);
         self.records.push_back(digest);
         self.total.fetch_add(1, Ordering::Relaxed);
     }
@@ -78,7 +85,8 @@ impl Keys {
     /// Returns the whole blocks that the records form, the oldest first.
     fn blocks(&self) -> impl Iterator<Item = Block> {
         let size = BLOCK_KEYS as usize;
-        (size..=self.records.len())
+        let intact = self.damaged.front().map(|it| (it - self.first) as usize);
+        (size..=intact.unwrap_or(self.records.len()))
             .step_by(size)
             .map(move |end| Block {
                 last: self.first + end as u64 - 1,
@@ -112,6 +120,7 @@ impl Keys {
             self.first += 1;
             self.sealed += 1;
         }
+        self.damaged.retain(|it| *it > sequence);
         if self.records.len() < self.records.capacity() / 4 || self.records.is_empty() {
             self.records.shrink_to_fit();
             self.sequences.shrink_to_fit();
@@ -128,6 +137,12 @@ impl Drop for Keys {
 
 impl Table for Keys {
     type Mark = Replied;
+
+    fn pass(&mut self, sequence: u64) -> bool {
+        self.push(sequence, Digest::default());
+        self.damaged.push_back(sequence);
+        true
+    }
 
     fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
         if (event.name, event.version) == (Replied::NAME, 1)

@@ -21,6 +21,7 @@ pub(super) mod activities;
 mod attempt;
 mod backlog;
 mod courier;
+mod damage;
 mod delivered;
 mod distant;
 mod drain;
@@ -134,6 +135,7 @@ pub(super) fn install(app: &mut App) {
             weak.upgrade().map_or(0, |it| it.unmigrated_timers(store))
         });
     actions::install(app, &messaging);
+    damage::install(app);
     attempt::serve(app);
     handover::serve(app);
     activities::serve(app);

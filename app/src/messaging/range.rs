@@ -24,7 +24,7 @@ use super::ledger::{Kind, Ledger};
 use super::outbox::{is_outbox, rules_for_a_range};
 use super::receipts::Receipts;
 use super::table::{Followed, Table};
-use super::{Messaging, courier, records, upkeep};
+use super::{Messaging, courier, damage, records, upkeep};
 use crate::deployment::Leaving;
 use crate::ranges::{Range, Ranges};
 use crate::shared::Shared;
@@ -300,11 +300,18 @@ pub(super) async fn serve(
         }
         Worker::new(state).run(shared.clone(), departure.clone())
     };
-    if let Ranges::One(range) = ranges {
-        return worker(range).await;
+    let work = async {
+        if let Ranges::One(range) = ranges {
+            return worker(range).await;
+        }
+        let mut workers: JoinSet<_> = ranges.iter().map(worker).collect();
+        workers.join_next().await.expect("there are ranges")?
+    };
+    tokio::select! {
+        biased;
+        ended = work => ended,
+        () = damage::watch(&shared, &store) => Ok(()),
     }
-    let mut workers: JoinSet<_> = ranges.iter().map(worker).collect();
-    workers.join_next().await.expect("there are ranges")?
 }
 
 #[cfg(test)]

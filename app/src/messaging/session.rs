@@ -340,13 +340,10 @@ impl Session {
         self.state.sealed.open().await.map_err(unavailable)?;
         let keys = &self.state.keys;
         load(keys, &mut self.has_keys).await?;
-        let (mut first, sequence) = keys.view(self.writer, |keys, marks| {
-            let marked = marks.filter(|replied| replied.key == key).last();
-            (marked.cloned(), keys.find(entity, key))
+        let mut first = keys.view(self.writer, |_, marks| {
+            marks.filter(|replied| replied.key == key).last().cloned()
         });
-        if let (None, Some(sequence)) = (&first, sequence) {
-            first = keys.record(sequence).await.map_err(unavailable)?;
-        } else if first.is_none() {
+        if first.is_none() {
             first = self
                 .state
                 .sealed

@@ -22,6 +22,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_persistence::{Event, Journal, ReadError};
 use treewarden_runtime::Failure;
 
+use super::damage;
 use super::records::Record;
 
 /// One moment on both clocks.
@@ -45,6 +46,11 @@ pub(super) trait Table: Send + 'static {
     type Mark: Send;
 
     fn apply(&mut self, event: &Event<'_>, now: Now) -> Result<(), CodecError>;
+
+    /// Returns whether the table can continue without a damaged event.
+    fn pass(&mut self, _sequence: u64) -> bool {
+        false
+    }
 
     /// Notes that the table has reached the end of its journal.
     fn caught_up(&mut self) {}
@@ -132,7 +138,8 @@ impl<T: Table> Followed<T> {
         let mut replay = self.journal.replay(sequence..=sequence);
         let event = match replay.next().await {
             Err(ReadError::Gone { .. }) => return Ok(None),
-            events => events?.and_then(|events| events.iter().next()),
+            Err(error) => return Err(damage::failure(&self.journal, error)),
+            Ok(events) => events.and_then(|events| events.iter().next()),
         };
         let record = event
             .ok_or_else(|| "it is missing".into())
@@ -156,10 +163,15 @@ impl<T: Table> Followed<T> {
 
     /// Reads all events that are durable now. It is cancel safe.
     pub(super) async fn catch_up(&self) -> Result<(), Failure> {
+        self.catch_up_past(0).await
+    }
+
+    /// Like [`catch_up`](Self::catch_up), but skips the damaged events up to `given_up`.
+    pub(super) async fn catch_up_past(&self, given_up: u64) -> Result<(), Failure> {
         let last = self.journal.last_sequence();
         let _reading = self.reading.lock().await;
         if self.apply_recent()? < last {
-            Box::pin(self.replay()).await?;
+            Box::pin(self.replay(given_up)).await?;
         }
         let mut state = self.state.locked();
         let read = state.read;
@@ -181,19 +193,28 @@ impl<T: Table> Followed<T> {
     }
 
     /// Reads the rest of the journal from the storage.
-    async fn replay(&self) -> Result<(), Failure> {
+    async fn replay(&self, given_up: u64) -> Result<(), Failure> {
         let last = self.journal.last_sequence();
         let first = self.state.locked().read + 1;
         let first = first.max(self.journal.first_sequence());
-        if first <= last {
-            let mut replay = self.journal.replay(first..=last);
-            while let Some(events) = replay.next().await? {
+        let mut applied = Ok(());
+        self.journal
+            .replay_past_damage(first..=last, &mut |piece| {
                 let (now, mut state) = (Now::read(), self.state.locked());
-                for event in events.iter() {
-                    self.apply(&mut state, &event, now)?;
-                }
-            }
-        }
+                applied = match piece {
+                    Ok(events) => events
+                        .iter()
+                        .try_for_each(|it| self.apply(&mut state, &it, now)),
+                    Err((sequence, _)) if sequence <= given_up || state.table.pass(sequence) => {
+                        state.read = sequence;
+                        Ok(())
+                    }
+                    Err((_, error)) => Err(damage::failure(&self.journal, error)),
+                };
+                applied.is_ok()
+            })
+            .await?;
+        applied?;
         let mut state = self.state.locked();
         state.read = state.read.max(first - 1);
         Ok(())

@@ -32,9 +32,13 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
     let (retention, now) = (messaging.retention.min(DELAY_MAX), || messaging.key_clock());
     let (keys, started) = (&state.keys, Instant::now());
     let journal = state.store.journal(state.range.journal(KeyAges::NAME));
-    let mut ages = match journal.snapshot(u64::MAX).await? {
-        Some(it) => KeyAges::decode(&it.name, it.version, &it.payload).map_err(Failure::boxed)?,
-        None => KeyAges::default(),
+    let mut ages = match journal.snapshot(u64::MAX).await {
+        Ok(Some(it)) => {
+            KeyAges::decode(&it.name, it.version, &it.payload).map_err(Failure::boxed)?
+        }
+        Err(failed) if !failed.error.is_damage() => return Err(failed.into()),
+        // Without their ages, the keys are kept for longer. The first step replaces the record.
+        _ => KeyAges::default(),
     };
     state.sealed.start().await?;
     loop {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::rows::MemoryRows;
 
 use super::TestCluster;
 use super::simulation::{Contents, Simulation, World};
@@ -45,6 +46,12 @@ impl TestDatabase {
     pub fn stop_replication(&mut self) {
         Simulation::note("database: the standby falls behind");
         self.standby = Some(self.world.database.locked().contents.clone());
+    }
+
+    /// Lets `change` damage the rows of each store. Not part of the public API.
+    #[doc(hidden)]
+    pub fn damage(&self, change: impl FnMut(&mut MemoryRows)) {
+        self.world.database.locked().rows().for_each(change);
     }
 
     /// Replaces the server with its standby. Each running node reports a rollback.

@@ -119,6 +119,20 @@ impl Lanes {
         *self = stored;
     }
 
+    /// Adds a lane whose record is lost. Its timers are due by the wall clock of this owner.
+    pub(super) fn restore(&mut self, first: Place, count: u64, is_absolute: bool) {
+        let lane = Lane {
+            is_absolute,
+            count,
+            first_ms: first.due_ms,
+            valid_from_ms: 0,
+            anchor: None,
+            lead_ms: 0,
+            idle_until: None,
+        };
+        self.lanes.insert(first.lane, lane);
+    }
+
     pub(super) fn count(&self) -> u64 {
         self.lanes.values().map(|lane| lane.count).sum()
     }

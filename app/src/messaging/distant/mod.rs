@@ -131,7 +131,11 @@ impl Distant {
         }
         let last = self.journal.last_sequence();
         if *revision != Some(last) {
-            if let Some(it) = self.journal.snapshot(u64::MAX).await? {
+            let stored = self.journal.snapshot(u64::MAX).await;
+            if stored.as_ref().is_err_and(|it| it.error.is_damage()) {
+                let rebuilt = self.rows.lanes().await?;
+                self.lanes.locked().adopt(rebuilt, self.opened);
+            } else if let Some(it) = stored? {
                 let stored = Lanes::decode(&it.name, it.version, &it.payload).map_err(|cause| {
                     Failure::msg(format!("failed to read {:?}: {cause}", self.journal.name()))
                 })?;
@@ -141,6 +145,20 @@ impl Distant {
             *revision = Some(last);
         }
         Ok(revision.downgrade())
+    }
+
+    /// Replaces the unreadable revision of a derived journal, or discards an unreadable timer.
+    pub(super) async fn repair(&self, name: &str, revision: u64) -> Result<(), Failure> {
+        let _moves = self.moves.lock().await;
+        drop(self.steady().await?);
+        if name == LANES {
+            let lanes = self.lanes.locked().clone();
+            return self.commit(self.store().transaction(), lanes).await;
+        }
+        match self.rows.repair(name, revision).await? {
+            Some(id) => self.discard_one(id).await.map(drop),
+            None => Ok(()),
+        }
     }
 
     /// Commits a move with the lanes that result from it. The caller holds `moves`.

@@ -16,6 +16,7 @@ use bytes::Bytes;
 use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Store, Transaction};
 use treewarden_runtime::Failure;
 
+use super::lanes::Lanes;
 use crate::messaging::keys::digest;
 use crate::messaging::ledger::{Ledger, TimerName};
 use crate::messaging::records::{self, Record, TimerSet};
@@ -194,6 +195,34 @@ impl Rows {
                     .delete(&by_entity, Expected::Any),
             )
         }))
+    }
+
+    /// Writes the empty state below `timer/of/` again, or else returns the ID of the lost timer.
+    pub(super) async fn repair(&self, name: &str, revision: u64) -> Result<Option<u64>, Failure> {
+        if !name.starts_with("timer/of/") {
+            return Ok(Some(Place::of(name).ok_or_else(|| malformed(name))?.id));
+        }
+        let journal = self.store.journal(self.range.journal(name));
+        journal
+            .put(Expected::At(revision), NewEvent::new(STATE, 1, &[]))
+            .await?;
+        Ok(None)
+    }
+
+    /// Computes the lanes from the rows.
+    pub(super) async fn lanes(&self) -> Result<Lanes, Failure> {
+        let (mut found, mut lanes) = (BTreeMap::new(), Lanes::default());
+        let mut count = |journal: &str| {
+            let place = Place::of(journal)?;
+            found.entry(place.lane).or_insert((place, 0)).1 += 1;
+            Some(())
+        };
+        self.for_each(&self.by_time(""), &mut count).await?;
+        for (first, count) in found.into_values() {
+            let timer = self.read(&[first]).await.pop().transpose()?;
+            lanes.restore(first, count, timer.is_some_and(|it| it.0.is_absolute));
+        }
+        Ok(lanes)
     }
 
     /// Returns the first places of a lane. `from_ms` skips the traces of deleted rows.

@@ -6,11 +6,16 @@
 //! - Blocks are derived data. Release 0.1.2 ignores them, and may add and expire keys in between.
 //! - A key leaves the table only after its block is durable, and a lookup tries the table first.
 //! - The blocks have no gap, except for keys that the journal no longer has.
-//! - An unreadable block is computed from its keys whenever it is needed, until it expires.
+//! - An unreadable block is computed from its keys whenever it is needed, until the worker has
+//!   rewritten the blocks.
+//! - An unreadable key has no known digest. It stays in the table, and refuses the calls that may be
+//!   its repetitions.
 
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 use treewarden_base::sync::MutexExt;
@@ -18,7 +23,7 @@ use treewarden_persistence::{AppendError, Expected, NewEvent, ReadError};
 use treewarden_runtime::Failure;
 
 use super::filter::Filter;
-use super::{Keys, digest, short};
+use super::{Keys, digest, names_in, short};
 use crate::messaging::records::{Record, Replied};
 use crate::messaging::table::Followed;
 use crate::messaging::upkeep::delete_to;
@@ -28,6 +33,8 @@ use crate::ranges::Range;
 pub(super) const BLOCK_KEYS: u64 = 256;
 /// The most blocks in one append.
 const APPENDED_MAX: usize = 32;
+/// The most keys that are copied at a time.
+const COPIED_MAX: u64 = 64;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Block {
@@ -53,6 +60,11 @@ pub(in crate::messaging) struct Sealed {
     opened: OnceCell<()>,
     /// The sequence numbers of the newest block and of its last key, which locate all other blocks.
     end: Mutex<(u64, u64)>,
+    /// It is held while blocks are written or deleted.
+    writing: tokio::sync::Mutex<()>,
+    has_unreadable_block: AtomicBool,
+    /// The last block of the last rewrite, which the filter must have.
+    rewritten: AtomicU64,
 }
 
 /// Returns whether a read has failed for another reason than its data.
@@ -68,6 +80,9 @@ impl Sealed {
             blocks: Followed::new(journal, Filter::default()),
             opened: OnceCell::new(),
             end: Mutex::default(),
+            writing: Default::default(),
+            has_unreadable_block: false.into(),
+            rewritten: 0.into(),
         }
     }
 
@@ -93,8 +108,14 @@ impl Sealed {
         let count = block.last + 1 - first;
         if count <= (id + 1 - journal.first_sequence()) * BLOCK_KEYS
             && block.last <= self.keys.journal.last_sequence()
-            && let Some(Replied { entity, key, .. }) = self.keys.record(block.last).await?
-            && block.digests().last() == Some(&short(&digest([entity, key])))
+            && match self.keys.record::<Replied>(block.last).await {
+                Ok(key) => key.is_some_and(|it| {
+                    block.digests().last() == Some(&short(&digest([it.entity, it.key])))
+                }),
+                Err(error) if is_outage(&error) => return Err(error),
+                // Only the block knows the digest of an unreadable key.
+                Err(_) => true,
+            }
         {
             self.keys
                 .skip_to(block.last, |keys| keys.start_after(block.last, count));
@@ -140,6 +161,7 @@ impl Sealed {
         match self.blocks.record(id).await {
             Err(error) if !is_outage(&error) && id <= newest => {
                 tracing::warn!(target: "treewarden::app", %error, "rebuilding a block of digests from the idempotency keys");
+                self.has_unreadable_block.store(true, Relaxed);
                 self.rebuild(last.saturating_sub((newest - id) * BLOCK_KEYS))
                     .await
                     .map(Some)
@@ -170,12 +192,61 @@ impl Sealed {
         })
     }
 
-    /// Returns the newest record of a key that the table did not have.
+    /// Returns the newest record of a key that the table has read.
     pub(crate) async fn find(&self, entity: &str, key: &str) -> Result<Option<Replied>, Failure> {
+        loop {
+            let starts = || {
+                (
+                    self.keys.journal.first_sequence(),
+                    self.blocks.journal.first_sequence(),
+                )
+            };
+            let before = starts();
+            let (sequence, damaged) = self
+                .keys
+                .with(|keys, _| (keys.find(entity, key), keys.damaged.clone()));
+            let mut found = match sequence {
+                Some(sequence) => self.keys.record(sequence).await?,
+                None => self.find_sealed(entity, key).await?,
+            };
+            for sequence in damaged {
+                if found.is_none() {
+                    found = Box::pin(self.read_damaged(sequence, (entity, key))).await?;
+                }
+            }
+            // A repair moves keys and blocks, and a lookup can miss both copies.
+            if found.is_some() || before == starts() {
+                return Ok(found);
+            }
+        }
+    }
+
+    /// Reads a record that was unreadable, and fails if it still is and may have these names. Damage
+    /// can have changed one of them, but hardly both and not the bytes between them.
+    async fn read_damaged(
+        &self,
+        sequence: u64,
+        names: (&str, &str),
+    ) -> Result<Option<Replied>, Failure> {
+        let error = match self.keys.record::<Replied>(sequence).await {
+            Ok(record) => return Ok(record.filter(|it| (&*it.entity, &*it.key) == names)),
+            Err(error) => error,
+        };
+        let payload = self.keys.journal.unverified_payload(sequence).await?;
+        match payload.as_deref().and_then(names_in) {
+            Some((entity, key)) if entity != names.0 && key != names.1 => Ok(None),
+            _ => Err(error),
+        }
+    }
+
+    async fn find_sealed(&self, entity: &str, key: &str) -> Result<Option<Replied>, Failure> {
         let Some(last) = self.keys.with(|keys, _| keys.last_sealed()) else {
             return Ok(None);
         };
-        if self.blocks.with(|filter, _| filter.last < last) {
+        if self
+            .blocks
+            .with(|filter, read| filter.last < last || read < self.rewritten.load(Relaxed))
+        {
             Box::pin(self.load()).await?;
         }
         let wanted = short(&digest([entity, key]));
@@ -247,6 +318,12 @@ impl Sealed {
 
     /// Moves all whole blocks out of the table. Returns the sequence number at which to do it again.
     pub(crate) async fn seal(&self) -> Result<u64, Failure> {
+        if self.has_unreadable_block.swap(false, Relaxed)
+            && let Err(error) = Box::pin(self.rewrite()).await
+        {
+            tracing::warn!(target: "treewarden::app", %error, "failed to rewrite the digests of the idempotency keys");
+        }
+        let _writing = self.writing.lock().await;
         loop {
             let (blocks, next) = self.keys.with(|keys, read| {
                 let missing = BLOCK_KEYS - keys.records.len() as u64 % BLOCK_KEYS;
@@ -274,8 +351,70 @@ impl Sealed {
         }
     }
 
+    /// Replaces all blocks with copies, which rebuilds the unreadable ones.
+    pub(crate) async fn rewrite(&self) -> Result<(), Failure> {
+        self.open().await?;
+        let (_writing, journal) = (self.writing.lock().await, &self.blocks.journal);
+        // A dropped worker may have left a block in the store's queue.
+        journal.store().transaction().commit().await?;
+        let (last, first_key, mut blocks) = (
+            journal.last_sequence(),
+            self.keys.journal.first_sequence(),
+            Vec::new(),
+        );
+        if last >= journal.first_sequence() && first_key <= self.keys.journal.last_sequence() {
+            self.newest().await?;
+            let last_key = self.end.locked().1;
+            let count = (last_key + 1)
+                .saturating_sub(first_key)
+                .div_ceil(BLOCK_KEYS);
+            for id in (last + 1).saturating_sub(count)..=last {
+                blocks.extend(self.block(id).await?.map(|it| it.encode()));
+            }
+        }
+        if !blocks.is_empty() {
+            // One append, because the blocks must have no gap.
+            let events = Vec::from_iter(blocks.iter().map(|it| NewEvent::new(Block::NAME, 1, it)));
+            self.rewritten.store(last + events.len() as u64, Relaxed);
+            let appended = journal.append(Expected::Any, &events).await;
+            self.end.locked().0 = appended
+                .inspect_err(|_| self.rewritten.store(0, Relaxed))?
+                .sequence;
+        }
+        journal.delete_to(last).await?;
+        self.has_unreadable_block.store(false, Relaxed);
+        Ok(())
+    }
+
+    /// Gives up the unreadable keys up to this sequence number. The others are written again.
+    pub(crate) async fn discard_keys_to(&self, last: u64) -> Result<(), Failure> {
+        self.open().await?;
+        let journal = &self.keys.journal;
+        for first in (journal.first_sequence()..last).step_by(COPIED_MAX as usize) {
+            let (keys, mut intact) = (first..=last.min(first + COPIED_MAX - 1), Vec::new());
+            journal
+                .replay_past_damage(keys, &mut |piece| {
+                    let events = piece.into_iter().flat_map(|it| it.iter());
+                    intact.extend(events.map(|it| {
+                        journal.append(
+                            Expected::Any,
+                            &[NewEvent::new(it.name, it.version, it.payload)],
+                        )
+                    }));
+                    true
+                })
+                .await?;
+            try_join_all(intact).await?;
+        }
+        self.keys.catch_up().await?;
+        self.expire(last).await?;
+        self.keys.wake();
+        Ok(())
+    }
+
     /// Deletes the keys up to this sequence number, and the blocks that have no other keys.
     pub(crate) async fn expire(&self, sequence: u64) -> Result<(), Failure> {
+        let _writing = self.writing.lock().await;
         delete_to(&self.keys.journal, sequence).await?;
         // On a full disk they stay in the table too, so that the next block leaves no gap.
         let deleted = self.keys.journal.first_sequence() - 1;

@@ -50,6 +50,11 @@ impl Database {
         !self.contents.0.is_empty()
     }
 
+    pub(crate) fn rows(&mut self) -> impl Iterator<Item = &mut MemoryRows> {
+        let stores = self.contents.0.values_mut().flat_map(Stores::values_mut);
+        stores.map(|it| &mut it.rows)
+    }
+
     pub(crate) fn fail_over_to(&mut self, standby: Contents) {
         (self.contents, self.timeline) = (standby, self.timeline + 1);
     }

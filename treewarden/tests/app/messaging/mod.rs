@@ -3,6 +3,7 @@
 mod activities;
 mod bulkheads;
 mod clocks;
+mod damage;
 mod deploys;
 mod distant;
 mod fatal;
