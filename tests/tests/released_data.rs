@@ -11,10 +11,12 @@ use treewarden::persistence::backup::{Backup, Moment};
 use treewarden::persistence::storage::{Files, Postgres, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{app, cluster, dump, regions, store};
+use treewarden_tests::samples::{app, cluster, dump, jobs, regions, store};
 
-/// The releases that have a `data` directory.
+/// The releases that have samples of the formats without `App`.
 const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
+/// The releases that have the samples of [`jobs`].
+const JOBS_RELEASES: [&str; 1] = ["13857481"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
@@ -23,9 +25,9 @@ fn unpack(samples: &[&str]) -> Vec<TempDir> {
     unpack_of(&RELEASES, samples)
 }
 
-/// Unpacks the sample of an app for each release but the first, which had no `App`.
+/// Unpacks a sample of [`app`], which only release 0.1.2 has.
 fn unpack_app(deployment: Deployment) -> Vec<TempDir> {
-    unpack_of(&RELEASES[1..], &[&deployment.to_string()])
+    unpack_of(&["7e3d4b6"], &[&deployment.to_string()])
 }
 
 fn unpack_of(releases: &[&str], samples: &[&str]) -> Vec<TempDir> {
@@ -169,4 +171,38 @@ fn released_service_backups_restore() {
             app::verify_backup(&dir.path().join(deployment.to_string()), NODE).unwrap();
         }
     }
+}
+
+/// Opens the data of a deployment, and then restores its backup.
+fn verify_jobs(deployment: Deployment) {
+    let name = jobs::name(deployment);
+    for dir in unpack_of(&JOBS_RELEASES, &[&name]) {
+        let sample = dir.path().join(&name);
+        if deployment.has_database() && server::programs().is_none() {
+            treewarden_test_support::skip("PostgreSQL");
+        } else {
+            jobs::verify(&sample, deployment, NODE).unwrap();
+        }
+        jobs::verify_backup(&sample, NODE).unwrap();
+    }
+}
+
+#[test]
+fn released_jobs_complete_in_a_directory_and_after_a_restore() {
+    verify_jobs(Deployment::Directory);
+}
+
+#[test]
+fn released_jobs_complete_on_postgresql_and_after_a_restore() {
+    verify_jobs(Deployment::Postgres);
+}
+
+#[test]
+fn released_jobs_complete_on_a_cluster_and_after_a_restore() {
+    verify_jobs(Deployment::Cluster);
+}
+
+#[test]
+fn released_jobs_complete_on_a_cluster_with_postgresql_and_after_a_restore() {
+    verify_jobs(Deployment::ClusterOnPostgres);
 }

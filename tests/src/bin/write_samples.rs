@@ -2,7 +2,8 @@
 //!
 //! usage: write_samples DIRECTORY
 //!
-//! DIRECTORY must be in the system's temporary directory. PostgreSQL must be installed.
+//! DIRECTORY must be in the system's temporary directory. PostgreSQL and a C compiler must be
+//! installed.
 
 use treewarden_test_support::postgres as server;
 
@@ -12,7 +13,7 @@ use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::prelude::Failure;
 use treewarden_tests::blackbox::Deployment;
-use treewarden_tests::samples::{app, cluster, dump, regions, store};
+use treewarden_tests::samples::{cluster, dump, jobs, regions, store};
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {
@@ -39,8 +40,8 @@ async fn main() -> Result<(), Failure> {
 
     let node = std::env::current_exe()?.with_file_name("test_node");
     for deployment in Deployment::APPS {
-        app::write(
-            &dir.join(deployment.to_string()),
+        jobs::write(
+            &dir.join(jobs::name(deployment)),
             deployment,
             &node.to_string_lossy(),
         )?;

@@ -60,6 +60,8 @@ pub struct Driver {
     pub(super) cluster: Cluster,
     pub(super) deployment: Deployment,
     pub(crate) database: Option<Server>,
+    /// The subcommand of the node program.
+    pub(crate) subcommand: &'static str,
     /// The environment variables of the nodes, as `NAME=VALUE`.
     variables: Vec<String>,
     members: Vec<Member>,
@@ -97,6 +99,7 @@ impl Driver {
             cluster: Cluster::new(hosts, Vec::new(), "blackbox")?.with_log_files(),
             deployment,
             database: None,
+            subcommand: deployment.subcommand(),
             variables: Vec::new(),
             members: Vec::new(),
             bad_disk: random.below(3),
@@ -226,7 +229,7 @@ impl Driver {
             let mut command = vec!["env".into(), slowdown];
             command.extend(self.variables.iter().cloned());
             command.extend(self.fault_variables(node));
-            command.extend([program.clone(), self.deployment.subcommand().into()]);
+            command.extend([program.clone(), self.subcommand.into()]);
             self.cluster.set_command(command);
             self.cluster
                 .start(node)
@@ -451,7 +454,7 @@ impl Driver {
 
     /// Sends a request that is not part of the history. Returns `None` if the node does not run or
     /// does not reply.
-    pub(super) fn inquire<T: DeserializeOwned>(
+    pub(crate) fn inquire<T: DeserializeOwned>(
         &mut self,
         node: usize,
         request: &Request,

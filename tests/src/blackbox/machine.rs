@@ -24,6 +24,13 @@ impl Driver {
         }
     }
 
+    /// Sets the clocks back by two days, for the nodes that start from now on.
+    pub(crate) fn set_clocks_back(&self) -> io::Result<()> {
+        self.build_fault_library()?;
+        let mut links = self.nodes().into_iter().map(|node| self.fault_link(node));
+        links.try_for_each(|link| std::os::unix::fs::symlink("clock-behind", link))
+    }
+
     /// Returns the variables that make a node load the library, if it was built.
     pub(super) fn fault_variables(&self, node: usize) -> Vec<String> {
         let library = self.dir().join(LIBRARY);

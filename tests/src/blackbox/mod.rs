@@ -37,6 +37,6 @@ pub use driver::{Access, Driver};
 pub use effects::KeyedAppend;
 pub use faults::{FAULTS, Fault};
 pub use protocol::{
-    ALONE, Call, DELIVERED_FILE, Effects, HOLD_FILE, Key, Outcome, Request, SLOWDOWN, VOLUMES,
-    has_idempotency_key,
+    ALONE, Call, DELIVERED_FILE, Effects, HOLD_FILE, Key, Outcome, Request, SAVED_FILE, SLOWDOWN,
+    Step, VOLUMES, has_idempotency_key,
 };

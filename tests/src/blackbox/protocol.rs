@@ -23,6 +23,9 @@ pub const HOLD_FILE: &str = "hold";
 /// The file in the cluster's directory to which an app's outbox appends each value as a line.
 pub const DELIVERED_FILE: &str = "delivered";
 
+/// The file in the cluster's directory that an activity creates once it has saved its progress.
+pub const SAVED_FILE: &str = "saved";
+
 /// Returns whether an app writes this value with an idempotency key.
 pub fn has_idempotency_key(value: u64) -> bool {
     value.is_multiple_of(2)
@@ -95,9 +98,41 @@ pub enum Outcome {
     Unknown(String),
 }
 
+/// A request to the app of the sample `jobs`. A repetition has no further effect on its entities.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Step {
+    /// Returns the format level.
+    FormatLevel,
+    /// Increments the counter with this number as the idempotency key, and returns the count.
+    Count(u64),
+    /// Sets the distant timers.
+    SetTimers,
+    /// Pauses the inbox, starts the other pending work, and cancels one distant timer.
+    StartWork,
+    /// Lists the pauses.
+    Paused,
+    /// Resumes the inbox.
+    Resume,
+    /// Reads all entities.
+    Read,
+    /// Returns the rows of the view in the order of its index.
+    Index,
+    /// Returns the value of a metric, if the node has it.
+    Metric(String),
+    /// Runs an operator's action on the backups.
+    Backup {
+        /// `start` or `progress`.
+        verb: String,
+        /// The kind of backup, or the number of the run.
+        value: String,
+    },
+}
+
 /// A request to a node. A node handles requests concurrently.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Request {
+    /// Runs a step. The reply is a `Result<Value, String>`.
+    Jobs(Step),
     /// Runs a call. The reply is an [`Outcome`].
     Call {
         /// The position of the call in the history.

@@ -8,6 +8,7 @@
 pub mod app;
 pub mod cluster;
 pub mod dump;
+pub mod jobs;
 pub mod regions;
 pub mod store;
 

@@ -133,11 +133,12 @@ impl Crates {
         if let Some(public) = self.public.get(&defined) {
             return Ok(public.clone());
         }
+        let name = of_others(&defined);
         match defined.split_once("::") {
-            Some((krate, _)) if self.documents.contains_key(krate) => {
+            Some((krate, _)) if self.documents.contains_key(krate) && name == defined => {
                 Err(format!("{defined} cannot be named"))
             }
-            _ => Ok(of_others(&defined)),
+            _ => Ok(name),
         }
     }
 }
@@ -152,8 +153,12 @@ fn joined(summary: &Value) -> String {
 
 /// Where others define items in private modules, and where they can be named.
 const REEXPORTED: &[(&str, &str)] = &[
+    // These are defined in a hidden module.
+    ("treewarden_entities::admin::AdminError", "treewarden_sharding::AdminError"),
+    ("treewarden_entities::admin::pages::", "treewarden_sharding::"),
     ("axum::serve::listener::", "axum::serve::"),
     ("axum_core::response::into_response::", "axum_core::response::"),
+    ("axum_core::response::into_response_parts::", "axum_core::response::"),
     ("core::iter::traits::exact_size::", "std::iter::"),
     ("core::num::error::", "std::num::"),
     ("core::ops::arith::", "std::ops::"),

@@ -4,6 +4,7 @@
 mod app;
 mod assembled;
 mod blackbox;
+mod jobs;
 mod mailer;
 
 use std::process::ExitCode;
@@ -11,13 +12,14 @@ use std::process::ExitCode;
 use treewarden_tests::{nodes, voters};
 
 const USAGE: &str =
-    "usage: test_node (app | assembled | lab | voter) SETTINGS, or test_node mailer";
+    "usage: test_node (app | assembled | jobs | lab | voter) SETTINGS, or test_node mailer";
 
 fn main() -> ExitCode {
     let argument = |index| std::env::args().nth(index).unwrap_or_default();
     let result = match &*argument(1) {
         "app" => return blackbox::run::<app::Service>(),
         "assembled" => return blackbox::run::<assembled::Service>(),
+        "jobs" => return blackbox::run::<jobs::Service>(),
         "mailer" => return mailer::run(),
         "lab" => nodes::run_node(&argument(2)).map_err(|error| error.to_string()),
         "voter" => voters::run(&argument(2)).map_err(|error| error.to_string()),

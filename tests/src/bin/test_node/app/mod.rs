@@ -128,6 +128,7 @@ impl crate::blackbox::Service for Service {
                 self.network.cut(&incoming, &outgoing);
                 Value::Null
             }
+            Request::Jobs(_) => unreachable!("this request is for another service"),
             Request::Leave => unreachable!("the main loop handles this request"),
         }
     }

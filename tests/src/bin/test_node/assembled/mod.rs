@@ -114,6 +114,7 @@ impl crate::blackbox::Service for Service {
             Request::Effects(_) | Request::Repeat(..) | Request::Health => {
                 unreachable!("the driver sends this request only to an app")
             }
+            Request::Jobs(_) => unreachable!("this request is for another service"),
             Request::Leave => unreachable!("the main loop handles this request"),
         }
     }
