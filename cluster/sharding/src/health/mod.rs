@@ -180,12 +180,7 @@ fn compaction(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
 }
 
 fn rows(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
-    let damages = kind.reported_stores()?.health().row_damages;
-    let ((first, damage), ranges) = (damages.first()?, list(damages.iter().map(|it| it.0)));
-    Some(Store::row_problem(
-        name,
-        &format!("ranges {ranges}; range {first}: {damage}"),
-    ))
+    Store::row_problem(name, &kind.reported_stores()?.with_damaged_rows())
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {

@@ -116,8 +116,6 @@ pub(crate) struct Health {
     pub(crate) damaged_files: u64,
     /// The error of one store whose compaction fails.
     pub(crate) compaction_error: Option<String>,
-    /// The ranges with damaged rows, each with its description.
-    pub(crate) row_damages: Vec<(usize, String)>,
 }
 
 impl Stores {
@@ -392,6 +390,16 @@ impl Stores {
         }
     }
 
+    /// Returns the open stores that have damaged rows.
+    pub(crate) fn with_damaged_rows(&self) -> Vec<Store> {
+        let stores = self
+            .0
+            .ranges
+            .iter()
+            .filter_map(|it| it.latest.borrow().clone());
+        stores.filter(|it| it.row_damage().is_some()).collect()
+    }
+
     /// Returns the problems of all stores. A failed store counts only if it cannot be reopened.
     pub(crate) fn health(&self) -> Health {
         let mut health = Health::default();
@@ -403,9 +411,6 @@ impl Stores {
                 let stats = store.stats();
                 health.unwritable += u64::from(stats.is_full);
                 health.damaged_files += stats.damaged_files;
-                health
-                    .row_damages
-                    .extend(store.row_damage().map(|it| (range, it)));
                 if let Some(error) = store.compaction_error() {
                     health.compaction_error = Some(format!("range {range}: {error}"));
                 }

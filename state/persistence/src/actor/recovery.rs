@@ -131,6 +131,12 @@ async fn check_model<A: EventSourced>(
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<(), Failure> {
+    if journal.is_lost() {
+        return Err(failed(
+            journal,
+            crate::rows::read::missing(journal.name(), 1),
+        ));
+    }
     let actor = match options.is_whole {
         true => Model::StateStored,
         false => Model::EventSourced,

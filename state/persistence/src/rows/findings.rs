@@ -94,6 +94,18 @@ impl Findings {
             .filter_map(|it| Some(it.journal.clone()?.0))
     }
 
+    #[cfg(feature = "actors")]
+    pub(crate) fn ranges(&self) -> impl Iterator<Item = u16> {
+        let unreadable = self
+            .unreadable
+            .values()
+            .filter_map(|it| it.journal.as_ref()?.1);
+        self.lost
+            .iter()
+            .filter_map(|it| it.range())
+            .chain(unreadable)
+    }
+
     /// Returns one text for the lost rows, and one for each journal.
     pub(crate) fn describe(&self) -> impl Iterator<Item = String> {
         let lost = self
@@ -114,14 +126,12 @@ impl Findings {
     }
 }
 
-pub(crate) fn describe_loss(slots: impl Iterator<Item = Slot>) -> String {
-    let mut ranges = Vec::from_iter(slots.filter_map(|slot| match slot {
-        Slot::Range(range) => Some(range?.to_string()),
-        _ => None,
-    }));
+/// Returns a text such as ` of range 7`, which is empty if no range is known.
+pub(crate) fn of_ranges(ranges: impl Iterator<Item = u16>) -> String {
+    let mut ranges = Vec::from_iter(ranges.map(|it| it.to_string()));
     let count = ranges.len();
     ranges.truncate(LISTED_MAX);
-    let place = match count {
+    match count {
         0 => String::new(),
         1 => format!(" of range {}", ranges[0]),
         2..=LISTED_MAX => format!(" of the ranges {}", ranges.join(", ")),
@@ -130,7 +140,11 @@ pub(crate) fn describe_loss(slots: impl Iterator<Item = Slot>) -> String {
             ranges.join(", "),
             count - LISTED_MAX
         ),
-    };
+    }
+}
+
+pub(crate) fn describe_loss(slots: impl Iterator<Item = Slot>) -> String {
+    let place = of_ranges(slots.filter_map(Slot::range));
     format!(
         "rows{place} are missing from store_entry or store_journal, so writes have been lost; \
          restore a backup, or continue without them with `treewarden act app/APP accept-loss --yes`"

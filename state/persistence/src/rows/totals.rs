@@ -18,6 +18,13 @@ pub(crate) enum Slot {
 }
 
 impl Slot {
+    pub(super) fn range(self) -> Option<u16> {
+        match self {
+            Self::Range(range) => range,
+            _ => None,
+        }
+    }
+
     fn index(self) -> usize {
         match self {
             Self::Journals => 0,

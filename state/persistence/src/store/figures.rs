@@ -99,8 +99,7 @@ impl Store {
         let component = format!("store/{}", group.name);
         let compaction = stores.iter().find_map(Self::compaction_error);
         let compaction = compaction.map(|it| Self::compaction_problem(&component, &it));
-        let rows = stores.iter().find_map(Self::row_damage);
-        let rows = rows.map(|it| Self::row_problem(&component, &it));
+        let rows = Self::row_problem(&component, &stores);
         Some(compaction.into_iter().chain(rows).collect())
     }
 

@@ -145,10 +145,21 @@ impl Store {
         found.map(|it| it.journals().collect()).unwrap_or_default()
     }
 
-    /// Returns the health problem for [damage in rows](Self::row_damage).
+    /// Returns the health problem for the [damage in the rows](Self::row_damage) of some stores.
     #[cfg(feature = "actors")]
-    pub fn row_problem(component: &str, damage: &str) -> treewarden_runtime::HealthProblem {
-        let reason = "rows in the database are missing or unreadable";
-        treewarden_runtime::HealthProblem::degraded(component, reason).with_detail(damage)
+    pub fn row_problem(
+        component: &str,
+        stores: &[Self],
+    ) -> Option<treewarden_runtime::HealthProblem> {
+        let (detail, mut ranges) = (
+            stores.iter().find_map(Self::row_damage)?,
+            std::collections::BTreeSet::new(),
+        );
+        for table in stores.iter().filter_map(Self::rows) {
+            ranges.extend(table.integrity.findings.borrow().ranges());
+        }
+        let place = crate::rows::findings::of_ranges(ranges.into_iter());
+        let reason = format!("rows{place} are missing or unreadable in the database");
+        Some(treewarden_runtime::HealthProblem::degraded(component, reason).with_detail(detail))
     }
 }

@@ -160,6 +160,8 @@ async fn scrubber_finds_a_loss_that_no_reader_meets() {
         store.stats().damaged_files == 1
     })
     .await;
+    let problem = Store::row_problem("store", &[store]).unwrap();
+    assert!(problem.reason.starts_with("rows of range 1 are"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
