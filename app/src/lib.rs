@@ -25,35 +25,25 @@
     allow(dead_code, reason = "the full build checks for unused code")
 )]
 
-mod admin;
-mod backups;
-mod builder;
-#[cfg(feature = "cluster")]
-mod clocks;
-mod config;
-mod config_check;
-mod config_values;
-mod data_dir;
+mod app;
+mod base;
+mod client;
+mod delivery;
 mod deployment;
-mod disk;
 mod entity;
-mod error;
-mod formats;
-mod gauge;
-mod messaging;
+mod features;
+mod host;
+mod node;
 pub mod prelude;
-mod ranges;
-mod read_models;
+mod protocol;
 #[doc(hidden)]
 pub mod requirements;
-mod run;
-mod shared;
-mod std_error;
-mod subscriptions;
+mod scheduler;
 mod supervision;
+mod tables;
 #[cfg(feature = "testkit")]
 pub mod testkit;
-mod typed_paths;
+mod transaction;
 
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
 #[cfg(feature = "postgres")]
@@ -63,29 +53,25 @@ pub use treewarden_operate::edge::ShutdownSignal;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
-pub use self::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent, Suspect};
-pub use self::builder::App;
-pub use self::config::AppConfig;
+pub use self::app::App;
+pub use self::base::{
+    AppConfig, AppError, CallError, ReadModelError, StdError, StdErrorExt, SubscriptionError,
+};
 #[doc(hidden)]
 pub use self::entity::Returned;
 pub use self::entity::{
-    Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey, Presence,
+    ActivityContext, ActivityError, ActivityFn, ActivityOptions, Call, Context, DurableEntity,
+    Entities, EntityOptions, EntityRef, IntoKey, OutboxHandler, Presence, ProgressError,
 };
-pub use self::error::AppError;
-pub use self::formats::FormatStatus;
-pub use self::messaging::activities::{
-    ActivityContext, ActivityError, ActivityFn, ActivityOptions, Outcome, ProgressError,
-};
-#[cfg(feature = "cron")]
-pub use self::messaging::schedules::{Schedule, ScheduleError};
-pub use self::messaging::{IdempotencyKey, OutboxHandler};
-pub use self::read_models::{
-    Index, IndexKey, IndexQuery, Page, PageRequest, ReadModel, ReadModelError, ReadModelOptions,
-    ReadModelStatus, View, WriteToken,
+pub use self::features::admin::formats::FormatStatus;
+pub use self::features::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent};
+pub use self::features::read_models::{
+    Index, IndexQuery, Page, PageRequest, ReadModel, ReadModelOptions, ReadModelStatus, View,
 };
 #[cfg(feature = "postgres")]
-pub use self::read_models::{PostgresReadModel, PostgresTarget};
-pub use self::std_error::{StdError, StdErrorExt};
-pub use self::subscriptions::{
-    Position, ServerSentEvents, Subscribe, Subscription, SubscriptionError, Update,
-};
+pub use self::features::read_models::{PostgresReadModel, PostgresTarget};
+pub use self::features::subscriptions::{ServerSentEvents, Subscribe, Subscription, Update};
+#[cfg(feature = "cron")]
+pub use self::protocol::cron::{Schedule, ScheduleError};
+pub use self::protocol::inspection::Suspect;
+pub use self::protocol::{IdempotencyKey, IndexKey, Outcome, Position, WriteToken};

@@ -1,6 +1,6 @@
 //! Converts the stores in a database from logs to rows, once the formats have been upgraded.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
@@ -11,9 +11,8 @@ use treewarden_persistence::Store;
 use treewarden_persistence::rows::ConvertError;
 use treewarden_runtime::{Failure, HealthProblem};
 
-use crate::App;
-use crate::formats::Formats;
-use crate::ranges::Ranges;
+use super::Wiring;
+use crate::base::{Formats, Ranges, add_check};
 
 /// The number of stores that a process converts at a time.
 const CONCURRENCY: usize = 2;
@@ -25,14 +24,14 @@ struct Conversions {
     formats: Formats,
     turns: Semaphore,
     /// The errors of the stores that are still here. Their work has the other reference.
-    errors: Mutex<Vec<std::sync::Weak<String>>>,
+    errors: Mutex<Vec<Weak<String>>>,
 }
 
-pub(crate) fn install(app: &mut App) {
-    if app.config.settings.database_url.is_none() {
+pub(crate) fn install(wiring: &mut Wiring) {
+    if wiring.config.settings.database_url.is_none() {
         return;
     }
-    let formats = app.shared.formats.clone();
+    let formats = wiring.shared.formats.clone();
     formats.add_step("stores to convert to rows", |store| {
         store.can_convert_to_rows().into()
     });
@@ -44,25 +43,15 @@ pub(crate) fn install(app: &mut App) {
         turns: Semaphore::new(CONCURRENCY),
         errors: Mutex::default(),
     });
-    let (weak, component) = (
-        Arc::downgrade(&conversions),
-        format!("app/{}", app.config.name),
-    );
-    app.shared.system.health().add(move || {
-        let error = weak
-            .upgrade()?
-            .errors
-            .locked()
-            .iter()
-            .find_map(|it| it.upgrade());
+    let component = format!("app/{}", wiring.config.name);
+    add_check(&wiring.shared.system, &conversions, move |conversions| {
+        let error = conversions.errors.locked().iter().find_map(Weak::upgrade);
         let problem =
             HealthProblem::degraded(&*component, "the conversion of a store to rows has failed");
-        Some(Vec::from_iter(
-            error.map(|error| problem.with_detail(&**error)),
-        ))
+        Vec::from_iter(error.map(|error| problem.with_detail(&**error)))
     });
     let work = move |ranges, store| conversions.clone().run(ranges, store);
-    app.deployment.for_each_store("conversion to rows", work);
+    wiring.deployment.for_each_store("conversion to rows", work);
 }
 
 impl Conversions {

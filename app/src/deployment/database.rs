@@ -5,11 +5,10 @@ use std::sync::Arc;
 use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::Storage;
 
-use super::schema::Schema;
-use crate::config::AppConfig;
-use crate::data_dir::{DataDir, Mode};
-use crate::error::AppError;
-use crate::formats::Formats;
+use super::schema::{SIMULATED, Schema};
+use crate::base::backups::placement;
+use crate::base::data_dir::{DataDir, Mode};
+use crate::base::{AppConfig, AppError, Formats};
 
 const RANGES: &str = "ranges/";
 
@@ -17,7 +16,7 @@ const RANGES: &str = "ranges/";
 const SEGMENT_BYTES: (u64, u64) = (2 << 20, 128 << 10);
 
 /// Returns the name of a range's store, in PostgreSQL and in volumes.
-pub(crate) fn store_name(range: u16) -> String {
+pub(super) fn store_name(range: u16) -> String {
     format!("{RANGES}{range}")
 }
 
@@ -35,15 +34,10 @@ impl Database {
             return Ok(None);
         };
         let (schema, formats) = (config.schema(), config.formats.clone());
-        #[cfg(feature = "testkit")]
-        if let Some(service) = crate::testkit::simulated_schema(url, &schema) {
-            return Ok(Some(Self {
-                schema,
-                formats,
-                service,
-            }));
-        }
-        let service = postgres(url, &schema, &config.name, cluster)?;
+        let service = match SIMULATED.get().and_then(|connect| connect(url, &schema)) {
+            Some(simulated) => simulated,
+            None => postgres(url, &schema, &config.name, cluster)?,
+        };
         Ok(Some(Self {
             schema,
             formats,
@@ -69,7 +63,6 @@ impl Database {
     }
 
     fn storage(&self, name: String, is_default: bool, segment_bytes: u64) -> Box<dyn Storage> {
-        let placement = crate::backups::placement;
         self.service.storage(
             name,
             RowOptions {

@@ -11,6 +11,7 @@ use treewarden_supervisor::Child;
 
 use super::database::Database;
 use super::schema::Schema;
+use crate::base::{add_check, add_metrics};
 
 /// This bounds how long an idle process serves reads from a lost history.
 pub(super) const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -74,14 +75,8 @@ impl DatabaseMonitor {
             is_cluster,
             findings: Mutex::default(),
         });
-        let weak = Arc::downgrade(&monitor);
-        system
-            .health()
-            .add(move || Some(weak.upgrade()?.problems()));
-        let weak = Arc::downgrade(&monitor);
-        system
-            .metrics()
-            .add(move || Some(weak.upgrade()?.metrics()));
+        add_check(system, &monitor, Self::problems);
+        add_metrics(system, &monitor, Self::metrics);
         monitor
     }
 

@@ -1,8 +1,12 @@
 //! [`Deployment`]: the only part of an app that differs between one process and a cluster.
+//!
+//! Higher layers add their parts to a [`Wiring`], and at run time use the deployment's
+//! [`Agreement`](crate::node::Agreement) and [`Profile`](crate::node::Profile).
 
+pub(crate) mod alone;
 #[cfg(feature = "cluster")]
-mod cluster;
-pub(crate) mod conversion;
+pub(crate) mod cluster;
+mod conversion;
 mod database;
 mod database_monitor;
 #[cfg(feature = "cluster")]
@@ -11,49 +15,45 @@ mod database_owner;
 mod postgres;
 pub(crate) mod schema;
 mod single;
+mod wiring;
 #[cfg(not(feature = "cluster"))]
 mod without_cluster;
 
+use std::io;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use treewarden_base::lease::Token;
-use treewarden_entities::{Entities, Entity, Kind, ShardId};
+use treewarden_entities::{Entities, Entity, Kind};
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::Backups;
 use treewarden_runtime::{Failure, System};
-use treewarden_supervisor::Supervisor;
-#[cfg(feature = "cluster")]
-pub(super) use {
-    treewarden_cluster::remote::RemoteMessage, treewarden_sharding::Leaving,
-    treewarden_volumes::Volumes,
-};
+use treewarden_supervisor::{Child, Supervisor};
 
+use self::alone::Alone;
 #[cfg(feature = "cluster")]
-pub(super) use self::cluster::Cluster;
-#[cfg(feature = "cluster")]
-pub(super) use self::database::store_name;
+use self::cluster::Cluster;
 use self::single::Single;
+pub(crate) use self::wiring::*;
 #[cfg(not(feature = "cluster"))]
-pub(super) use self::without_cluster::{Leaving, RemoteMessage, Volumes};
-use super::config::AppConfig;
-use super::error::AppError;
-use super::ranges::Ranges;
-
-/// Returns the store of a shard that this process owns with this fencing token.
-pub(super) type StoreOf =
-    Arc<dyn Fn(ShardId, Token) -> BoxFuture<'static, Result<Store, Failure>> + Send + Sync>;
+pub(crate) use self::without_cluster::{Leaving, Volumes};
+use crate::base::{AppConfig, AppError, Ranges};
+#[cfg(feature = "cluster")]
+use crate::base::{Range, backups::placement};
+use crate::node::{Shared, StoreOf};
+use crate::protocol::RemoteMessage;
+#[cfg(feature = "cluster")]
+pub(crate) use {treewarden_sharding::Leaving, treewarden_volumes::Volumes};
 
 type Work = Box<dyn Fn(Ranges, Store) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync>;
 
-pub(super) enum Deployment {
+pub(crate) enum Deployment {
     Single(Single),
     #[cfg(feature = "cluster")]
     Cluster(Cluster),
 }
 
 impl Deployment {
-    pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
+    pub(crate) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
         #[cfg(feature = "cluster")]
         if let Some(node) = cluster::node_config(config)? {
             return Ok(Self::Cluster(Cluster::open(system, config, node).await?));
@@ -66,7 +66,7 @@ impl Deployment {
     }
 
     /// Checks the node's configuration and the database URL, and opens nothing.
-    pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    pub(crate) fn check(config: &AppConfig) -> Result<(), AppError> {
         #[cfg(feature = "cluster")]
         cluster::check(config)?;
         #[cfg(not(feature = "cluster"))]
@@ -76,27 +76,49 @@ impl Deployment {
         database::Database::of(config, None).map(drop)
     }
 
-    pub(super) fn is_cluster(&self) -> bool {
-        !matches!(self, Self::Single(_))
+    fn shared(&self, system: &System, config: &AppConfig) -> Arc<Shared> {
+        match self {
+            Self::Single(_) => Shared::new(system, config, alone::PROFILE, Arc::new(Alone)),
+            #[cfg(feature = "cluster")]
+            Self::Cluster(cluster) => cluster.shared(system, config),
+        }
     }
 
-    pub(super) fn volumes(&self) -> Option<&Volumes> {
+    /// Returns the child that receives the suspects of other nodes, if there can be any. It calls
+    /// `on_start` at each start.
+    #[cfg_attr(not(feature = "cluster"), allow(unused_variables))]
+    pub(crate) fn suspects_child(&self, on_start: fn() -> io::Result<()>) -> Option<Child> {
         match self {
             Self::Single(_) => None,
             #[cfg(feature = "cluster")]
-            Self::Cluster(cluster) => cluster.volumes.as_ref(),
+            Self::Cluster(cluster) => Some(cluster.peers.clone().suspects_child(on_start)),
+        }
+    }
+
+    pub(crate) fn member(&self) -> Member {
+        #[cfg(feature = "cluster")]
+        return Member(self.cluster().map(|it| it.peers.node.clone()));
+        #[cfg(not(feature = "cluster"))]
+        Member()
+    }
+
+    pub(crate) fn volumes(&self) -> Option<&Volumes> {
+        match self {
+            Self::Single(_) => None,
+            #[cfg(feature = "cluster")]
+            Self::Cluster(cluster) => cluster.peers.volumes.as_ref(),
         }
     }
 
     #[cfg(feature = "cluster")]
-    pub(super) fn cluster(&self) -> Option<&Cluster> {
+    pub(crate) fn cluster(&self) -> Option<&Cluster> {
         match self {
             Self::Single(_) => None,
             Self::Cluster(cluster) => Some(cluster),
         }
     }
 
-    pub(super) fn store_of(&self) -> StoreOf {
+    pub(crate) fn store_of(&self) -> StoreOf {
         match self {
             Self::Single(single) => single.store_of(),
             #[cfg(feature = "cluster")]
@@ -105,7 +127,7 @@ impl Deployment {
     }
 
     /// Adds an entity type. The store of a range stays open while its entities run.
-    pub(super) fn add<E>(&mut self, kind: Kind<E>) -> Result<Entities<String, E::Msg>, AppError>
+    pub(crate) fn add<E>(&mut self, kind: Kind<E>) -> Result<Entities<String, E::Msg>, AppError>
     where
         E: Entity<Key = String>,
         E::Msg: RemoteMessage,
@@ -118,7 +140,10 @@ impl Deployment {
             }
             #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => {
-                let added = cluster.sharding.kind_with_stores(kind, &cluster.stores);
+                let added = cluster
+                    .peers
+                    .sharding
+                    .kind_with_stores(kind, &cluster.stores);
                 added.map_err(AppError::invalid)
             }
         }
@@ -128,7 +153,7 @@ impl Deployment {
     ///
     /// The future is dropped before the store is closed. After an error or a panic, or if the store
     /// was opened again, the work restarts with backoff. `what` names it in the log.
-    pub(super) fn for_each_store<F>(
+    pub(crate) fn for_each_store<F>(
         &mut self,
         what: impl Into<String>,
         work: impl Fn(Ranges, Store) -> F + Send + Sync + 'static,
@@ -142,14 +167,14 @@ impl Deployment {
             }
             #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => cluster.stores.for_each_range(what, move |range, store| {
-                work(Ranges::One(super::ranges::Range(range)), store)
+                work(Ranges::One(Range(range)), store)
             }),
         }
     }
 
     /// Like [`for_each_store`](Self::for_each_store). In a cluster, the work gets a signal when its
     /// range moves, and the move waits until it has returned.
-    pub(super) fn for_each_store_gracefully<F>(
+    pub(crate) fn for_each_store_gracefully<F>(
         &mut self,
         what: &str,
         work: impl Fn(Ranges, Store, Option<Leaving>) -> F + Send + Sync + 'static,
@@ -159,26 +184,27 @@ impl Deployment {
         #[cfg(feature = "cluster")]
         if let Self::Cluster(Cluster { stores, .. }) = self {
             return stores.for_each_range_gracefully(what, move |range, store, leaving| {
-                let ranges = Ranges::One(super::ranges::Range(range));
+                let ranges = Ranges::One(Range(range));
                 work(ranges, store, Some(leaving))
             });
         }
         self.for_each_store(what, move |ranges, store| work(ranges, store, None));
     }
 
-    pub(super) fn backups(&self, system: &System, config: &AppConfig) -> Backups {
+    pub(crate) fn backups(&self, system: &System, config: &AppConfig) -> Backups {
         match self {
             Self::Single(single) => {
                 Backups::new(system, &config.name, config.backups(), single.source())
             }
             #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => cluster
+                .peers
                 .sharding
-                .backups_with(config.backups(), super::backups::placement),
+                .backups_with(config.backups(), placement),
         }
     }
 
-    pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+    pub(crate) fn into_supervisor(self, id: &str) -> Supervisor {
         match self {
             Self::Single(single) => single.into_supervisor(id),
             #[cfg(feature = "cluster")]
@@ -187,24 +213,16 @@ impl Deployment {
     }
 }
 
-#[cfg(all(test, not(any(feature = "cluster", feature = "postgres"))))]
-mod tests {
-    use super::*;
+/// The place of this process in its cluster, if it has one. It outlasts the app's child.
+#[derive(Clone, Default)]
+pub(crate) struct Member(#[cfg(feature = "cluster")] Option<Arc<treewarden_cluster::Node>>);
 
-    #[tokio::test]
-    async fn a_setting_without_its_feature_is_refused_and_creates_no_data() {
-        for (variable, feature) in [
-            ("TREEWARDEN__NODE_FILE", "app-cluster"),
-            ("TREEWARDEN__DATABASE_URL", "app-postgres"),
-        ] {
-            let dir = tempfile::tempdir().unwrap();
-            let config = AppConfig::from_variables("shop", [(variable, "any")]).unwrap();
-            let opened = crate::App::open(&System::new("test"), config.data_dir(dir.path())).await;
-            assert!(
-                matches!(&opened, Err(AppError::Invalid(text)) if text.contains(feature)),
-                "{opened:?}"
-            );
-            assert_eq!(dir.path().read_dir().unwrap().count(), 0);
+impl Member {
+    /// Leaves the cluster after the app has stopped.
+    pub(crate) async fn leave(self) {
+        #[cfg(feature = "cluster")]
+        if let Some(node) = self.0 {
+            cluster::retire(&node).await;
         }
     }
 }

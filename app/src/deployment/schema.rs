@@ -1,5 +1,7 @@
 //! [`Schema`]: what an app needs of its database, which is PostgreSQL except in a simulation.
 
+use std::sync::{Arc, OnceLock};
+
 use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::{Storage, StorageFuture};
 
@@ -35,3 +37,7 @@ pub(crate) struct SchemaStatus {
     /// Why the last attempt to open a connection has failed, if it was recent.
     pub(crate) connect_error: Option<String>,
 }
+
+/// The test kit sets this. It connects to a schema by its URL and name, within a simulation.
+pub(crate) static SIMULATED: OnceLock<Connect> = OnceLock::new();
+type Connect = fn(&str, &str) -> Option<Arc<dyn Schema>>;

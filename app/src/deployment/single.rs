@@ -22,16 +22,12 @@ use treewarden_persistence::{AppendError, IndexCache, OpenError, Store, StoreOpt
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
+use super::Work;
 use super::database::Database;
 use super::database_monitor::DatabaseMonitor;
-use super::{StoreOf, Work};
-use crate::backups;
-use crate::config::AppConfig;
-use crate::data_dir::{self, DataDir, Mode};
-use crate::disk;
-use crate::error::AppError;
-use crate::formats::Formats;
-use crate::ranges::{Ranges, range_count};
+use crate::base::data_dir::{self, DataDir, Mode};
+use crate::base::{AppConfig, AppError, Formats, Ranges, backups, range_count};
+use crate::node::{StoreOf, disk};
 
 /// The first and the longest pause before failed work restarts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
@@ -146,7 +142,7 @@ impl Single {
 
     pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
         let store = self.store.clone();
-        let keeper = Child::task("store", move |cx| store.clone().run(cx));
+        let opener = Child::task("store", move |cx| store.clone().run(cx));
         let works = self.works.into_iter().map(|(what, work)| {
             let (store, work) = (self.store.clone(), Arc::new(work));
             let id = what.replace(['/', ' '], "-");
@@ -156,7 +152,7 @@ impl Single {
         });
         Supervisor::rest_for_one(id)
             .intensity(5, Duration::from_secs(30))
-            .child(keeper.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
+            .child(opener.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
             .children(self.entity_types)
             .children(works)
             .children(self.database_monitor.map(DatabaseMonitor::child))

@@ -5,11 +5,6 @@ use std::time::Duration;
 
 use treewarden_runtime::Failure;
 
-pub(crate) trait RemoteMessage {
-    const NAME: &'static str;
-    const VERSION: u32;
-}
-
 #[derive(Clone)]
 pub(crate) enum Leaving {}
 

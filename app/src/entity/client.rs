@@ -8,16 +8,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
-use treewarden_persistence::actor::{CodecError, cbor};
+use treewarden_persistence::actor::cbor;
 use treewarden_runtime::Criticality;
 
-use super::DurableEntity;
-use super::asking::{CallOptions, call};
-use super::error::CallError;
-use super::request::DELETE;
-use crate::messaging::IdempotencyKey;
-use crate::read_models::WriteToken;
-use crate::shared::Shared;
+use super::{DurableEntity, StoredCall};
+use crate::base::CallError;
+use crate::client::{CallOptions, call};
+use crate::node::Shared;
+use crate::protocol::{DELETE, IdempotencyKey, WriteToken, encode_command};
 
 /// The entities of one type, wherever they run. Clones are cheap.
 pub struct Entities<E> {
@@ -39,7 +37,7 @@ impl<E: DurableEntity> Entities<E> {
         EntityRef::new(self.shared.clone(), key.into_text()).into()
     }
 
-    /// Prepares a call that [deletes](super::Context::delete) an entity without running a handler.
+    /// Prepares a call that [deletes](crate::Context::delete) an entity without running a handler.
     ///
     /// It succeeds if the entity does not exist, or cannot be recovered. Like any other call, it
     /// can have an idempotency key, or be sent as a durable message.
@@ -108,11 +106,11 @@ impl<E: DurableEntity> EntityRef<E> {
         &self.shared
     }
 
-    /// Prepares a call. `R` is the type that the handler [replies](super::Context::reply) with, or
+    /// Prepares a call. `R` is the type that the handler [replies](crate::Context::reply) with, or
     /// `()` if it does not reply.
     pub fn call<R>(&self, command: E::Command) -> Call<E, R> {
         let mut bytes = Vec::with_capacity(32);
-        let encoded = encode::<E>(&command, &mut bytes).map_err(|error| {
+        let encoded = encode_command(&command, &mut bytes).map_err(|error| {
             CallError::Rejected(format!(
                 "failed to encode a command of {}: {error}",
                 E::NAME
@@ -125,22 +123,6 @@ impl<E: DurableEntity> EntityRef<E> {
             options: CallOptions::default(),
             reply: PhantomData,
         }
-    }
-}
-
-/// Encodes a command, and checks that it decodes as the same value. The owner could not tell such a
-/// failure from a command of another release.
-///
-/// Returns `false` for a variant that this release can only send, which a newer owner may handle.
-fn encode<E: DurableEntity>(command: &E::Command, into: &mut Vec<u8>) -> Result<bool, CodecError> {
-    cbor::encode(command, into)?;
-    let Err(error) = cbor::internal::decode_same::<E::Command, _>(command, into) else {
-        return Ok(true);
-    };
-    match cbor::decode::<E::Command>(into) {
-        Err(cause) if cause.to_string().starts_with("unknown variant") => Ok(false),
-        Err(_) => Err(format!("it does not decode: {error}").into()),
-        Ok(_) => Err(error),
     }
 }
 
@@ -211,7 +193,7 @@ impl<E: DurableEntity, R> Call<E, R> {
     }
 
     /// Returns the receiver's key and the command, for a message or a timer.
-    pub(super) fn into_stored(self) -> Result<(String, Bytes), String> {
+    pub(crate) fn into_stored(self) -> StoredCall {
         if self.options.idempotency_key.is_some() {
             return Err(
                 "a message or a timer takes effect once, and has no idempotency key".into(),

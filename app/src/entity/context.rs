@@ -8,28 +8,32 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use treewarden_persistence::actor::{CodecError, Stored, cbor};
+use treewarden_persistence::actor::{Stored, cbor};
 use treewarden_persistence::outbox::{Outgoing, plumbing};
 
-use super::client::{Call, EntityRef, IntoKey};
-use super::{DurableEntity, Transients};
-use crate::messaging::{Effect, PAYLOAD_BYTES_MAX, TIMER_NAME_BYTES_MAX, Timer};
-use crate::shared::Shared;
-
-/// The limit of a journal's name, which an entity's type and key form.
-const ADDRESS_BYTES_MAX: usize = 1024;
+use super::{Call, Draft, DurableEntity, EntityRef, IntoKey, Outboxes, Transients};
+use crate::node::{AnyEntity, Shared};
+use crate::protocol::{TIMER_NAME_BYTES_MAX, Timer};
+use crate::transaction::Effect;
 
 /// What does not change while an entity is active.
-pub(super) struct Identity<E: DurableEntity> {
-    pub(super) shared: Arc<Shared>,
-    pub(super) key: E::Key,
-    pub(super) key_text: String,
+pub(crate) struct Identity<E: DurableEntity> {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) key: E::Key,
+    pub(crate) key_text: String,
 }
 
-impl<E: DurableEntity> Identity<E> {
-    /// Returns `type/key`.
-    pub(super) fn address(&self) -> String {
-        [E::NAME, "/", &self.key_text].concat()
+impl<E: DurableEntity> AnyEntity for Identity<E> {
+    fn shared(&self) -> &Shared {
+        &self.shared
+    }
+
+    fn entity_type(&self) -> &'static str {
+        E::NAME
+    }
+
+    fn key(&self) -> &String {
+        &self.key_text
     }
 }
 
@@ -38,34 +42,20 @@ impl<E: DurableEntity> Identity<E> {
 /// Its effects are collected, and committed in one transaction after the handler has returned. If
 /// one of them is invalid, none takes place, and the caller gets an error.
 pub struct Context<E: DurableEntity> {
-    pub(super) identity: Arc<Identity<E>>,
-    pub(super) events: Vec<E::Event>,
+    pub(crate) identity: Arc<Identity<E>>,
+    pub(crate) events: Vec<E::Event>,
     /// A state that can differ from the stored one only in its `#[serde(skip)]` fields.
-    pub(super) transient: Option<Box<E::Event>>,
-    pub(super) transients: Option<Box<Transients>>,
-    reply: Option<Result<Vec<u8>, CodecError>>,
-    pub(super) effects: Vec<Effect>,
-    pub(super) deletes: bool,
-    rolls_back: bool,
-    /// When the timer that has sent this command was due.
-    pub(super) due_ms: Option<u64>,
-    /// Why the command is rejected.
-    rejection: Option<String>,
+    pub(crate) transient: Option<Box<E::Event>>,
+    pub(crate) draft: Draft,
 }
 
 impl<E: DurableEntity> Context<E> {
-    pub(super) fn new(identity: Arc<Identity<E>>) -> Self {
+    pub(crate) fn new(identity: Arc<Identity<E>>) -> Self {
         Self {
             identity,
             events: Vec::new(),
             transient: None,
-            transients: None,
-            reply: None,
-            effects: Vec::new(),
-            deletes: false,
-            rolls_back: false,
-            due_ms: None,
-            rejection: None,
+            draft: Draft::new(E::NAME),
         }
     }
 
@@ -93,7 +83,7 @@ impl<E: DurableEntity> Context<E> {
     /// The value does not count against the app's memory budget, so bound its size.
     pub fn transient<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
         let create = || Transients::new(&self.identity.shared, E::NAME);
-        self.transients.get_or_insert_with(create).get()
+        self.draft.transients.get_or_insert_with(create).get()
     }
 
     /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned, in
@@ -116,8 +106,8 @@ impl<E: DurableEntity> Context<E> {
     /// The bytes leave the disks with compaction, or with a [purge](crate::Admin::purge). The
     /// first deletion upgrades a store to a format that earlier releases refuse to open.
     pub fn delete(&mut self) {
-        if !std::mem::replace(&mut self.deletes, true) {
-            self.effects.push(Effect::CancelTimers);
+        if !std::mem::replace(&mut self.draft.deletes, true) {
+            self.draft.effects.push(Effect::CancelTimers);
         }
     }
 
@@ -126,17 +116,17 @@ impl<E: DurableEntity> Context<E> {
     /// Prefer [`reply_checked`](Self::reply_checked), which generated entities use.
     pub fn reply(&mut self, reply: &impl Serialize) {
         let mut bytes = Vec::with_capacity(16);
-        self.reply = Some(cbor::encode(reply, &mut bytes).map(|()| bytes));
+        self.draft.reply = Some(cbor::encode(reply, &mut bytes).map(|()| bytes));
     }
 
     /// Like [`reply`](Self::reply), and rejects the command unless the caller can decode the same
     /// value. `R` is the type of the reply, or its owned form, such as `String` for a `&str`.
     pub fn reply_checked<R: Serialize + DeserializeOwned>(&mut self, reply: &impl Serialize) {
         self.reply(reply);
-        if let Some(Ok(bytes)) = &self.reply
+        if let Some(Ok(bytes)) = &self.draft.reply
             && let Err(error) = cbor::internal::decode_same::<R, _>(reply, bytes)
         {
-            self.reply = Some(Err(error));
+            self.draft.reply = Some(Err(error));
         }
     }
 
@@ -146,38 +136,24 @@ impl<E: DurableEntity> Context<E> {
     /// The caller still gets the reply, which an idempotency key keeps. A message or a timer still
     /// counts as handled. An entity with `rollback_on_err` calls this when a method returns `Err`.
     pub fn roll_back(&mut self) {
-        self.rolls_back = true;
+        self.draft.rolls_back = true;
     }
 
     /// Stores the state that a `&mut self` command has left. Not part of the public API.
     #[doc(hidden)]
     pub fn persist_changed(&mut self, before: &E::Event, after: E::Event, is_err: bool) {
         match self.events.last() {
-            _ if self.rolls_back => {}
+            _ if self.draft.rolls_back => {}
             None if is_err && is_stored_alike(before, &after) => {
                 self.transient = E::Event::HAS_SKIPPED_FIELDS.then(|| Box::new(after));
             }
             None => self.persist(after),
             Some(explicit)
                 if is_stored_alike(before, &after) || is_stored_alike(explicit, &after) => {}
-            Some(_) => self.reject(
+            Some(_) => self.draft.reject(
                 "it changed `self` and passed another state to cx.persist; do only one of the two",
             ),
         }
-    }
-
-    /// Ends the command. Returns its reply, or the reason why it is rejected.
-    pub(super) fn finish(&mut self) -> Result<Option<Vec<u8>>, String> {
-        if self.rolls_back {
-            self.events.clear();
-            self.effects.clear();
-            (self.deletes, self.rejection) = (false, None);
-        }
-        let reply = self.reply.take().transpose().unwrap_or_else(|error| {
-            self.reject(format_args!("failed to encode the reply: {error}"));
-            None
-        });
-        self.rejection.take().map_or(Ok(reply), Err)
     }
 
     /// Sends a durable message: `cx.send(cx.of::<Stock>(item).reserve(2))`.
@@ -189,19 +165,7 @@ impl<E: DurableEntity> Context<E> {
     /// Only a command without a result can be sent, because no caller would see an error. To report
     /// an outcome, the receiver sends a message back. A command can have up to 1 MiB.
     pub fn send<T: DurableEntity>(&mut self, call: Call<T, ()>) {
-        let Some((key, command)) = self.stored(call) else {
-            return;
-        };
-        let receiver = [T::NAME, "/", &key].concat();
-        if receiver.len() > ADDRESS_BYTES_MAX {
-            let bytes_max = ADDRESS_BYTES_MAX - (receiver.len() - key.len());
-            return self.reject(format_args!(
-                "a key of {} has {} bytes; the limit is {bytes_max}",
-                T::NAME,
-                key.len()
-            ));
-        }
-        self.effects.push(Effect::Send { receiver, command });
+        self.draft.send(T::NAME, call.into_stored());
     }
 
     /// Sets a durable timer: `cx.timer("expire", delay, cx.myself().expire())`.
@@ -221,7 +185,7 @@ impl<E: DurableEntity> Context<E> {
     /// returns to its schedule. The period must not be zero.
     pub fn periodic_timer(&mut self, name: impl Into<String>, period: Duration, call: Call<E, ()>) {
         if period.is_zero() {
-            return self.reject("the period of a timer is zero");
+            return self.draft.reject("the period of a timer is zero");
         }
         self.set_timer(name.into(), period, Some(period), call);
     }
@@ -231,7 +195,7 @@ impl<E: DurableEntity> Context<E> {
         let name = name.into();
         // A longer name could be that of an internal timer.
         if name.len() <= TIMER_NAME_BYTES_MAX {
-            self.effects.push(Effect::Timer(name, None));
+            self.draft.effects.push(Effect::Timer(name, None));
         }
     }
 
@@ -270,29 +234,7 @@ impl<E: DurableEntity> Context<E> {
     #[must_use]
     #[track_caller]
     pub fn resource<T: 'static>(&self) -> &T {
-        let Some(resource) = self.identity.shared.resource() else {
-            panic!(
-                "the app has no {}; add it with App::provide",
-                type_name::<T>()
-            );
-        };
-        resource
-    }
-
-    /// Returns the receiver's key and the command, or rejects the current command.
-    fn stored<T: DurableEntity>(&mut self, call: Call<T, ()>) -> Option<(String, Bytes)> {
-        match call.into_stored() {
-            Ok((key, command)) if command.len() <= PAYLOAD_BYTES_MAX => {
-                return Some((key, command));
-            }
-            Ok((_, command)) => self.reject(format_args!(
-                "a command for {} has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",
-                T::NAME,
-                command.len()
-            )),
-            Err(cause) => self.reject(cause),
-        }
-        None
+        self.identity.shared.resource()
     }
 
     fn set_timer(
@@ -307,7 +249,7 @@ impl<E: DurableEntity> Context<E> {
                 period,
                 ..Timer::after(delay, command)
             };
-            self.effects.push(Effect::Timer(name, Some(timer)));
+            self.draft.effects.push(Effect::Timer(name, Some(timer)));
         }
     }
 
@@ -318,42 +260,23 @@ impl<E: DurableEntity> Context<E> {
         name: &str,
         call: Call<E, ()>,
     ) -> Option<Bytes> {
-        let (key, command) = self.stored(call)?;
-        if name.len() > TIMER_NAME_BYTES_MAX {
-            self.reject(format_args!(
-                "the name of the {what} has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",
-                name.len()
-            ));
-            return None;
-        }
-        if key != self.identity.key_text {
-            self.reject(format_args!(
-                "the {what} {name:?} calls another entity; call cx.myself(), and send a message \
-                 from that command"
-            ));
-            return None;
-        }
-        Some(command)
+        let own_key = &self.identity.key_text;
+        self.draft
+            .own_command(what, name, own_key, call.into_stored())
     }
 
     fn queue<T: Stored + 'static>(&mut self, outgoing: Outgoing<T>) {
-        let outboxes = &self.identity.shared.messaging().outboxes;
+        let outboxes = self.identity.shared.get::<Outboxes>();
         let Some(outbox) = outboxes.name_of::<T>().cloned() else {
-            return self.reject(format_args!(
+            return self.draft.reject(format_args!(
                 "the app has no outbox for {}; add one with App::outbox",
                 type_name::<T>()
             ));
         };
         match plumbing::encode(outgoing) {
-            Ok((_, queued)) => self.effects.push(Effect::Deliver(outbox, queued)),
-            Err(error) => self.reject(error),
+            Ok((_, queued)) => self.draft.effects.push(Effect::Deliver(outbox, queued)),
+            Err(error) => self.draft.reject(error),
         }
-    }
-
-    /// Discards all effects of this command. The first cause is returned to the caller.
-    pub(crate) fn reject(&mut self, cause: impl fmt::Display) {
-        self.rejection
-            .get_or_insert_with(|| format!("{} rejected a command: {cause}", E::NAME));
     }
 }
 

@@ -1,103 +1,22 @@
-//! Durable entities: the trait, the handlers' context, and the clients.
+//! What a program's code uses: entities, their clients and contexts, outboxes and activities.
 //!
-//! Every entity type is hosted with string keys and one message type, [`Request`], whose command is
+//! Every entity type is hosted with string keys and one message type, `Request`, whose command is
 //! encoded in every deployment. A command that cannot be encoded therefore fails in a single process
 //! as it would in a cluster, and nodes of different versions can exchange the commands they share.
 
-mod activities;
-mod asking;
-mod blueprint;
+pub(crate) mod activities;
 mod client;
 mod context;
-mod error;
-mod guard;
-mod hosted;
+mod draft;
+mod durable;
 mod options;
-mod request;
-mod retrying;
+mod outboxes;
 mod returned;
 mod schedules;
-mod setback;
 mod transient;
 
-use std::fmt::Display;
-use std::str::FromStr;
-
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use treewarden_persistence::actor::{Model, Snapshots, Stored};
-use treewarden_runtime::Failure;
-
-pub(super) use self::asking::{ask_once, deadline, delete};
-pub(super) use self::blueprint::Blueprint;
-pub use self::client::{Call, Entities, EntityRef, IntoKey};
-pub use self::context::Context;
-pub use self::error::CallError;
-pub(super) use self::hosted::blueprint;
-pub use self::options::EntityOptions;
-pub(super) use self::request::{NO_REPLY, Refusal, Request, command_name, short_text};
-pub use self::returned::Returned;
-pub use self::transient::Presence;
-use self::transient::Transients;
-
-/// The untyped handle of an entity type.
-pub(super) type Requests = treewarden_entities::Entities<String, Request>;
-
-/// A value that is addressed by a key, changed by commands, and stored durably.
-///
-/// `#[treewarden::entity]` implements this trait from the methods of a type. An entity starts as
-/// its default value, and handles one command at a time.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a durable entity",
-    note = "put `#[treewarden::entity(name = \"..\", key = ..)]` on its `impl` block",
-    note = "if it is a plain actor, import `treewarden::runtime::Context` instead of `app::Context`"
-)]
-pub trait DurableEntity: Default + Send + Sync + 'static {
-    /// The name of the entity type, such as `orders`. The journal of the key `7` is `orders/7`, so
-    /// the name cannot be changed later. It follows the [rules for an app's
-    /// name](super::AppConfig::new).
-    const NAME: &'static str;
-
-    /// Whether the entity stores events, or only its latest state. With
-    /// [`StateStored`](Model::StateStored), each event is a whole state.
-    const MODEL: Model = Model::EventSourced;
-
-    /// The type of the key. An entity is identified by its key's text, which must parse back to the
-    /// key.
-    type Key: Display + FromStr + Send + Sync + 'static;
-
-    /// The commands, usually an enum. They are sent and stored as CBOR, with the names of their
-    /// variants and fields.
-    type Command: Serialize + DeserializeOwned + Send + 'static;
-
-    /// The stored events, or `Self` for a state-stored entity.
-    type Event: Stored + Send + 'static;
-
-    /// What [`Entities::of`] returns. Use [`EntityRef<Self>`] if there is no typed client.
-    type Client: From<EntityRef<Self>>;
-
-    /// Applies an event, when it is persisted and again in each recovery. It must be deterministic.
-    fn apply(&mut self, event: &Self::Event);
-
-    /// Applies an event that is not needed afterwards, with the same result as
-    /// [`apply`](Self::apply). A state-stored entity overrides it to avoid a clone.
-    fn apply_owned(&mut self, event: Self::Event) {
-        self.apply(&event);
-    }
-
-    /// Handles a command. Its events, its reply and its other effects are requested through `cx`,
-    /// and take place together once the events are durable.
-    ///
-    /// After an error or a panic, none of them takes place, and the entity continues with its next
-    /// command. To decline a command, reply with a `Result` instead.
-    fn handle(
-        &self,
-        command: Self::Command,
-        cx: &mut Context<Self>,
-    ) -> impl Future<Output = Result<(), Failure>> + Send;
-
-    /// Returns when an event-sourced entity saves a snapshot. The default is never.
-    fn snapshots() -> Snapshots<Self> {
-        Snapshots::never()
-    }
-}
+pub(crate) use self::draft::*;
+pub use self::{
+    activities::*, client::*, context::*, durable::*, options::*, outboxes::*, returned::*,
+    transient::*,
+};

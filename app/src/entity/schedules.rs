@@ -3,9 +3,10 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::{Call, Context, DurableEntity};
-use crate::messaging::{Effect, Timer};
+use crate::protocol::Timer;
 #[cfg(feature = "cron")]
-use crate::{App, AppError, Schedule, messaging::PAYLOAD_BYTES_MAX};
+use crate::protocol::cron::Schedule;
+use crate::transaction::Effect;
 
 /// Rounds up, so that a timer does not fire early.
 fn unix_ms(time: SystemTime) -> u64 {
@@ -29,7 +30,7 @@ impl<E: DurableEntity> Context<E> {
                 command,
                 ..Timer::default()
             };
-            self.effects.push(Effect::Timer(name, Some(timer)));
+            self.draft.effects.push(Effect::Timer(name, Some(timer)));
         }
     }
 
@@ -42,9 +43,9 @@ impl<E: DurableEntity> Context<E> {
     pub fn schedule(&mut self, name: impl Into<String>, schedule: &Schedule, call: Call<E, ()>) {
         let name = name.into();
         if let Some(command) = self.own_command("schedule", &name, call) {
-            match schedule.0.timer(unix_ms(self.now()), command) {
-                Ok(timer) => self.effects.push(Effect::Timer(name, Some(timer))),
-                Err(cause) => self.reject(cause),
+            match schedule.0.next_run(unix_ms(self.now()), command) {
+                Ok(timer) => self.draft.effects.push(Effect::Timer(name, Some(timer))),
+                Err(refusal) => self.draft.reject(refusal.cause),
             }
         }
     }
@@ -54,38 +55,9 @@ impl<E: DurableEntity> Context<E> {
     #[must_use]
     pub fn due_at(&self) -> SystemTime {
         let due = self
+            .draft
             .due_ms
             .and_then(|ms| UNIX_EPOCH.checked_add(Duration::from_millis(ms)));
         due.unwrap_or_else(|| self.now())
-    }
-}
-
-#[cfg(feature = "cron")]
-impl App {
-    /// Runs a command on a cron schedule, once for the whole app:
-    /// `app.schedule("nightly", &schedule, reports.of("sales").run())`.
-    ///
-    /// It behaves like [a schedule of that entity](Context::schedule), but outlives the entity's
-    /// deletion. A later release can change or remove it. The name follows the [rules for an app's
-    /// name](crate::AppConfig::new).
-    ///
-    /// # Errors
-    ///
-    /// Fails if the name is invalid or taken, or if the command cannot be stored.
-    pub fn schedule<E: DurableEntity>(
-        &mut self,
-        name: &str,
-        schedule: &Schedule,
-        call: Call<E, ()>,
-    ) -> Result<(), AppError> {
-        let call = call.into_stored().and_then(|call| match call.1.len() {
-            ..=PAYLOAD_BYTES_MAX => Ok(call),
-            bytes => Err(format!(
-                "its command has {bytes} bytes; the limit is {PAYLOAD_BYTES_MAX}"
-            )),
-        });
-        self.registry
-            .schedules
-            .declare(name, schedule.0.clone(), E::NAME, call)
     }
 }

@@ -7,27 +7,29 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::deadline;
-use crate::gauge::Counted;
-use crate::shared::Shared;
+use crate::base::{Counted, deadline};
+use crate::node::Shared;
+use crate::supervision::Supervision;
 
 const MEMBERS_MAX: usize = 10_000;
 
 /// The transient values of one entity, one of each type.
-pub(super) struct Transients {
+pub(crate) struct Transients {
     values: Vec<Box<dyn Any + Send + Sync>>,
     _counted: Counted,
 }
 
 impl Transients {
-    pub(super) fn new(shared: &Shared, entity_type: &str) -> Box<Self> {
+    pub(crate) fn new(shared: &Shared, entity_type: &str) -> Box<Self> {
         Box::new(Self {
             values: Vec::new(),
-            _counted: shared.supervision().types[entity_type].transients.enter(),
+            _counted: shared.get::<Supervision>().types[entity_type]
+                .transients
+                .enter(),
         })
     }
 
-    pub(super) fn get<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
+    pub(crate) fn get<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
         if !self.values.iter().any(|it| it.is::<T>()) {
             self.values.push(Box::<T>::default());
         }
@@ -38,8 +40,8 @@ impl Transients {
 
 /// A set whose members expire unless they send heartbeats, such as the users who view a page.
 ///
-/// Keep it in an entity's [transient state](super::Context::transient), and send the heartbeats with
-/// [`ServerSentEvents::every`](crate::ServerSentEvents::every). After a failover, the next
+/// Keep it in an entity's [transient state](crate::Context::transient), and send the heartbeats
+/// with [`ServerSentEvents::every`](crate::ServerSentEvents::every). After a failover, the next
 /// heartbeats fill it again.
 #[derive(Clone, Debug)]
 pub struct Presence<T = String> {

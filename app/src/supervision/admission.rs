@@ -20,7 +20,8 @@ use treewarden_entities::internal::{Backlog, Terms};
 use treewarden_runtime::{AskError, Criticality};
 use treewarden_supervisor::Child;
 
-use crate::shared::Shared;
+use super::Supervision;
+use crate::node::Shared;
 
 const PROBE_EVERY: Duration = Duration::from_millis(20);
 /// The runtime is saturated if the probe runs this seldom on average.
@@ -209,7 +210,7 @@ impl Admission {
 pub(super) fn child(shared: Arc<Shared>) -> Child {
     Child::future("$admission", move || {
         let shared = shared.clone();
-        async move { shared.supervision().admission.probe().await }
+        async move { shared.get::<Supervision>().admission.probe().await }
     })
 }
 

@@ -10,7 +10,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_resilience::budget::{Budget, BudgetConfig};
 use treewarden_runtime::AskError;
 
-use crate::CallError;
+use crate::base::CallError;
 
 /// The retries per second that need no calls to earn them. A failover interrupts all calls at once.
 const RETRY_RESERVE: f64 = 100.0;

@@ -19,8 +19,8 @@ use treewarden_runtime::plumbing::spans;
 use treewarden_runtime::{Failure, MessageContext, Panic};
 
 use super::{EntityType, Supervision, stopping};
-use crate::entity::{Refusal, command_name};
-use crate::messaging::Origin;
+use crate::node::{AnyEntity, Shared};
+use crate::protocol::{Origin, Refusal, command_name};
 
 /// What has sent a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,17 +45,17 @@ impl Source {
     }
 }
 
-/// A command, and the key of its entity.
+/// A command and its entity.
 #[derive(Clone)]
 pub(crate) struct Command {
-    pub(crate) key: Arc<dyn AsRef<str> + Send + Sync>,
+    pub(crate) entity: Arc<dyn AnyEntity>,
     pub(crate) encoded: Bytes,
     pub(crate) source: Source,
 }
 
 impl Command {
     pub(super) fn key(&self) -> &str {
-        (*self.key).as_ref()
+        self.entity.key()
     }
 }
 
@@ -90,7 +90,7 @@ struct Entry {
 
 /// The running handlers of one entity type.
 pub(crate) struct Handlers {
-    /// The entries by the address of their key, which is unique to an incarnation.
+    /// The entries by the address of their entity, which is unique to an incarnation.
     running: DashMap<usize, Entry>,
     timeout: Option<Duration>,
     pub(super) failed: AtomicU64,
@@ -181,17 +181,17 @@ pub(crate) struct Running<'a> {
 impl<'a> Running<'a> {
     /// Lists a handler, unless the app no longer starts any.
     pub(crate) fn start(
-        supervision: &'a Supervision,
-        name: &str,
+        shared: &'a Shared,
         command: Command,
         handler: Handler<'a>,
     ) -> Result<Self, Refusal> {
+        let (supervision, name) = (shared.get::<Supervision>(), command.entity.entity_type());
         if supervision.stopping.is_closed() {
             return Err(stopping::refusal());
         }
         let (entity_type, since) = (&supervision.types[name], Instant::now());
         let (span, traced) = span(name, &command);
-        let (handlers, id) = (&entity_type.handlers, Arc::as_ptr(&command.key).addr());
+        let (handlers, id) = (&entity_type.handlers, Arc::as_ptr(&command.entity).addr());
         let entry = Entry {
             command,
             since,

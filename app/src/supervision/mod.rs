@@ -4,17 +4,16 @@
 //! The hosts of the entities shed excess load themselves, under the [`protection`] that the app
 //! gives them. A node whose runtime is saturated also limits the [`admission`] of requests.
 
-mod activity;
 mod admission;
 mod calls;
 mod handlers;
-mod memory;
+
 mod monitor;
 mod stopping;
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
@@ -28,12 +27,12 @@ use self::admission::Admission;
 pub(crate) use self::calls::Calls;
 use self::handlers::Handlers;
 pub(crate) use self::handlers::{Command, Running, Source};
-pub(crate) use self::memory::{default_budget, default_index_cache, resident};
 use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;
-use crate::App;
-use crate::entity::{Request, Requests};
-use crate::gauge::Gauge;
+use crate::base::Gauge;
+use crate::deployment::{StartOrder, Wiring};
+use crate::node::Shared;
+use crate::protocol::{Request, Requests};
 
 /// A host that blocks its thread for this long is logged by the watchdog's own thread.
 const BLOCKED_AFTER: Duration = Duration::from_secs(30);
@@ -115,13 +114,21 @@ impl EntityType {
     }
 }
 
-/// Adds the checks and the drain to an app that has all its entity types.
-pub(crate) fn install(app: &mut App) {
-    monitor::install(app);
-    stopping::install(app);
-    if app.deployment.is_cluster() && uses_real_time(app.system()) {
-        app.children.push(admission::child(app.shared.clone()));
+/// Adds the checks and the drain to an app.
+pub(crate) fn install(wiring: &mut Wiring, mut supervision: Supervision) {
+    let shared = wiring.shared.clone();
+    monitor::install(wiring, &mut supervision);
+    wiring.provide(Arc::new(supervision));
+    wiring.add_child(StartOrder::Drain, stopping::child(shared.clone()));
+    if shared.profile.limits_admission && uses_real_time(&shared.system) {
+        wiring.add_child(StartOrder::Monitors, admission::child(shared));
     }
+}
+
+/// Returns the handle of an entity type, once the app has become a child.
+pub(crate) fn requests_of<'a>(shared: &'a Shared, entity_type: &str) -> Option<&'a Requests> {
+    let types = &shared.try_get::<Supervision>()?.types;
+    Some(&types.get(entity_type)?.requests)
 }
 
 /// Returns whether the app may depend on real time, threads and the memory of its process.
@@ -144,4 +151,23 @@ pub(crate) fn protection(system: &System) -> Protection<Request> {
         uses_real_time,
         watchdog: uses_real_time.then(|| HandlerBudget::report(BLOCKED_AFTER)),
     }
+}
+
+impl EntityType {
+    /// Returns the command that an entity is handling, and for how long.
+    pub(crate) fn running(&self, key: &str) -> Option<(Command, Duration)> {
+        let mut running = self.handlers.running_for(Duration::ZERO).into_iter();
+        running.find(|(command, _)| command.key() == key)
+    }
+
+    /// Returns the error of an entity's recovery, if that has recently failed.
+    pub(crate) fn recovery_error(&self, key: &str) -> Option<String> {
+        Some(self.unreadable.locked().get(key)?.1.clone())
+    }
+}
+
+/// Returns whether this release has the type of the entity `type/key`.
+pub(crate) fn has_type_of(shared: &Shared, entity: &str) -> bool {
+    let entity_type = entity.split('/').next().unwrap_or_default();
+    requests_of(shared, entity_type).is_some()
 }

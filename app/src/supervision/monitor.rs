@@ -11,9 +11,10 @@ use treewarden_supervisor::Child;
 
 use super::calls::{ABANDONED_AFTER, OUTCOMES, Outcome};
 use super::handlers::CANCELLATIONS;
-use super::{UNREADABLE_FOR, memory, uses_real_time};
-use crate::App;
-use crate::shared::Shared;
+use super::{Supervision, UNREADABLE_FOR, uses_real_time};
+use crate::base::{add_check, add_metrics, memory};
+use crate::deployment::{StartOrder, Wiring};
+use crate::node::Shared;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// A handler counts as hung after the app's `call_timeout`, within these bounds.
@@ -21,25 +22,19 @@ const HUNG_AFTER: (Duration, Duration) = (Duration::from_secs(1), Duration::from
 /// The most hung handlers of one type that are named in its health, or logged by one check.
 const NAMED_MAX: usize = 10;
 
-pub(super) fn install(app: &mut App) {
-    let system = &app.shared.system;
-    let budget = match app.config.settings.entity_memory_mib {
+pub(super) fn install(wiring: &mut Wiring, supervision: &mut Supervision) {
+    let system = &wiring.shared.system;
+    let budget = match wiring.config.settings.entity_memory_mib {
         Some(mebibytes) => mebibytes.saturating_mul(1 << 20),
         None if uses_real_time(system) => memory::default_budget(),
         None => memory::FALLBACK,
     };
-    app.registry.supervision.memory_budget = budget;
-    let weak = Arc::downgrade(&app.shared);
-    system
-        .metrics()
-        .add(move || Some(metrics(&*weak.upgrade()?)));
-    let weak = Arc::downgrade(&app.shared);
-    system
-        .health()
-        .add(move || Some(problems(&*weak.upgrade()?)));
-    let shared = app.shared.clone();
-    app.children
-        .push(Child::future("$commands", move || run(shared.clone())));
+    supervision.memory_budget = budget;
+    add_metrics(system, &wiring.shared, metrics);
+    add_check(system, &wiring.shared, problems);
+    let shared = wiring.shared.clone();
+    let child = Child::future("$commands", move || run(shared.clone()));
+    wiring.add_child(StartOrder::Monitors, child);
 }
 
 fn hung_after(shared: &Shared) -> Duration {
@@ -47,7 +42,7 @@ fn hung_after(shared: &Shared) -> Duration {
 }
 
 async fn run(shared: Arc<Shared>) {
-    let supervision = shared.supervision();
+    let supervision = shared.get::<Supervision>();
     loop {
         let mut is_active = supervision.is_active.swap(false, Ordering::Relaxed);
         for (name, entity_type) in &supervision.types {
@@ -74,7 +69,7 @@ async fn run(shared: Arc<Shared>) {
 }
 
 fn divide_memory(shared: &Shared) {
-    let supervision = shared.supervision();
+    let supervision = shared.get::<Supervision>();
     let types = supervision.types.values().map(|it| &it.requests);
     let used: Vec<u64> = types.clone().map(|it| it.memory_bytes()).collect();
     let (mut budget, total) = (supervision.memory_budget, used.iter().sum::<u64>());
@@ -92,7 +87,7 @@ fn divide_memory(shared: &Shared) {
 }
 
 fn metrics(shared: &Shared) -> Vec<MetricFamily> {
-    let Some(supervision) = shared.try_supervision() else {
+    let Some(supervision) = shared.try_get::<Supervision>() else {
         return Vec::new();
     };
     let mut calls =
@@ -166,7 +161,11 @@ fn metrics(shared: &Shared) -> Vec<MetricFamily> {
 /// None of the problems makes the node unready, because other nodes would have them too.
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
     let mut problems = Vec::new();
-    for (name, it) in shared.try_supervision().iter().flat_map(|it| &it.types) {
+    for (name, it) in shared
+        .try_get::<Supervision>()
+        .iter()
+        .flat_map(|it| &it.types)
+    {
         let mut add = |reason: String, detail: String| {
             problems.push(
                 HealthProblem::degraded(format!("entities/{name}"), reason).with_detail(detail),

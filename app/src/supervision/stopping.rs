@@ -8,6 +8,7 @@
 //! store the consequences of an error that only the stop has caused.
 
 use std::cell::Cell;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
@@ -16,9 +17,8 @@ use treewarden_runtime::{AskError, Failure};
 use treewarden_supervisor::{Child, Shutdown, TaskContext};
 
 use super::Supervision;
-use crate::App;
-use crate::deployment::Deployment;
-use crate::entity::Refusal;
+use crate::node::Shared;
+use crate::protocol::Refusal;
 
 /// How long a single process waits for its accepted commands.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -88,28 +88,22 @@ impl Stopping {
     }
 }
 
-pub(super) fn install(app: &mut App) {
-    let (shared, is_node) = (app.shared.clone(), app.deployment.is_cluster());
+pub(super) fn child(shared: Arc<Shared>) -> Child {
     let child = Child::task("$drain", move |cx: TaskContext| {
         let shared = shared.clone();
         async move {
-            let supervision = shared.supervision();
+            let supervision = shared.get::<Supervision>();
             supervision.stopping.enter(Phase::Serving);
             cx.ready();
             cx.cancelled().await;
-            match is_node {
-                true => leave(supervision).await,
-                false => drain(supervision).await,
+            match shared.profile.drains_commands {
+                true => drain(supervision).await,
+                false => leave(supervision).await,
             }
             Ok::<(), Failure>(())
         }
     });
-    let child = child.shutdown(Shutdown::Timeout(DRAIN_TIMEOUT + Duration::from_secs(1)));
-    match &mut app.deployment {
-        Deployment::Single(single) => single.entity_types.push(child),
-        #[cfg(feature = "cluster")]
-        Deployment::Cluster(_) => app.children.insert(0, child),
-    }
+    child.shutdown(Shutdown::Timeout(DRAIN_TIMEOUT + Duration::from_secs(1)))
 }
 
 async fn leave(supervision: &Supervision) {

@@ -17,7 +17,8 @@ use treewarden_runtime::{ActionOrder, Failure, System};
 use super::faults::NodeFault;
 use super::node::{Build, Running};
 use super::simulation::{Machine, Simulation, World};
-use crate::{App, AppConfig};
+use crate::app::App;
+use crate::base::AppConfig;
 
 /// How long a cluster may take to become ready. It only guards against hangs.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);

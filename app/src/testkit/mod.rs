@@ -12,5 +12,5 @@ pub use self::client::TestClient;
 pub use self::cluster::{TestCluster, TestClusterBuilder};
 pub use self::database::TestDatabase;
 pub use self::faults::NodeFault;
-pub(crate) use self::simulation::simulated_schema;
+
 pub use self::simulation::{Simulation, SimulationRun, simulate};

@@ -16,8 +16,11 @@ use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
 
 use super::simulation::{Machine, Process};
-use crate::shared::Shared;
-use crate::{App, AppConfig};
+use crate::app::App;
+use crate::base::{AppConfig, Range};
+use crate::deployment::cluster::retire;
+use crate::node::Shared;
+use crate::tables::Messaging;
 
 pub(super) type Build<T> = Arc<dyn Fn(&mut App) -> Result<T, Failure> + Send + Sync>;
 
@@ -115,7 +118,8 @@ impl<T: Send + 'static> Running<T> {
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
             let (node, sharding) = (app.node().cloned(), app.sharding().cloned());
-            let (stores, shared) = (app.stores().cloned(), app.shared.clone());
+            let stores = app.wiring.deployment.cluster().map(|it| it.stores.clone());
+            let shared = app.wiring.shared.clone();
             let tree = Supervisor::one_for_one("test").child(app.child());
             let tree = tree.start(&system).await?;
             Ok::<_, Failure>(Parts {
@@ -158,15 +162,15 @@ impl<T: Send + 'static> Running<T> {
 
     /// Returns the time until the next durable timer of this node.
     pub(super) fn next_timer(&self) -> Option<Duration> {
-        self.inspect(|parts| parts.shared.messaging().next_timer())
+        self.inspect(|parts| parts.shared.get::<Messaging>().next_timer())
     }
 
-    pub(super) fn served_ranges(&self) -> Vec<crate::ranges::Range> {
-        self.inspect(|parts| parts.shared.messaging().served_ranges())
+    pub(super) fn served_ranges(&self) -> Vec<Range> {
+        self.inspect(|parts| parts.shared.get::<Messaging>().served_ranges())
     }
 
     pub(super) fn prepare_skip(&self, skip: Duration) {
-        self.inspect(|parts| parts.shared.messaging().prepare_skip(skip));
+        self.inspect(|parts| parts.shared.get::<Messaging>().prepare_skip(skip));
     }
 
     pub(super) fn address(&self) -> Option<SocketAddr> {
@@ -179,7 +183,7 @@ impl<T: Send + 'static> Running<T> {
         let stopping = self.runtime.handle().spawn(erased(async move {
             tree.shutdown().await;
             if let Some(node) = node {
-                crate::run::retire(&node).await;
+                retire(&node).await;
             }
         }));
         stopping.await.expect("a shutdown does not panic");

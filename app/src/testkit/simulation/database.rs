@@ -61,7 +61,7 @@ impl Database {
 }
 
 /// Connects the current process to a schema, or returns `None` outside a simulation.
-pub(crate) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>> {
+pub(super) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>> {
     Some(Arc::new(Connection {
         world: World::current()?,
         schema: format!("{url} {name}"),

@@ -36,7 +36,7 @@ use treewarden_entities::internal::set_simulated_shards;
 use treewarden_sharding::RANGES;
 
 pub(super) use self::database::Contents;
-pub(crate) use self::database::simulated_schema;
+
 pub(super) use self::disk::Condition;
 pub(super) use self::process::{Machine, Process};
 pub(super) use self::world::World;

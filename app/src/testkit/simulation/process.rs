@@ -110,6 +110,7 @@ impl Process {
     }
 
     fn new(machine: &Arc<Machine>, mut builder: Builder, ahead: Duration) -> Arc<Self> {
+        crate::deployment::schema::SIMULATED.get_or_init(|| super::database::simulated_schema);
         let seed = machine.world.next_seed();
         #[cfg(tokio_unstable)]
         builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));

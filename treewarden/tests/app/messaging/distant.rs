@@ -299,7 +299,7 @@ async fn start_has_no_event_of_a_distant_timer_to_read() {
     let (mut app, _) = start().await;
     act(&app, "k", timers(40, 2 * HOUR)).await;
     until_placed(&app, 0, 40).await;
-    // The courier fires this after it has deleted the events of the others.
+    // The dispatcher fires this after it has deleted the events of the others.
     act(&app, "k", [timer("now", Duration::ZERO, note(""))]).await;
     until_notes(&app, "k", 1).await;
     assert!(stored_events(&mut app, "timers").await <= 2);

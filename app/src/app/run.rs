@@ -1,0 +1,175 @@
+//! [`App::run`]: a whole program around an app.
+
+use std::env;
+use std::io::{self, Write};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use axum::Router;
+use futures_util::future::BoxFuture;
+use treewarden_operate::logs::{InstalledLogs, Logs};
+use treewarden_operate::{Listen, Operate};
+use treewarden_runtime::{Failure, System};
+use treewarden_supervisor::{Supervisor, Tree};
+
+use super::App;
+use crate::base::{AppConfig, AppError, Settings};
+use crate::deployment::Member;
+
+/// How long a load balancer has to notice that the server is leaving.
+const NOTICE: Duration = Duration::from_secs(5);
+
+impl App {
+    /// Runs a service until `SIGTERM` or Ctrl-C, and returns the exit code for `main`.
+    ///
+    /// It reads the [configuration](AppConfig::from_env), installs JSON logging unless a subscriber
+    /// is already set, and opens the app. `build` adds the entity types and returns the HTTP routes.
+    /// It then serves the routes, metrics, probes and the dashboard. If `TREEWARDEN_TOKEN` is set,
+    /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
+    ///
+    /// With the argument `--check-config`, it only [checks and prints](AppConfig::show) the
+    /// settings.
+    ///
+    /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
+    /// is wrong, and 1 after any other failure. The cause is written to standard error.
+    pub async fn run(
+        name: &str,
+        build: impl AsyncFnOnce(&mut App) -> Result<Router, Failure>,
+    ) -> ExitCode {
+        let mut process = Process::default();
+        let code = treewarden_supervisor::run(async {
+            if env::args_os().any(|argument| argument == "--check-config") {
+                return check_config(name).map(|()| None);
+            }
+            let mut app = process.open(name).await?;
+            let routes = build(&mut app).await.map_err(build_failure)?;
+            app.serve(routes).await.map(Some)
+        })
+        .await;
+        process.finish().await;
+        code
+    }
+
+    fn serve(self, routes: Router) -> BoxFuture<'static, Result<Tree, Failure>> {
+        Box::pin(async move {
+            let system = self.system().clone();
+            let operate = Operate::attach(&system);
+            operate.notify_systemd()?;
+            Ok(self.with_servers(&operate, routes).start(&system).await?)
+        })
+    }
+
+    /// The children stop in reverse, so the HTTP server leaves while the entities still reply.
+    fn with_servers(self, operate: &Operate, routes: Router) -> Supervisor {
+        let config = &self.wiring.config;
+        let (settings, read) = (config.settings.clone(), config.read.clone());
+        let mut edge = (operate.edge(&config.name))
+            .notice(notice(&settings))
+            .drain_timeout(settings.http_drain_timeout)
+            .header_timeout(settings.http_header_timeout)
+            .idle_timeout(settings.http_idle_timeout);
+        if let Some(connections) = settings.http_connections_max {
+            edge = edge.connections_max(connections);
+        }
+        let http = edge.child("http", settings.listen, move |_| {
+            std::future::ready(Ok(routes.clone()))
+        });
+        let tree = Supervisor::one_for_one("service")
+            .intensity(10, Duration::from_secs(10))
+            .child(treewarden_operate::child(listen(&settings)))
+            .child(self.child())
+            .child(http);
+        match &read {
+            Some(read) => tree.configured(read),
+            None => tree,
+        }
+    }
+}
+
+/// The parts of a program that outlast its supervision tree. The futures of this file are boxed, so
+/// that they are not compiled again in each program.
+#[derive(Default)]
+struct Process {
+    member: Member,
+    logs: Option<InstalledLogs>,
+}
+
+impl Process {
+    fn open<'a>(&'a mut self, name: &'a str) -> BoxFuture<'a, Result<App, Failure>> {
+        Box::pin(async move {
+            let config = AppConfig::from_env(name).map_err(start_failure)?;
+            let system = System::new(name);
+            let levels = Logs::builder(name).levels(&config.settings.log);
+            self.logs = levels.map_err(Failure::permanent)?.install().ok();
+            if let Some(logs) = &self.logs {
+                logs.register(&system);
+            }
+            App::record_aborts()?;
+            #[cfg(unix)]
+            raise_descriptor_limit();
+            let app = App::open(&system, config).await.map_err(start_failure)?;
+            self.member = app.wiring.deployment.member();
+            Ok(app)
+        })
+    }
+
+    /// Leaves the cluster, and then flushes the log.
+    fn finish(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.member.leave().await;
+            drop(self.logs);
+        })
+    }
+}
+
+/// The usual soft limit of 1,024 exists only for programs that use `select`.
+#[cfg(unix)]
+fn raise_descriptor_limit() {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+    let mut limit = getrlimit(Resource::Nofile);
+    limit.current = limit.maximum;
+    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+        tracing::debug!(target: "treewarden::app", %error, "failed to raise the descriptor limit");
+    }
+}
+
+fn check_config(name: &str) -> Result<(), Failure> {
+    let config = AppConfig::from_env(name).map_err(Failure::permanent)?;
+    let text = config.show().map_err(Failure::permanent)?;
+    let checked = listen(&config.settings).check();
+    checked.map_err(|error| Failure::permanent(format!("TREEWARDEN_TOKEN is invalid: {error}")))?;
+    Ok(io::stdout().write_all(text.as_bytes())?)
+}
+
+fn listen(settings: &Settings) -> Listen {
+    let listen = Listen::from(settings.operate);
+    match env::var_os("TREEWARDEN_TOKEN") {
+        Some(token) => listen.token(token.to_string_lossy()).require_token(),
+        None => listen,
+    }
+}
+
+pub(super) fn notice(settings: &Settings) -> Duration {
+    match settings.notice {
+        Some(notice) => notice.0,
+        None if settings.listen.ip().is_loopback() => Duration::ZERO,
+        None => NOTICE,
+    }
+}
+
+/// Marks the errors that another start cannot fix.
+fn start_failure(error: AppError) -> Failure {
+    match error {
+        #[cfg(feature = "cluster")]
+        AppError::Node(_) => error.into(),
+        AppError::Database(_) | AppError::Io { .. } => error.into(),
+        _ => Failure::permanent(error),
+    }
+}
+
+fn build_failure(failure: Failure) -> Failure {
+    match failure.downcast_ref::<AppError>() {
+        Some(error) => Failure::permanent(error.to_string()),
+        None => failure,
+    }
+}

@@ -1,0 +1,556 @@
+//! [`AppConfig`]: the settings that select a deployment.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+#[cfg(feature = "cluster")]
+use treewarden_cluster::NodeConfig;
+use treewarden_persistence::backup::service::{Archive, BackupConfig};
+use treewarden_supervisor::config::{self, Config, Sources};
+
+use super::memory::default_index_cache;
+use super::{AppError, Formats, formats};
+
+const PREFIX: &str = "TREEWARDEN";
+/// The variable that names a configuration file.
+const FILE_VARIABLE: &str = "TREEWARDEN_CONFIG";
+const NAME_BYTES_MAX: usize = 48;
+
+/// The configuration of an [`App`](crate::App).
+///
+/// | Setting | Default | Meaning |
+/// |---|---|---|
+/// | `data_dir` | `data/NAME` | this process's own data directory |
+/// | `database_url` | | the PostgreSQL server that stores the entities |
+/// | `database_schema` | the app's name | the schema for the app's tables |
+/// | `node_file` | | the [node's configuration](NodeConfig::from_file), which selects a cluster |
+/// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
+/// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
+/// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
+/// | `handler_timeout` | | how long a handler may run before it is cancelled |
+/// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
+/// | `index_cache_kib` | an eighth of the memory limit, up to 128 MiB | the memory for the index of the stored keys |
+/// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
+/// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
+/// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
+/// | `subscriptions_max` | 100,000 | the most open subscriptions in one process |
+/// | `drain_timeout` | `"10s"` | how long a stopping process waits for its outbox calls |
+/// | `suspects_wait` | `false` | whether all interrupted deliveries wait for a missing node |
+/// | `disk_reserve_mib` | 256 | the most space that is held back for a full disk |
+/// | `backup_dir` | | the directory or `s3://` URL for backups, which all nodes share |
+/// | `backup_every` | | the time between scheduled backups |
+/// | `backup_keep` | `"168h"` | how long each backup is kept at least |
+/// | `restore_from` | | a directory of backups from which a new service starts |
+/// | `restore_id` | the newest | the backup to restore |
+/// | `listen` | `127.0.0.1:8080` | the address of the HTTP server |
+/// | `operate` | `127.0.0.1:9464` | the address of metrics and probes; the dashboard has the next port |
+/// | `notice` | `"5s"`, or 0 on loopback | how long the HTTP server keeps serving after `SIGTERM` |
+/// | `http_drain_timeout` | `"15s"` | how long it then waits for its connections to close |
+/// | `http_header_timeout` | `"30s"` | how long a client may take to send a request's headers |
+/// | `http_idle_timeout` | `"75s"` | how long the server waits for a silent client |
+/// | `http_connections_max` | half of the file descriptors | the most open connections |
+/// | `log` | `info` | the log levels |
+///
+/// Only [`App::run`](crate::App::run) uses `listen` and the settings after it.
+#[must_use = "pass it to App::open"]
+pub struct AppConfig {
+    pub(crate) name: String,
+    pub(crate) settings: Settings,
+    /// It follows the settings once the app is being opened.
+    pub(crate) formats: Formats,
+    #[cfg(feature = "cluster")]
+    pub(crate) node: Option<NodeConfig>,
+    /// What was read, including the settings for the supervision tree.
+    pub(crate) read: Option<Config<Settings>>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Settings {
+    pub(crate) data_dir: Option<PathBuf>,
+    pub(crate) database_url: Option<String>,
+    pub(crate) database_schema: Option<String>,
+    pub(crate) node_file: Option<PathBuf>,
+    pub(crate) replicas: Option<usize>,
+    pub(crate) session: Option<Time>,
+    #[serde(with = "config::time")]
+    pub(crate) call_timeout: Duration,
+    pub(crate) handler_timeout: Option<Time>,
+    #[serde(deserialize_with = "super::config_values::mebibytes")]
+    pub(crate) entity_memory_mib: Option<u64>,
+    #[serde(deserialize_with = "super::config_values::kibibytes")]
+    pub(crate) index_cache_kib: Option<u64>,
+    pub(crate) format_level: u32,
+    #[serde(with = "config::time")]
+    pub(crate) idempotency_retention: Duration,
+    pub(crate) idempotency_keys_max: usize,
+    pub(crate) backlog_max: usize,
+    pub(crate) subscriptions_max: usize,
+    #[serde(with = "config::time")]
+    pub(crate) drain_timeout: Duration,
+    #[serde(deserialize_with = "super::config_values::switch")]
+    pub(crate) suspects_wait: bool,
+    #[serde(deserialize_with = "super::config_values::mebibytes")]
+    pub(crate) disk_reserve_mib: u64,
+    pub(crate) backup_dir: Option<PathBuf>,
+    pub(crate) backup_every: Option<Time>,
+    pub(crate) backup_keep: Option<Time>,
+    pub(crate) restore_from: Option<PathBuf>,
+    pub(crate) restore_id: Option<String>,
+    #[serde(with = "treewarden_operate::address")]
+    pub(crate) listen: SocketAddr,
+    #[serde(with = "treewarden_operate::address")]
+    pub(crate) operate: SocketAddr,
+    pub(crate) notice: Option<Time>,
+    #[serde(with = "config::time")]
+    pub(crate) http_drain_timeout: Duration,
+    #[serde(with = "config::time")]
+    pub(crate) http_header_timeout: Duration,
+    #[serde(with = "config::time")]
+    pub(crate) http_idle_timeout: Duration,
+    pub(crate) http_connections_max: Option<usize>,
+    pub(crate) log: String,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Time(#[serde(with = "config::time")] pub(crate) Duration);
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            data_dir: None,
+            database_url: None,
+            database_schema: None,
+            node_file: None,
+            replicas: None,
+            session: None,
+            call_timeout: Duration::from_secs(30),
+            handler_timeout: None,
+            entity_memory_mib: None,
+            index_cache_kib: None,
+            format_level: formats::NEWEST,
+            idempotency_retention: Duration::from_secs(24 * 3600),
+            idempotency_keys_max: isize::MAX as usize,
+            backlog_max: 1_000_000,
+            subscriptions_max: 100_000,
+            drain_timeout: Duration::from_secs(10),
+            suspects_wait: false,
+            disk_reserve_mib: 256,
+            backup_dir: None,
+            backup_every: None,
+            backup_keep: None,
+            restore_from: None,
+            restore_id: None,
+            listen: ([127, 0, 0, 1], 8080).into(),
+            operate: ([127, 0, 0, 1], 9464).into(),
+            notice: None,
+            http_drain_timeout: Duration::from_secs(15),
+            http_header_timeout: Duration::from_secs(30),
+            http_idle_timeout: Duration::from_secs(75),
+            http_connections_max: None,
+            log: "info".into(),
+        }
+    }
+}
+
+impl Settings {
+    fn variable_names() -> Vec<String> {
+        let defaults = serde_json::json!(Self::default());
+        let fields = defaults.as_object().expect("the settings are a struct");
+        fields.keys().map(|name| name.to_uppercase()).collect()
+    }
+}
+
+impl AppConfig {
+    /// Creates the default configuration: one process with the directory `data/NAME`.
+    ///
+    /// The name has up to 48 of the characters `a` to `z`, `0` to `9`, `_` and `-`, and starts with
+    /// a letter. It is recorded with the data, so it cannot be changed later.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            settings: Settings::default(),
+            formats: Formats::new(formats::NEWEST),
+            #[cfg(feature = "cluster")]
+            node: None,
+            read: None,
+        }
+    }
+
+    /// Reads the TOML file that `TREEWARDEN_CONFIG` names, if it is set, and then variables such as
+    /// `TREEWARDEN__DATABASE_URL`, which take precedence. Relative paths start at the working
+    /// directory.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a setting is unknown or invalid, or if the file cannot be read.
+    pub fn from_env(name: impl Into<String>) -> Result<Self, AppError> {
+        Self::from_variables(name, std::env::vars_os())
+    }
+
+    /// Like [`from_env`](Self::from_env), with these variables instead of the environment.
+    ///
+    /// # Errors
+    ///
+    /// See [`from_env`](Self::from_env).
+    pub fn from_variables(
+        name: impl Into<String>,
+        variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
+    ) -> Result<Self, AppError> {
+        let variables = variables.into_iter();
+        let variables: Vec<(OsString, OsString)> = variables
+            .map(|(name, value)| (name.into(), value.into()))
+            .collect();
+        let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
+        // Ignoring such a variable could start the app without its data or its backups.
+        for selector in Settings::variable_names() {
+            let (wrong, right) = (
+                format!("{PREFIX}_{selector}"),
+                format!("{PREFIX}__{selector}"),
+            );
+            if value_of(&wrong).is_some() && value_of(&right).is_none() {
+                return Err(AppError::Invalid(format!(
+                    "{wrong} is not a setting; write {right}, with two underscores"
+                )));
+            }
+        }
+        let mut sources = Sources::new();
+        if let Some((_, file)) = value_of(FILE_VARIABLE) {
+            sources = sources.file(file);
+        }
+        let read = sources.variables(PREFIX, variables).read::<Settings>()?;
+        Ok(Self {
+            settings: Settings::clone(&read),
+            read: Some(read),
+            ..Self::new(name)
+        })
+    }
+
+    /// Sets this process's own data directory.
+    pub fn data_dir(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.data_dir = Some(dir.into());
+        self
+    }
+
+    /// Stores the entities in PostgreSQL.
+    pub fn database_url(mut self, url: impl Into<String>) -> Self {
+        self.settings.database_url = Some(url.into());
+        self
+    }
+
+    /// Sets the PostgreSQL schema. The default is the app's name, with `_` for each `-`.
+    pub fn database_schema(mut self, schema: impl Into<String>) -> Self {
+        self.settings.database_schema = Some(schema.into());
+        self
+    }
+
+    /// Makes this process a node of a cluster. It replaces the setting `node_file`. The node's
+    /// configuration must name the [voters](NodeConfig::consensus).
+    #[cfg(feature = "cluster")]
+    pub fn node(mut self, node: NodeConfig) -> Self {
+        self.node = Some(node);
+        self
+    }
+
+    /// Sets the number of replicas of each volume. Use the same number on all nodes.
+    pub fn replicas(mut self, replicas: usize) -> Self {
+        self.settings.replicas = Some(replicas);
+        self
+    }
+
+    /// Sets how long a silent node keeps its ranges. See
+    /// [`ShardingConfig::session`](treewarden_sharding::ShardingConfig::session).
+    pub fn session(mut self, ttl: Duration) -> Self {
+        self.settings.session = Some(Time(ttl));
+        self
+    }
+
+    /// Sets how long a call waits unless it has [its own timeout](crate::Call::timeout).
+    pub fn call_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.call_timeout = timeout;
+        self
+    }
+
+    /// Cancels a handler that is still waiting after this time, unless its entity type has [its own
+    /// timeout](crate::EntityOptions::handler_timeout). By default, such handlers are only
+    /// reported.
+    pub fn handler_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.handler_timeout = Some(Time(timeout));
+        self
+    }
+
+    /// Limits the estimated memory of all active entities. Above it, idle ones are passivated.
+    ///
+    /// The default is a quarter of the container's limit or of the machine's memory on Linux, and
+    /// 1 GiB elsewhere.
+    pub fn entity_memory_mib(mut self, mebibytes: u64) -> Self {
+        self.settings.entity_memory_mib = Some(mebibytes);
+        self
+    }
+
+    /// Limits the memory for the index of the stored keys, which is otherwise on disk. The default
+    /// is 128 MiB, or on Linux an eighth of the memory limit if that is less. A smaller cache causes
+    /// more reads, and more and smaller files.
+    pub fn index_cache_kib(mut self, kibibytes: u64) -> Self {
+        self.settings.index_cache_kib = Some(kibibytes);
+        self
+    }
+
+    /// Sets the format level with which a new or restored service starts. The default is 2. With 1
+    /// on all nodes, release 0.1.2 can run the service too.
+    ///
+    /// An existing service keeps its level until it is [upgraded](crate::Admin::upgrade_formats).
+    pub fn format_level(mut self, level: u32) -> Self {
+        self.settings.format_level = level;
+        self
+    }
+
+    pub(crate) fn index_cache(&self) -> treewarden_persistence::IndexCache {
+        let bytes = self
+            .settings
+            .index_cache_kib
+            .map(|it| it.saturating_mul(1024));
+        treewarden_persistence::IndexCache::new(bytes.unwrap_or_else(default_index_cache))
+    }
+
+    /// Sets how long an [idempotency key](crate::Call::idempotency_key) is kept after its first
+    /// use. The default is 24 hours.
+    pub fn idempotency_retention(mut self, retention: Duration) -> Self {
+        self.settings.idempotency_retention = retention;
+        self
+    }
+
+    /// Limits the idempotency keys that one process keeps. By default there is no limit: they are
+    /// on disk, and each takes about 3.3 bytes of memory.
+    ///
+    /// At the limit, calls with new keys fail with [`Busy`](crate::CallError::Busy).
+    pub fn idempotency_keys_max(mut self, keys: usize) -> Self {
+        self.settings.idempotency_keys_max = keys;
+        self
+    }
+
+    /// Limits the undelivered messages of one process, including those in outboxes. Each takes
+    /// about 300 bytes of memory. One receiver or outbox can have up to half of them. A command that
+    /// would add to a full backlog fails with [`Busy`](crate::CallError::Busy).
+    pub fn backlog_max(mut self, messages: usize) -> Self {
+        self.settings.backlog_max = messages;
+        self
+    }
+
+    /// Limits the open [subscriptions](crate::Subscribe) of one process. Further ones fail with
+    /// [`TooMany`](crate::SubscriptionError::TooMany). The default is 100,000.
+    pub fn subscriptions_max(mut self, subscriptions: usize) -> Self {
+        self.settings.subscriptions_max = subscriptions;
+        self
+    }
+
+    /// Sets how long a stopping process waits for the [outbox](crate::App::outbox) calls that are
+    /// running. It serves its keys in the meantime. The remaining calls are cancelled, and repeated
+    /// later. The default is 10 seconds.
+    pub fn drain_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.drain_timeout = timeout;
+        self
+    }
+
+    /// Makes all deliveries that were interrupted on a lost node wait until the cluster can lose
+    /// another one. By default, only those wait that have a [recorded crash](crate::Suspect).
+    ///
+    /// This protects the majority from a handler that gets its process killed, for example by
+    /// exhausting its memory. The price is that those deliveries do not fail over.
+    pub fn suspects_wait(mut self, waits: bool) -> Self {
+        self.settings.suspects_wait = waits;
+        self
+    }
+
+    /// Limits the space that is held back so that a full process can start, delete and compact.
+    /// The reserve starts at 32 MiB and grows with the data. The default limit is 256 MiB, and 0
+    /// disables the reserve.
+    pub fn disk_reserve_mib(mut self, mebibytes: u64) -> Self {
+        self.settings.disk_reserve_mib = mebibytes;
+        self
+    }
+
+    /// Sets the directory to which `treewarden backup` and the schedule write. In a cluster, it
+    /// must be the same shared file system on all nodes. It is created if its parent exists.
+    ///
+    /// With the feature `s3`, it can also be a URL of the form `s3://BUCKET/PREFIX`.
+    pub fn backup_dir(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.backup_dir = Some(dir.into());
+        self
+    }
+
+    /// Takes a backup whenever the newest one is this old. By default there is no schedule.
+    pub fn backup_every(mut self, interval: Duration) -> Self {
+        self.settings.backup_every = Some(Time(interval));
+        self
+    }
+
+    /// Sets how long each backup is kept at least. The default is seven days.
+    pub fn backup_keep(mut self, retention: Duration) -> Self {
+        self.settings.backup_keep = Some(Time(retention));
+        self
+    }
+
+    /// Makes a new service start with the data of the newest backup in `dir`. It has no effect once
+    /// that restore has finished, and it is an error if the service has other data.
+    pub fn restore_from(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.restore_from = Some(dir.into());
+        self
+    }
+
+    /// Selects the backup to [restore](Self::restore_from) by its ID.
+    pub fn restore_id(mut self, id: impl Into<String>) -> Self {
+        self.settings.restore_id = Some(id.into());
+        self
+    }
+
+    /// Sets the address of the HTTP server of [`App::run`](crate::App::run).
+    pub fn listen(mut self, address: SocketAddr) -> Self {
+        self.settings.listen = address;
+        self
+    }
+
+    /// Sets the address at which [`App::run`](crate::App::run) serves metrics and probes.
+    pub fn operate(mut self, address: SocketAddr) -> Self {
+        self.settings.operate = address;
+        self
+    }
+
+    pub(crate) fn dir(&self) -> PathBuf {
+        let default = || PathBuf::from("data").join(&self.name);
+        self.settings.data_dir.clone().unwrap_or_else(default)
+    }
+
+    pub(crate) fn backups(&self) -> Option<BackupConfig> {
+        let mut backups = BackupConfig::new(self.settings.backup_dir.as_ref()?);
+        if let Some(Time(interval)) = self.settings.backup_every {
+            backups = backups.every(interval);
+        }
+        if let Some(Time(retention)) = self.settings.backup_keep {
+            backups = backups.keep(retention);
+        }
+        Some(backups)
+    }
+
+    pub(crate) fn schema(&self) -> String {
+        let default = || self.name.replace('-', "_");
+        self.settings
+            .database_schema
+            .clone()
+            .unwrap_or_else(default)
+    }
+
+    /// Rejects settings that are empty, or that would have no effect without another one.
+    pub(crate) fn check(&self) -> Result<(), AppError> {
+        check_name("app", &self.name)?;
+        let settings = &self.settings;
+        let is_empty_path = |path: &Option<PathBuf>| *path == Some(PathBuf::new());
+        let is_empty = |text: &Option<String>| text.as_ref().is_some_and(|text| text.trim() == "");
+        let empty = [
+            ("data_dir", is_empty_path(&settings.data_dir)),
+            ("node_file", is_empty_path(&settings.node_file)),
+            ("backup_dir", is_empty_path(&settings.backup_dir)),
+            ("restore_from", is_empty_path(&settings.restore_from)),
+            ("restore_id", is_empty(&settings.restore_id)),
+            ("database_url", is_empty(&settings.database_url)),
+            ("database_schema", is_empty(&settings.database_schema)),
+        ];
+        if let Some((setting, _)) = empty.iter().find(|(_, is_empty)| *is_empty) {
+            return Err(AppError::Invalid(format!(
+                "the setting {setting} is empty; give it a value, or remove it"
+            )));
+        }
+        let archives = [
+            ("backup_dir", &settings.backup_dir),
+            ("restore_from", &settings.restore_from),
+        ];
+        super::typed_paths::check("data_dir", &self.dir(), false)?;
+        if let Some(dir) = &settings.backup_dir {
+            super::typed_paths::check("backup_dir", dir, true)?;
+        }
+        for (setting, dir) in archives {
+            if let Some(Err(error)) = dir.as_ref().map(|dir| Archive::at(dir).check()) {
+                return Err(AppError::Invalid(format!(
+                    "failed to use {setting}: {error}"
+                )));
+            }
+        }
+        let is_cluster = settings.node_file.is_some();
+        #[cfg(feature = "cluster")]
+        let is_cluster = is_cluster || self.node.is_some();
+        let has_database = settings.database_url.is_some();
+        let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
+        let problem = match settings.replicas {
+            Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
+            Some(_) if has_database => "replicas has no effect with database_url; remove one",
+            Some(0) => "replicas is 0; it must be at least 1",
+            _ if settings.database_schema.is_some() && !has_database => {
+                "database_schema is set, but database_url is not; set both, or neither"
+            }
+            _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
+            _ if settings.index_cache_kib == Some(0) => "index_cache_kib is 0; it must be positive",
+            _ if settings.entity_memory_mib == Some(0) => {
+                "entity_memory_mib is 0; it must be positive"
+            }
+            _ if settings.idempotency_retention.is_zero() => {
+                "idempotency_retention is 0; it must be positive"
+            }
+            _ if settings.idempotency_keys_max == 0 => {
+                "idempotency_keys_max is 0; it must be positive"
+            }
+            _ if !(formats::OLDEST..=formats::NEWEST).contains(&settings.format_level) => {
+                "format_level must be 1 or 2"
+            }
+            _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
+            _ if settings.subscriptions_max == 0 => "subscriptions_max is 0; it must be positive",
+            _ if settings.backup_dir.is_none() && backup_times.next().is_some() => {
+                "backup_dir is missing; backup_every and backup_keep need it"
+            }
+            _ if backup_times.any(|time| time.0.is_zero()) => {
+                "backup_every or backup_keep is 0; both must be positive"
+            }
+            _ if settings.restore_id.is_some() && settings.restore_from.is_none() => {
+                "restore_id is set, but restore_from is not; set both, or neither"
+            }
+            _ if settings.http_header_timeout.is_zero() || settings.http_idle_timeout.is_zero() => {
+                "http_header_timeout or http_idle_timeout is 0; both must be positive"
+            }
+            _ if settings.http_connections_max == Some(0) => {
+                "http_connections_max is 0; it must be positive"
+            }
+            _ => return Ok(()),
+        };
+        Err(AppError::Invalid(format!("the setting {problem}")))
+    }
+}
+
+/// Checks a name that becomes part of journal names, directory names and metric labels.
+pub(crate) fn check_name(what: &str, name: &str) -> Result<(), AppError> {
+    let is_allowed = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '_' | '-');
+    if name.len() <= NAME_BYTES_MAX
+        && name.starts_with(|c: char| c.is_ascii_lowercase())
+        && name.chars().all(is_allowed)
+    {
+        return Ok(());
+    }
+    Err(AppError::Invalid(format!(
+        "invalid {what} name {name:?}: a name starts with a letter, and has up to \
+         {NAME_BYTES_MAX} of the characters a to z, 0 to 9, _ and -"
+    )))
+}
+
+/// Leaves out the database URL, which may contain a password.
+impl fmt::Debug for AppConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AppConfig")
+            .field("name", &self.name)
+            .field("data_dir", &self.dir())
+            .field("node_file", &self.settings.node_file)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,30 @@
+//! Refuses paths that a shell would have rewritten, but an environment file has passed on as typed.
+
+use std::path::Path;
+
+use super::AppError;
+
+/// Fails if the path would name a new directory by mistake. A directory that is in use is accepted.
+pub(crate) fn check(setting: &str, path: &Path, allows_url: bool) -> Result<(), AppError> {
+    let text = path.to_string_lossy();
+    let remedy = if text.starts_with(['"', '\'']) || text.ends_with(['"', '\'']) {
+        "remove the quotes"
+    } else if text.contains("://") {
+        match allows_url {
+            true => return Ok(()),
+            false => "it must be a local directory, and only backups can be stored at a URL",
+        }
+    } else if text.trim() != text {
+        "remove the blanks or the line break around it"
+    } else if text.starts_with(['~', '$']) || text.contains("${") {
+        "write the full path, because ~ and variables are not expanded"
+    } else {
+        return Ok(());
+    };
+    match path.read_dir().is_ok_and(|mut all| all.next().is_some()) {
+        true => Ok(()),
+        false => Err(AppError::Invalid(format!(
+            "the setting {setting} is invalid; {remedy}"
+        ))),
+    }
+}

@@ -1,0 +1,176 @@
+//! Sends requests to entities.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use tokio::time::Instant;
+use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
+
+use super::retrying::with_retries;
+use crate::base::{CallError, deadline};
+use crate::node::Shared;
+use crate::protocol::{DELETE, Origin, Request, Response, Trace, encode_headers};
+use crate::supervision::{EntityType, Supervision, is_in_handler};
+
+/// An entity sheds a request this soon after its start, or before its deadline. A refusal in
+/// between means that the route to its owner was blocked, and a retry may find another owner.
+const SHED_WITHIN: Duration = Duration::from_secs(4);
+
+/// What a caller can set.
+#[derive(Default)]
+pub(crate) struct CallOptions {
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) criticality: Option<Criticality>,
+    pub(crate) idempotency_key: Option<String>,
+}
+
+fn find<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a EntityType, CallError> {
+    let found = shared
+        .try_get::<Supervision>()
+        .and_then(|it| it.types.get(entity_type));
+    found.ok_or_else(|| {
+        CallError::Rejected(format!(
+            "the entity type {entity_type} is not running; add it with App::entities, and start \
+             the app"
+        ))
+    })
+}
+
+/// Makes a call. The future is boxed, so that the generic caller does not compile it again.
+pub(crate) fn call<'a>(
+    shared: &'a Shared,
+    entity_type: &'a str,
+    key: &'a String,
+    command: Bytes,
+    options: CallOptions,
+) -> BoxFuture<'a, Result<Bytes, CallError>> {
+    Box::pin(async move {
+        let to = find(shared, entity_type)?;
+        let (supervision, pending) = (shared.get::<Supervision>(), to.calls.start(key));
+        let inherited = MessageContext::inherited().unwrap_or_default();
+        let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
+        // A command that has started commits even after its deadline, so its calls must still work.
+        let deadline = inherited
+            .deadline()
+            .filter(|_| !is_in_handler())
+            .map_or(own, |it| it.min(own));
+        let criticality = options.criticality.unwrap_or(inherited.criticality());
+        let context = inherited
+            .with_deadline(deadline)
+            .with_criticality(criticality);
+        // A handler's call finishes work that was already admitted.
+        let admitted = match is_in_handler() {
+            true => Ok(None),
+            false => {
+                supervision
+                    .admission
+                    .enter(key, Some(criticality), deadline)
+                    .await
+            }
+        };
+        let result = match (&admitted, options.idempotency_key) {
+            (Err(error), _) => Err((*error).into()),
+            (Ok(_), None) => match ask(shared, to, key, command, Bytes::new(), context).await {
+                Ok(response) => response.map_err(CallError::from),
+                Err(error) => Err(error.into()),
+            },
+            (Ok(_), Some(once)) => {
+                let headers = encode_headers(&Origin::Call { key: once });
+                let attempt = || {
+                    ask(
+                        shared,
+                        to,
+                        key,
+                        command.clone(),
+                        headers.clone(),
+                        context.clone(),
+                    )
+                };
+                with_retries(&to.calls, deadline, attempt).await
+            }
+        };
+        if let Err(CallError::Ask(error)) = result {
+            supervision.stopping.note_error(error);
+        }
+        pending.finish(result.as_ref().err());
+        supervision.note_activity();
+        result
+    })
+}
+
+/// Makes one attempt.
+async fn ask(
+    shared: &Shared,
+    to: &EntityType,
+    key: &String,
+    command: Bytes,
+    headers: Bytes,
+    context: MessageContext,
+) -> Result<Response, AskError> {
+    if !shared.get::<Supervision>().admits_request() {
+        return Err(AskError::Dead);
+    }
+    let ask = to.requests.ask(key, |reply| Request {
+        command,
+        headers,
+        reply,
+        has_joined: false,
+    });
+    let (begun, deadline) = (Instant::now(), context.deadline());
+    let was_shed = || {
+        begun.elapsed() < SHED_WITHIN
+            || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)
+    };
+    match ask.context(context).await {
+        // The next owner can handle the request, as after the loss of the node.
+        Ok(Err(refusal)) if refusal.is_interrupted() => Err(AskError::Disconnected),
+        // Links have one code for both errors.
+        Err(AskError::Refused) if was_shed() => Err(AskError::Shed),
+        asked => asked,
+    }
+}
+
+/// Deletes an entity of any type.
+pub(crate) async fn delete(
+    shared: &Shared,
+    entity_type: &str,
+    key: &String,
+) -> Result<(), CallError> {
+    // An operator must get through to an overloaded entity.
+    let options = CallOptions {
+        criticality: Some(Criticality::Critical),
+        ..CallOptions::default()
+    };
+    call(shared, entity_type, key, DELETE, options)
+        .await
+        .map(drop)
+}
+
+/// Makes one attempt of a request that takes effect only once. `entity` is `type/key`.
+pub(crate) async fn ask_once(
+    shared: &Shared,
+    entity: &str,
+    command: Bytes,
+    origin: &Origin,
+) -> Result<Response, CallError> {
+    let (entity_type, key) = entity.split_once('/').unwrap_or_default();
+    let (key, deadline) = (key.to_owned(), deadline(shared.call_timeout));
+    let (to, headers) = (find(shared, entity_type)?, encode_headers(origin));
+    let admission = &shared.get::<Supervision>().admission;
+    let _permit = admission.enter(&key, None, deadline).await?;
+    let context = origin.trace().map(Trace::context).unwrap_or_default();
+    let context = context.with_deadline(deadline);
+    Ok(ask(shared, to, &key, command, headers, context).await?)
+}
+
+/// Like [`ask_once`], for a caller that treats all errors alike.
+pub(crate) async fn ask_or_fail(
+    shared: &Shared,
+    entity: &str,
+    command: Bytes,
+    origin: &Origin,
+) -> Result<(), Failure> {
+    let response = ask_once(shared, entity, command, origin).await?;
+    response.map(drop).map_err(|it| Failure::msg(it.cause))
+}

@@ -1,0 +1,6 @@
+//! Sends requests to entities, without their Rust types, and repeats those that may be repeated.
+
+mod asking;
+mod retrying;
+
+pub(crate) use self::asking::*;

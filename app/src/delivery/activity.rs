@@ -1,0 +1,368 @@
+//! One attempt of an activity, from the wait for a slot to the report of its outcome.
+
+use std::future::pending;
+use std::panic::AssertUnwindSafe;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::FutureExt;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use treewarden_base::sync::MutexExt;
+use treewarden_resilience::breaker::State;
+use treewarden_runtime::{Failure, Panic};
+
+use super::attempt::{Attempt, ERROR_BYTES_MAX};
+use super::slots::Slot;
+use crate::entity::{
+    ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, report_once,
+};
+use crate::node::Shared;
+use crate::protocol::inspection::abbreviated;
+use crate::protocol::{
+    ActivityStage, Attempted, Cause, Outcome, RENEW, Record, Renewal, Report, Saved, Started,
+    envelope, failure,
+};
+use crate::supervision::has_type_of;
+use crate::tables::{Messaging, Phase, Queue, payload, stored_timer};
+
+/// How long an attempt whose range has moved continues without a response from the new owner.
+pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
+const RENEW_EVERY: Duration = Duration::from_secs(1);
+const RENEW_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long an attempt retries a refused outcome before it frees its slot for other activities.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The pause while the breaker is open, or the slots of the cluster are unavailable.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// An attempt's access to its range. It can outlast the range, and must not keep it in memory.
+#[derive(Clone)]
+pub(crate) struct Link {
+    pub(crate) run: Arc<Run>,
+    pub(crate) queue: Weak<Queue>,
+    pub(crate) timers: Weak<Queue>,
+}
+
+/// Returns the key and the record of a record.
+fn decode(queued: &[u8]) -> Result<(u128, Started), Failure> {
+    let record = envelope(queued).map_err(Failure::boxed)?;
+    let started = Started::of_envelope(&record).map_err(Failure::boxed)?;
+    Ok((record.key, started))
+}
+
+/// Returns what an attempt keeps of its record while it waits for a slot.
+pub(super) fn without_input(queued: Arc<[u8]>) -> Arc<[u8]> {
+    match decode(&queued) {
+        Ok((key, started)) => Started {
+            input: Bytes::new(),
+            ..started
+        }
+        .queued_with(key, "", 0)
+        .into(),
+        // The attempt reports the error.
+        Err(_) => queued,
+    }
+}
+
+fn timed_out() -> Report {
+    Report::Outcome(ActivityStage::TimedOut, Outcome::TimedOut.encoded())
+}
+
+/// Cancels an activity for an operator.
+pub(super) async fn discard(shared: &Shared, queue: &Queue, id: u64) -> Result<(), Failure> {
+    let Some(queued) = payload(queue, id).await? else {
+        return Ok(());
+    };
+    let (_, started) = decode(&queued)?;
+    // An entity of a removed type cannot take an outcome.
+    if !has_type_of(shared, &started.entity) {
+        return Ok(());
+    }
+    let cancelled = Report::Outcome(ActivityStage::Cancelled, Outcome::Cancelled.encoded());
+    report_once(shared, &started, &cancelled).await
+}
+
+/// Makes an attempt. [`Attempted::Delivered`] means that the activity has ended in any way.
+pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
+    let Some(function) = attempt.shared.get::<Functions>().named(&attempt.queue) else {
+        let error = "this program has no such activity; add it with App::activity";
+        return failure(Cause::Unsupported, error);
+    };
+    let (key, started) = match decode(&attempt.queued) {
+        Ok(decoded) => decoded,
+        Err(error) => return failure(Cause::Unsupported, error),
+    };
+    if !has_type_of(&attempt.shared, &started.entity) {
+        let error = "this program does not have the type of its entity";
+        return failure(Cause::Unsupported, error);
+    }
+    let run = &link.run;
+    let reporter = Arc::new(Reporter {
+        shared: attempt.shared.clone(),
+        started,
+        run: run.clone(),
+    });
+    let activity = Activity {
+        attempt,
+        function,
+        link,
+        key,
+        reporter,
+    };
+    let attempted = tokio::select! {
+        biased;
+        () = run.ended.notified() => Attempted::Delivered,
+        attempted = activity.follow_move() => attempted,
+        attempted = activity.run() => attempted.err().unwrap_or(Attempted::Delivered),
+    };
+    if let Attempted::Failed(_, error, _) = &attempted {
+        run.note_error(error.clone());
+    }
+    attempted
+}
+
+struct Activity<'a> {
+    attempt: &'a Attempt,
+    function: &'a Function,
+    link: &'a Link,
+    key: u128,
+    reporter: Arc<Reporter>,
+}
+
+impl Activity<'_> {
+    /// Returns `Ok` once it has reported an outcome.
+    async fn run(&self) -> Result<(), Attempted> {
+        let (left, _) = self.stored().await?;
+        let unreported = self.link.run.unreported.locked().take();
+        if let Some(report) = unreported.map(|it| it.0) {
+            return self.finish(report, Duration::ZERO).await;
+        }
+        // The timer alone would not stop the function while its entity is paused or failing.
+        let report = match timeout(left, self.call_supervised()).await {
+            Ok(report) => report?,
+            Err(_) => timed_out(),
+        };
+        self.finish(report, REPORT_TIMEOUT).await
+    }
+
+    /// Reports an outcome. If that fails for `limit`, it is set aside for the next attempt.
+    async fn finish(&self, report: Report, limit: Duration) -> Result<(), Attempted> {
+        let (drain, started) = (
+            &self.attempt.shared.get::<Messaging>().drain,
+            Instant::now(),
+        );
+        let set_aside = || {
+            let has_next = !drain.has_started() && !self.attempt.departure.has_started();
+            let memory = (has_next && started.elapsed() >= limit)
+                .then(|| self.function.unreported.clone())?;
+            memory
+                .try_acquire_many_owned(report.encode().len() as u32)
+                .ok()
+        };
+        let refused = tokio::select! {
+            refused = self.reporter.report_unless(&report, set_aside) => refused,
+            () = drain.until(|phase| phase == Phase::Cancelling) => return Err(Attempted::Cancelled),
+        };
+        let Some((memory, error)) = refused else {
+            return Ok(());
+        };
+        *self.link.run.unreported.locked() = Some(Box::new((report, memory)));
+        Err(failure(Cause::Waiting, error))
+    }
+
+    async fn input(&self) -> Result<Bytes, Attempted> {
+        let queue = self.link.queue.upgrade().ok_or(Attempted::NotStarted)?;
+        let unreadable = |error| failure(Cause::Waiting, format!("{error:#}"));
+        let queued = payload(&queue, self.attempt.begin.id).await;
+        let queued = queued.map_err(unreadable)?.ok_or(Attempted::Delivered)?;
+        Ok(decode(&queued).map_err(unreadable)?.1.input)
+    }
+
+    /// Returns the time until the total timeout, and the progress.
+    async fn stored(&self) -> Result<(Duration, Option<Saved>), Attempted> {
+        let timers = self.link.timers.upgrade().ok_or(Attempted::NotStarted)?;
+        let Started { entity, timer, .. } = &self.reporter.started;
+        let read = async {
+            timers.catch_up().await?;
+            if timers.with(|queue, _| queue.timers().timer(entity, timer).is_none()) {
+                // The record must not end merely because its transaction is still being applied.
+                timers.journal.store().transaction().commit().await?;
+                timers.catch_up().await?;
+            }
+            stored_timer(&timers, entity, timer).await
+        };
+        match read.await {
+            Ok(Some(timer)) => Ok((timer.delay, timer.activity.and_then(|it| it.progress))),
+            Ok(None) => Err(Attempted::Delivered),
+            Err(error) => Err(failure(Cause::Waiting, format!("{error:#}"))),
+        }
+    }
+
+    /// Waits for the slots and calls the function. Returns the report if that ends the activity.
+    async fn call_supervised(&self) -> Result<Report, Attempted> {
+        let (attempt, function, run) = (self.attempt, self.function, &self.reporter.run);
+        // Until it asks for a slot, it waits for an attempt on the previous owner.
+        let elsewhere = run.running();
+        let admission = async {
+            drop(elsewhere);
+            let local = function.slots.take(attempt.begin.attempt).await;
+            // Only the holders of the node's slots poll an open breaker.
+            let breaker = function.options.breaker.as_deref();
+            while breaker.is_some_and(|it| it.try_acquire(Instant::now().into_std()).is_err()) {
+                sleep(PAUSE).await;
+            }
+            let slot = self.cluster_slot().await?;
+            Ok((local, slot, self.input().await?, self.stored().await?))
+        };
+        let mut report = None;
+        let reported = &mut report;
+        let call = |(local, slot, input, (left, saved)): (_, _, _, (Duration, _))| {
+            async move {
+                let _local = local;
+                if left.is_zero() {
+                    *reported = Some(timed_out());
+                    return Attempted::NotStarted;
+                }
+                self.call_in(slot, input, saved, reported).await
+            }
+            .boxed()
+        };
+        let attempted = attempt.call_outside(Some(run), admission, call).await;
+        report.ok_or(attempted)
+    }
+
+    /// Calls the function for as long as its slot of the cluster is valid.
+    async fn call_in(
+        &self,
+        mut slot: Option<Slot>,
+        input: Bytes,
+        saved: Option<Saved>,
+        report: &mut Option<Report>,
+    ) -> Attempted {
+        let _running = (self.link.run.running(), self.function.running.enter());
+        let begin = self.attempt.begin;
+        if let Some(queue) = self.link.queue.upgrade() {
+            queue.with(|queue, _| queue.stop_waiting(begin.id));
+        }
+        let cx = ActivityContext::new(self.reporter.clone(), self.key, begin.attempt, saved);
+        let calling = match (self.function.call)(cx, &input) {
+            Ok(calling) => calling,
+            Err(error) => {
+                let error = format!("failed to decode its input: {error}");
+                return failure(Cause::Unsupported, error);
+            }
+        };
+        let lost = async {
+            match &mut slot {
+                Some(slot) if slot.is_valid() => slot.lost().await,
+                Some(_) => {}
+                None => pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            () = lost => failure(Cause::Waiting, "failed to renew its slot of cluster_concurrency"),
+            attempted = self.call(calling, report) => attempted,
+        }
+    }
+
+    async fn cluster_slot(&self) -> Result<Option<Slot>, Attempted> {
+        let (shared, limit) = (
+            &self.attempt.shared,
+            self.function.options.cluster_concurrency,
+        );
+        let Some(limit) = limit.filter(|_| shared.profile.leases_slots) else {
+            return Ok(None);
+        };
+        let slot = Slot::take(shared, self.function, limit).await.map(Some);
+        if slot.is_err() {
+            // It keeps the node's slot, so a large backlog does not multiply the requests.
+            sleep(PAUSE).await;
+        }
+        slot.map_err(|error| {
+            failure(
+                Cause::Waiting,
+                format!("failed to get a slot of cluster_concurrency: {error}"),
+            )
+        })
+    }
+
+    /// Runs the function with its breaker and its timeout. Sets `report` if no attempt follows.
+    async fn call(&self, calling: Calling, report: &mut Option<Report>) -> Attempted {
+        let (options, now) = (&self.function.options, || Instant::now().into_std());
+        let (breaker, limit) = (options.breaker.as_deref(), options.attempt_timeout);
+        let is_probe =
+            breaker.is_some_and(|it| matches!(it.state(), State::Open | State::HalfOpen));
+        let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
+            return Attempted::NotStarted;
+        };
+        let ended = timeout(limit, AssertUnwindSafe(calling).catch_unwind()).await;
+        let is_late = ended.is_err();
+        let result = match ended {
+            Ok(Ok(result)) => result,
+            Ok(Err(panic)) => Err(ActivityError::transient(format!(
+                "panic: {}",
+                Panic::from_payload(panic)
+            ))),
+            Err(_) => Err(ActivityError::transient(format!(
+                "no result within the attempt_timeout of {limit:?}"
+            ))),
+        };
+        if let Some(permit) = permit {
+            permit.finish(result.as_ref().is_err_and(|it| !it.is_permanent), now);
+        }
+        let error = match result {
+            Ok(outcome) => {
+                *report = Some(Report::Outcome(ActivityStage::Done, outcome));
+                return Attempted::Delivered;
+            }
+            Err(error) => error,
+        };
+        self.function.failures.fetch_add(1, Ordering::Relaxed);
+        let (text, attempts) = (
+            abbreviated(&error.cause, ERROR_BYTES_MAX),
+            self.attempt.begin.attempt,
+        );
+        if error.is_permanent || (attempts >= options.attempts_max && !is_probe) {
+            tracing::warn!(
+                target: "treewarden::app",
+                activity = self.function.name(), entity = self.reporter.started.entity,
+                attempts, error = text, "an activity has failed, and is not retried"
+            );
+            *report = Some(match is_late {
+                true => timed_out(),
+                false => Report::Outcome(
+                    ActivityStage::Failed,
+                    Outcome::Failed(text.clone()).encoded(),
+                ),
+            });
+        }
+        let cause = if is_probe {
+            Cause::Probe
+        } else {
+            Cause::Transient
+        };
+        Attempted::Failed(cause, text, error.retry_after)
+    }
+
+    /// Once the range has moved, keeps its new owner from starting another attempt. Returns when
+    /// this attempt must stop.
+    async fn follow_move(&self) -> Attempted {
+        let Attempt { shared, holds, .. } = self.attempt;
+        self.attempt.departure.started().await;
+        let request = (&*self.function.queue, self.attempt.begin.id);
+        let mut until = Instant::now() + MOVED_LEASE;
+        loop {
+            sleep(RENEW_EVERY).await;
+            let sent = Instant::now();
+            let renewal = shared.call_range_within(holds.range, RENEW, &request, RENEW_TIMEOUT);
+            match timeout_at(until, renewal).await {
+                Ok(Ok(Renewal::Renewed)) => until = sent + MOVED_LEASE,
+                Ok(Ok(Renewal::Ended)) => return Attempted::Delivered,
+                Ok(Err(_)) if sent < until => {}
+                _ => return Attempted::NotStarted,
+            }
+        }
+    }
+}

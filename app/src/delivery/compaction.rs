@@ -1,0 +1,125 @@
+//! [`Compactor`]: keeps the journal of a queue short.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, TRIED, VERSION, numbers};
+use treewarden_persistence::{Expected, NewEvent};
+use treewarden_runtime::Failure;
+
+use crate::base::read_failure;
+use crate::protocol::{Envelope, Note, envelope};
+use crate::tables::maintenance::delete_to;
+use crate::tables::{Queue, append};
+
+/// Finished events are deleted when there are this many, or after this time.
+const DELETE_AFTER: (u64, Duration) = (1024, Duration::from_secs(60));
+/// The size at which one round of compaction stops copying records.
+const COPIED_BYTES: usize = 1 << 20;
+
+pub(super) struct Compactor<'a> {
+    pub(super) queue: &'a Queue,
+    /// The first sequence number of the journal, which only the compactor changes.
+    pub(super) first: u64,
+    pub(super) delete_at: Option<Instant>,
+}
+
+impl Compactor<'_> {
+    /// Copies the records that keep old events alive, and deletes the events that are not needed.
+    pub(super) async fn compact(&mut self) -> Result<(), Failure> {
+        let journal = &self.queue.journal;
+        let copies = self.copies().await?;
+        if !copies.is_empty() {
+            let note = self.note_for(&copies).encode();
+            let events = copies.iter().map(|it| NewEvent::new(QUEUED, VERSION, it));
+            let events = events.chain(note.iter().map(|it| NewEvent::new(TRIED, VERSION, it)));
+            let events: Vec<_> = events.collect();
+            journal.append(Expected::Any, &events).await?;
+            self.queue.catch_up().await?;
+            // There may be more to copy, and records may have arrived.
+            self.queue.wake();
+        }
+        let (stale, needless) = self.queue.with(|queue, read| {
+            let stale = queue.stale_copies.iter().map(|&id| numbers(&[id]));
+            let stale: Vec<_> = stale.collect();
+            (stale, queue.first_needed(read) - 1)
+        });
+        if !stale.is_empty() {
+            append(journal, DONE, &stale).await?;
+            let written = ..stale.len();
+            self.queue
+                .with(|queue, _| drop(queue.stale_copies.drain(written)));
+        }
+        let (count, now) = ((needless + 1).saturating_sub(self.first), Instant::now());
+        let is_urgent = self.queue.with(|queue, _| {
+            std::mem::take(&mut queue.is_compaction_urgent) || self.first <= queue.purge_to
+        });
+        if count == 0 {
+            self.delete_at = None;
+        } else if is_urgent || count >= DELETE_AFTER.0 || self.delete_at.is_some_and(|at| at <= now)
+        {
+            delete_to(journal, needless).await?;
+            self.first = journal.first_sequence();
+            self.delete_at = None;
+        } else {
+            self.delete_at.get_or_insert(now + DELETE_AFTER.1);
+        }
+        Ok(())
+    }
+
+    fn note_for(&self, copies: &[Vec<u8>]) -> Note {
+        self.queue.with(|queue, _| {
+            let senders = copies.iter().filter_map(|copy| {
+                let tag = Envelope::take(copy)?.key as u64;
+                Some((queue.senders.get(tag)?.as_ref().clone(), vec![tag]))
+            });
+            Note(senders.collect())
+        })
+    }
+
+    async fn copies(&mut self) -> Result<Vec<Vec<u8>>, Failure> {
+        let old: Vec<(u64, u64, u32)> = self.queue.with(|queue, read| {
+            let mut old = queue.records.to_carry(read);
+            if old.is_empty() {
+                old = queue.records.to_carry_past(queue.purge_to);
+            }
+            let old = old.into_iter();
+            old.filter_map(|id| Some((queue.records.find(id)?.0, id, queue.records.attempts(id))))
+                .collect()
+        });
+        let (mut copies, mut bytes) = (Vec::new(), 0);
+        let (Some(first), Some(last)) = (old.first(), old.last()) else {
+            return Ok(copies);
+        };
+        let mut failure = None;
+        let mut copy = |sequence: u64, payload: Result<&[u8], Failure>| {
+            let Ok(at) = old.binary_search_by_key(&sequence, |old| old.0) else {
+                return true;
+            };
+            let ((_, id, attempts), mut copy) = (old[at], Vec::new());
+            match payload.and_then(|it| envelope(it).map_err(Failure::boxed)) {
+                Ok(mut record) => {
+                    (record.id, record.attempts) = (id, attempts);
+                    record.put(&mut copy);
+                }
+                Err(error) => failure = Some(error),
+            }
+            bytes += copy.len();
+            copies.push(copy);
+            failure.is_none() && bytes < COPIED_BYTES
+        };
+        let (queue, journal) = (self.queue, &self.queue.journal);
+        journal
+            .replay_past_damage(first.0..=last.0, &mut |piece| match piece {
+                Ok(events) => events.iter().all(|it| copy(it.sequence, Ok(it.payload))),
+                Err((sequence, error)) => {
+                    let record = old.iter().find(|old| old.0 == sequence);
+                    let kept = record.and_then(|old| queue.with(|it, _| it.records.find(old.1))?.1);
+                    let kept = kept.as_deref().ok_or_else(|| read_failure(journal, error));
+                    copy(sequence, kept)
+                }
+            })
+            .await?;
+        failure.map_or(Ok(copies), Err)
+    }
+}

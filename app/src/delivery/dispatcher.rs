@@ -1,0 +1,438 @@
+//! [`Dispatcher`]: the driver of a scheduler. It makes the attempts and stores their outcomes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::stream::FuturesOrdered;
+use futures_util::{FutureExt, StreamExt};
+use tokio::task::JoinSet;
+use tokio::task::coop::unconstrained;
+use tokio::time::{Instant, sleep_until};
+use treewarden_persistence::AppendError;
+use treewarden_persistence::outbox::Outbox;
+use treewarden_persistence::outbox::plumbing::{self, Begin, DONE, TRIED, Unwritten, numbers};
+use treewarden_resilience::Dice;
+use treewarden_runtime::Failure;
+
+use super::attempt::{Attempt, Departure};
+use super::compaction::Compactor;
+use super::handover;
+use super::kinds::{Attempting, Work, work_of};
+use crate::base::Now;
+use crate::node::Shared;
+use crate::protocol::{
+    Attempted, Cause, Envelope, Handover, Message, Progress, Record, envelope, failure,
+};
+use crate::scheduler::{Delivered, Next, Round, Selected, Terms, ToStore, sender_id};
+use crate::tables::{Busy, Messaging, Mover, Phase, Queue, RangeState, damage, payload_ahead};
+
+/// The pause after a full disk.
+const PAUSE: Duration = Duration::from_secs(1);
+/// A round takes no further message once it has this size.
+const ROUND_BYTES: usize = 64 << 10;
+
+/// The attempts of a round, in order. They send their requests when they are first polled.
+type Attempts = FuturesOrdered<Attempting>;
+
+/// The next outcome of a round.
+struct Step {
+    round: Round,
+    id: u64,
+    attempted: Attempted,
+    /// The other attempts, if the round has several.
+    rest: Option<Attempts>,
+}
+
+impl Step {
+    fn only(round: Round, id: u64, attempted: Attempted) -> Self {
+        Self {
+            round,
+            id,
+            attempted,
+            rest: None,
+        }
+    }
+
+    async fn next(round: Round, id: u64, mut rest: Attempts) -> Self {
+        // Requests that yield to the runtime could be sent out of order, and would be declined.
+        let next = unconstrained(rest.next()).await;
+        let attempted = next.expect("each message of a round has an attempt");
+        Self {
+            rest: Some(rest),
+            ..Self::only(round, id, attempted)
+        }
+    }
+}
+
+struct Dispatcher<'a> {
+    shared: &'a Arc<Shared>,
+    state: &'a RangeState,
+    queue: &'a Arc<Queue>,
+    departure: &'a Departure,
+    name: Arc<str>,
+    terms: Terms,
+    work: &'static dyn Work,
+    /// It is set while there are outside calls whose outcomes are not durable.
+    busy: Option<Busy>,
+    journals: Outbox<()>,
+    dice: Dice,
+    /// The attempts that are not part of `rounds`.
+    attempts: JoinSet<(u64, Attempted)>,
+    rounds: JoinSet<Step>,
+    delivered: Delivered,
+    unwritten: Unwritten,
+}
+
+/// Delivers the records of a queue until the store fails, or its calls have been handed over.
+pub(super) async fn run(
+    shared: &Arc<Shared>,
+    state: &RangeState,
+    queue: &Arc<Queue>,
+    departure: &Departure,
+) -> Result<(), Failure> {
+    let (kind, name, terms) = queue.with(|queue, _| {
+        queue.restart(Instant::now().into_std());
+        (queue.kind, queue.name.clone(), queue.terms)
+    });
+    let mut dispatcher = Dispatcher {
+        shared,
+        state,
+        queue,
+        departure,
+        name,
+        terms,
+        work: work_of(kind),
+        busy: None,
+        journals: state.journals_of(queue),
+        dice: Dice::unseeded(),
+        attempts: JoinSet::new(),
+        rounds: JoinSet::new(),
+        delivered: Delivered::default(),
+        unwritten: Unwritten::default(),
+    };
+    dispatcher.serve(Mover::of(shared, state, queue)).await
+}
+
+/// Submits the deferred events, so that the next owner need not repeat their messages.
+impl Drop for Dispatcher<'_> {
+    fn drop(&mut self) {
+        let ids = std::mem::take(&mut self.delivered.ids);
+        if !ids.is_empty() {
+            self.write(ids, Instant::now());
+        }
+    }
+}
+
+impl Dispatcher<'_> {
+    async fn serve(&mut self, mut mover: Option<Mover<'_>>) -> Result<(), Failure> {
+        let (queue, holds, is_external) = (self.queue, &self.state.holds, self.terms.is_external);
+        holds.load().await?;
+        queue.settle().await?;
+        let mut compactor = Compactor {
+            queue,
+            first: queue.journal.first_sequence(),
+            delete_at: None,
+        };
+        if self.terms.has_dead_letters {
+            match plumbing::count_dead(&self.journals).await {
+                Ok(dead) => queue.with(|queue, _| queue.dead_letters = dead),
+                // The pending records do not need the dead letters.
+                Err(error) => damage::report_dead(self.state, &self.name, error)?,
+            }
+        }
+        let drain = &self.shared.get::<Messaging>().drain;
+        // Its deadline rarely changes, so it is not registered again in each iteration.
+        let mut timer = Box::pin(sleep_until(Instant::now()));
+        let mut upgraded = Box::pin(self.shared.formats.upgraded());
+        loop {
+            if is_external && self.departure.has_started() {
+                return Box::pin(self.hand_over()).await;
+            }
+            let is_draining = is_external && drain.has_started();
+            let is_paused = is_external && holds.read(|it| it.stored.paused.contains(&*self.name));
+            let may_begin = !is_draining && !is_paused;
+            if may_begin {
+                self.begin().await?;
+            }
+            let now = Instant::now();
+            let delivered = self.delivered.take_due(now);
+            self.write(delivered, now);
+            let (move_at, awaits_upgrade) = match &mut mover {
+                Some(mover) => (mover.step(self.dice.roll()).await?, !mover.may_evict),
+                None => (None, false),
+            };
+            match compactor.compact().await {
+                Err(_) if self.has_long_attempts() => {
+                    compactor.delete_at = Some(Instant::now() + PAUSE)
+                }
+                compacted => compacted?,
+            }
+            if self.attempts.is_empty() && !self.unwritten.is_writing() {
+                self.busy = None;
+            }
+            let next_at = queue.with(|queue, _| queue.next_at());
+            let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
+            let write_at = [self.delivered.due_at(), self.unwritten.next_at()];
+            let times = [next_at, move_at, compactor.delete_at];
+            let wake_at = times.into_iter().chain(write_at).flatten().min();
+            if let Some(at) = wake_at.filter(|at| *at != timer.deadline()) {
+                timer.as_mut().reset(at);
+            }
+            tokio::select! {
+                Some(ended) = self.attempts.join_next() => {
+                    let (id, attempted) = ended?;
+                    self.finish(id, attempted).await?;
+                }
+                Some(step) = self.rounds.join_next() => self.continue_round(step?).await?,
+                written = self.unwritten.written() => match written {
+                    Err(AppendError::Full(_)) => self.unwritten.wait_until(Instant::now() + PAUSE),
+                    written => {
+                        written?;
+                        queue.catch_up().await?;
+                        if is_external {
+                            self.forget_handovers().await;
+                        }
+                    }
+                },
+                () = queue.woken() => {
+                    queue.settle().await?;
+                    if self.terms.is_long {
+                        self.forget_handovers().await;
+                    }
+                }
+                () = &mut upgraded, if awaits_upgrade => {}
+                () = &mut timer, if wake_at.is_some() => {}
+                () = self.departure.started(), if is_external => {}
+                () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
+            }
+        }
+    }
+
+    /// Starts to write the pending outcomes, including those of the `delivered` messages.
+    fn write(&mut self, delivered: Vec<u64>, now: Instant) {
+        for id in delivered {
+            self.unwritten.push(DONE, numbers(&[id]));
+        }
+        plumbing::write(&mut self.unwritten, &self.journals, now);
+    }
+
+    /// Returns whether an error must not end this dispatcher yet, because that would drop attempts.
+    fn has_long_attempts(&self) -> bool {
+        self.terms.is_long && !self.attempts.is_empty() && !self.queue.journal.store().has_failed()
+    }
+
+    /// Writes what the next owner needs in order not to repeat a call. The calls continue.
+    async fn hand_over(&mut self) -> Result<(), Failure> {
+        let (holds, name) = (&self.state.holds, &*self.name);
+        let limit = self.work.handover_limit(self.shared, name);
+        let mut own = self.queue.with(|queue, _| queue.in_flight());
+        holds.change(|holds| own.retain(|&id| holds.hand_over(name, id, limit)));
+        let outcomes = async {
+            while self.unwritten.is_writing() {
+                plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
+                self.unwritten.written().await?;
+            }
+            Ok(())
+        };
+        // After an error the calls are cancelled, because the next owner does not wait for them.
+        tokio::try_join!(holds.save(), outcomes)?;
+        tokio::spawn(handover::finish(
+            self.shared.clone(),
+            self.state.range,
+            name.into(),
+            own,
+            std::mem::take(&mut self.attempts),
+            self.shared.get::<Messaging>().drain.calling(),
+        ));
+        Ok(())
+    }
+
+    /// Removes the handovers of records that have ended.
+    async fn forget_handovers(&mut self) {
+        let (holds, name) = (&self.state.holds, &*self.name);
+        if self.terms.is_long && holds.read(|it| it.stored.handovers.is_empty()) {
+            return;
+        }
+        self.queue.with(|queue, _| {
+            let is_needed = |it: &Handover| it.outbox != name || queue.records.contains(it.id);
+            if !holds.read(|it| it.stored.handovers.iter().all(is_needed)) {
+                holds.change(|it| it.stored.handovers.retain(is_needed));
+            }
+        });
+        // The next write includes this change.
+        drop(Box::pin(holds.save()).await);
+    }
+
+    /// Starts all attempts that may start now.
+    async fn begin(&mut self) -> Result<(), Failure> {
+        let (queue, holds) = (self.queue, &self.state.holds);
+        loop {
+            // A resume takes the queue's lock too, so it cannot miss a record that is being parked.
+            let is_paused = |entity: &str| holds.read(|it| it.is_paused(entity));
+            let random = self.dice.roll();
+            match queue.with(|queue, _| queue.next(Now::read(), random, is_paused)) {
+                Next::Attempt(selected) => self.start(selected).await?,
+                Next::Parked => tokio::task::coop::consume_budget().await,
+                Next::Idle => return Ok(()),
+            }
+        }
+    }
+
+    async fn start(&mut self, selected: Selected) -> Result<(), Failure> {
+        let id = selected.begin.id;
+        let queued = match payload_ahead(self.queue, id).await {
+            Err(error) if self.has_long_attempts() => {
+                return self.finish(id, failure(Cause::Waiting, error)).await;
+            }
+            queued => queued?,
+        };
+        let Some(queued) = queued else {
+            if let Some((round, ..)) = selected.round {
+                let step = Step::only(round, id, Attempted::Cancelled);
+                self.continue_round(step).await?;
+            }
+            return Ok(());
+        };
+        if self.terms.is_external && self.busy.is_none() {
+            self.busy = Some(self.shared.get::<Messaging>().drain.calling());
+        }
+        let attempt = Attempt {
+            shared: self.shared.clone(),
+            holds: self.state.holds.clone(),
+            queue: self.name.clone(),
+            timeline: self.queue.journal.store().timeline(),
+            departure: self.departure.clone(),
+            begin: selected.begin,
+            suspicion: selected.suspicion,
+            queued,
+            sender: selected.sender,
+            after: None,
+            progress: Progress::default(),
+        };
+        match selected.round {
+            Some((round, first, ahead)) => self.start_round(attempt, round, first, ahead).await?,
+            None => {
+                let attempt = self.work.attempt(attempt, self.state);
+                self.attempts.spawn(attempt.map(move |it| (id, it)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends the first message of a round, and as many of the others as fit.
+    async fn start_round(
+        &mut self,
+        first: Attempt,
+        mut round: Round,
+        progress: Progress,
+        ahead: Vec<Progress>,
+    ) -> Result<(), Failure> {
+        let (id, work, state) = (first.begin.id, self.work, self.state);
+        let prepare = |attempt| work.attempt(attempt, state);
+        if round.ahead.is_empty() {
+            let attempt = prepare(Attempt { progress, ..first });
+            self.rounds
+                .spawn(attempt.map(move |it| Step::only(round, id, it)));
+            return Ok(());
+        }
+        let (mut after, mut bytes) = (id, first.queued.len());
+        let mut attempts = Attempts::new();
+        attempts.push_back(prepare(Attempt {
+            progress,
+            ..first.clone()
+        }));
+        for (&id, progress) in round.ahead.iter().zip(ahead) {
+            if bytes >= ROUND_BYTES {
+                break;
+            }
+            let Some(queued) = payload_ahead(self.queue, id).await? else {
+                break;
+            };
+            bytes += queued.len();
+            attempts.push_back(prepare(Attempt {
+                begin: Begin { id, attempt: 1 },
+                queued,
+                after: Some(std::mem::replace(&mut after, id)),
+                progress,
+                ..first.clone()
+            }));
+        }
+        round.ahead.truncate(attempts.len() - 1);
+        self.rounds.spawn(Step::next(round, id, attempts));
+        Ok(())
+    }
+
+    /// Applies the outcomes of a round that are known, and leaves the others to a task.
+    async fn continue_round(&mut self, mut step: Step) -> Result<(), Failure> {
+        loop {
+            self.finish(step.id, step.attempted.clone()).await?;
+            let (timeout, now) = (self.shared.call_timeout, Instant::now().into_std());
+            let (round, last) = (&mut step.round, &step.attempted);
+            let next = self
+                .queue
+                .with(|queue, _| queue.continue_round(round, last, timeout, now));
+            let Some((id, mut rest)) = next.zip(step.rest) else {
+                return Ok(());
+            };
+            let Some(known) = unconstrained(rest.next()).now_or_never().flatten() else {
+                self.rounds.spawn(Step::next(step.round, id, rest));
+                return Ok(());
+            };
+            (step.id, step.attempted, step.rest) = (id, known, Some(rest));
+        }
+    }
+
+    /// Gives the scheduler the outcome of an attempt, and carries out its decision.
+    async fn finish(&mut self, id: u64, attempted: Attempted) -> Result<(), Failure> {
+        let mut sender = 0;
+        if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
+            && let Some(queued) = payload_ahead(self.queue, id).await?
+        {
+            let message = envelope(&queued).and_then(|it| Message::of_envelope(&it));
+            sender = sender_id(&message.map_err(Failure::boxed)?.from);
+        }
+        let (now, random) = (Instant::now().into_std(), self.dice.roll());
+        let decision = self
+            .queue
+            .with(|queue, _| queue.finish(id, attempted, sender, now, random));
+        if let Some((what, error)) = decision.stuck {
+            tracing::warn!(
+                target: "treewarden::app",
+                id = format_args!("{}:{id}", self.state.range), what, error,
+                "a delivery keeps failing; it is retried until it succeeds or is discarded"
+            );
+        }
+        match decision.store {
+            None => {}
+            Some(ToStore::Done { may_wait: true }) if self.shared.profile.defers_done => {
+                self.delivered.ids.push(id)
+            }
+            Some(ToStore::Done { .. }) => self.unwritten.push(DONE, numbers(&[id])),
+            Some(ToStore::Tried { attempts }) => {
+                self.unwritten.push(TRIED, numbers(&[id, attempts.into()]))
+            }
+            Some(ToStore::Dead { attempts, error }) => self.give_up(id, attempts, error).await?,
+        }
+        Ok(())
+    }
+
+    /// Turns a record into a dead letter.
+    async fn give_up(&mut self, id: u64, attempts: u32, error: String) -> Result<(), Failure> {
+        let Some(queued) = payload_ahead(self.queue, id).await? else {
+            return Ok(());
+        };
+        let record = envelope(&queued).map_err(Failure::boxed)?;
+        let sender = self.queue.with(|queue, _| queue.sender(id));
+        tracing::warn!(
+            target: "treewarden::app",
+            outbox = &*self.name, sender = sender.as_ref().map(|it| &*it.from),
+            key = format_args!("{:032x}", record.key), attempts, error,
+            "a message was not delivered, and is now a dead letter"
+        );
+        let reason = sender.map(|it| it.reason(&error)).unwrap_or(error);
+        self.unwritten
+            .push_dead(id, &Envelope { attempts, ..record }, &reason);
+        self.queue.with(|queue, _| queue.dead_letters += 1);
+        Ok(())
+    }
+}

@@ -1,0 +1,120 @@
+//! Outside calls that outlast the ownership of their range.
+//!
+//! A range does not wait for its outside calls when it moves. The previous owner stores a
+//! [`Handover`](crate::protocol::Handover) for each, lets it finish, and reports its outcome to the
+//! next owner. That owner takes the outcome in place of an attempt of its own. Without a report, it
+//! repeats the call once the first one has certainly timed out. An activity can run for hours, so
+//! its attempt has a short handover, which it keeps renewing.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_runtime::Failure;
+
+use crate::base::Range;
+use crate::deployment::Wiring;
+use crate::entity::Run;
+use crate::node::Shared;
+use crate::protocol::{Attempted, REPORT, RangeErrorKind};
+use crate::tables::{Busy, Holds, Messaging, serve_range};
+
+/// Waits for the call that an earlier owner has started. Returns `None` if a new one is needed.
+pub(super) async fn outcome(
+    shared: &Shared,
+    holds: &Holds,
+    outbox: &str,
+    id: u64,
+    activity: Option<&Run>,
+) -> Option<Attempted> {
+    let outcome = loop {
+        let known = holds.read(|state| state.handover(outbox, id).cloned())?;
+        let wait = known.remaining(now_ms(), shared.get::<Messaging>().started.elapsed());
+        // The lease of an activity does not depend on the wall clock.
+        let lease = || {
+            let run = activity.filter(|_| known.outcome.is_none());
+            let since = run.map(|it| it.renewed.locked().unwrap_or(holds.opened));
+            since.map_or(Duration::ZERO, |it| known.wait.saturating_sub(it.elapsed()))
+        };
+        let wait = wait.max(lease());
+        let changed = holds.until(|state| state.handover(outbox, id) != Some(&known));
+        if (wait.is_zero() || timeout(wait, changed).await.is_err()) && lease().is_zero() {
+            break known.outcome.clone();
+        }
+    };
+    // The dispatcher removes the handover of a delivered record after its `done` event.
+    if outcome != Some(Attempted::Delivered) {
+        holds.change(|state| state.remove_handover(outbox, id));
+    }
+    outcome.filter(|it| matches!(it, Attempted::Delivered | Attempted::Failed(..)))
+}
+
+/// The outbox, and the IDs and outcomes of records.
+type Report = (String, Vec<(u64, Attempted)>);
+
+/// Lets the attempts of a range that has left finish, and reports those with the IDs `own`.
+pub(super) async fn finish(
+    shared: Arc<Shared>,
+    range: Range,
+    outbox: String,
+    own: Vec<u64>,
+    mut attempts: JoinSet<(u64, Attempted)>,
+    _busy: Busy,
+) {
+    if own.is_empty() {
+        return;
+    }
+    // An earlier release repeats the calls at once, and continues with the next ones. A call that
+    // kept running here could then arrive out of order.
+    let empty: Report = (outbox.clone(), Vec::new());
+    let probed = shared.notify_range(range, REPORT, &empty).await;
+    if probed.is_err_and(|error| RangeErrorKind::UnknownService.matches(&error)) {
+        tracing::warn!(
+            target: "treewarden::app",
+            outbox, calls = own.len(),
+            "cancelled outbox calls, because their range's new owner runs 0.1.2 and repeats them"
+        );
+        return;
+    }
+    while let Some(first) = attempts.join_next().await {
+        let others = std::iter::from_fn(|| attempts.try_join_next());
+        let ended = std::iter::once(first).chain(others).flatten();
+        let report: Report = (
+            outbox.clone(),
+            ended.filter(|it| own.contains(&it.0)).collect(),
+        );
+        if !report.1.is_empty()
+            && let Err(error) = shared.notify_range(range, REPORT, &report).await
+        {
+            tracing::warn!(
+                target: "treewarden::app",
+                outbox, %error, calls = report.1.len(),
+                "failed to report outbox calls to their range's new owner; they will be repeated"
+            );
+        }
+    }
+}
+
+pub(super) fn serve(wiring: &mut Wiring) {
+    serve_range(
+        wiring,
+        REPORT,
+        |_, state, (outbox, ended): Report| async move {
+            if ended.is_empty() {
+                return Ok(());
+            }
+            state.holds.change(|holds| {
+                for (id, outcome) in ended {
+                    if holds.handover(&outbox, id).is_some() {
+                        holds.leave_outcome(&outbox, id, outcome);
+                    }
+                }
+            });
+            state.holds.save().await?;
+            Ok::<_, Failure>(())
+        },
+    );
+}

@@ -1,0 +1,146 @@
+//! Activities: long calls of a function, whose outcome returns to their entity.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use treewarden_base::sync::MutexExt;
+
+use super::{Attempting, Cancelling, Described, Work};
+use crate::delivery::activity::{self, Link, MOVED_LEASE, without_input};
+use crate::delivery::attempt::Attempt;
+use crate::deployment::Wiring;
+use crate::entity::Run;
+use crate::node::Shared;
+use crate::protocol::inspection::{Listed, Stage};
+use crate::protocol::{
+    ActivityTimer, Cause, Ended, Envelope, QueueKind, RENEW, Record, Renewal, Started, failure,
+};
+use crate::scheduler::{Applied, Pending, Policy, QueueEvent, Terms};
+use crate::tables::{Queue, RangeState, serve_range};
+
+pub(super) struct ActivityWork;
+
+impl Work for ActivityWork {
+    fn policy(&self) -> Box<dyn Policy> {
+        Box::<Activities>::default()
+    }
+
+    fn attempt(&self, mut attempt: Attempt, state: &RangeState) -> Attempting {
+        let queue = state.added_queue(attempt.shared.get(), &attempt.queue);
+        let Some(run) = run_of(&queue, attempt.begin.id) else {
+            return Box::pin(async { failure(Cause::Certain, "the activity has ended") });
+        };
+        attempt.queued = without_input(attempt.queued);
+        let link = Link {
+            run,
+            queue: Arc::downgrade(&queue),
+            timers: Arc::downgrade(&state.timers),
+        };
+        Box::pin(async move { activity::run(&attempt, &link).await })
+    }
+
+    fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
+        let started = Started::of_envelope(record)?;
+        let timer = ActivityTimer::parse(&started.timer);
+        listed.name = timer.map_or("", |it| it.name).into();
+        listed.from = Some(started.entity);
+        Ok(Some(started.input))
+    }
+
+    fn handover_limit(&self, _: &Shared, _: &str) -> Duration {
+        MOVED_LEASE
+    }
+
+    fn cancel<'a>(&self, shared: &'a Shared, queue: &'a Queue, id: u64) -> Cancelling<'a> {
+        Box::pin(activity::discard(shared, queue, id))
+    }
+}
+
+/// The ID and the state of each pending record, by the lower half of its key.
+#[derive(Default)]
+struct Activities(BTreeMap<u64, (u64, Arc<Run>)>);
+
+impl Activities {
+    fn run(&self, pending: &Pending, id: u64) -> Option<&Arc<Run>> {
+        Some(&self.0.get(&pending.records.tag(id))?.1)
+    }
+}
+
+fn run_of(queue: &Queue, id: u64) -> Option<Arc<Run>> {
+    queue.with(|queue, _| queue.policy::<Activities>().run(queue, id).cloned())
+}
+
+impl Policy for Activities {
+    fn terms(&self) -> Terms {
+        Terms {
+            is_external: true,
+            is_long: true,
+            ..Terms::default()
+        }
+    }
+
+    fn add(&mut self, pending: &mut Pending, id: u64, event: QueueEvent<'_>) -> Applied {
+        pending.records.queued(event.sequence, event.payload);
+        self.0.insert(pending.records.tag(id), (id, Arc::default()));
+        Ok(())
+    }
+
+    fn apply(&mut self, pending: &mut Pending, event: QueueEvent<'_>) -> Applied {
+        let Ended { tag } = Ended::decode(event.name, event.version, event.payload)?;
+        if let Some(&(id, _)) = self.0.get(&tag) {
+            pending.end(self, id, event.now.instant);
+        }
+        Ok(())
+    }
+
+    /// Also stops the attempt.
+    fn remove(&mut self, pending: &mut Pending, id: u64, _: Instant) {
+        if let Some((_, run)) = self.0.remove(&pending.records.tag(id)) {
+            run.ended.notify_one();
+        }
+    }
+
+    fn target(&self, pending: &Pending, _: u64) -> String {
+        pending.name.to_string()
+    }
+
+    fn stage(&self, pending: &Pending, id: u64) -> Stage {
+        pending.stage(id, self.run(pending, id).is_none_or(|it| it.is_running()))
+    }
+
+    fn last_error(&self, pending: &Pending, id: u64) -> Option<String> {
+        self.run(pending, id)?.last_error()
+    }
+
+    /// An activity counts only while it is neither running nor being retried.
+    fn oldest_ms(&self, pending: &Pending) -> Option<u64> {
+        let is_waiting = |&id: &u64| self.stage(pending, id) == Stage::Waiting;
+        pending
+            .records
+            .queued_ms(pending.records.ids().find(is_waiting)?)
+    }
+}
+
+/// Renews the handovers of attempts that run on an earlier owner.
+pub(crate) fn serve(wiring: &mut Wiring) {
+    serve_range(
+        wiring,
+        RENEW,
+        |shared, state, (name, id): (String, u64)| async move {
+            if !QueueKind::Activity.has(&name) {
+                return Ok(Renewal::Ended);
+            }
+            let queue = state.added_queue(shared.get(), &name.as_str().into());
+            queue.catch_up().await?;
+            let Some(run) = run_of(&queue, id) else {
+                return Ok(Renewal::Ended);
+            };
+            *run.renewed.locked() = Some(tokio::time::Instant::now());
+            Ok(match state.holds.read(|it| it.awaits_call(&name, id)) {
+                true => Renewal::Renewed,
+                false => Renewal::Replaced,
+            })
+        },
+    );
+}

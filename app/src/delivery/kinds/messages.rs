@@ -1,0 +1,145 @@
+//! Messages: commands from one entity to another, which take effect once and in order.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Instant;
+
+use treewarden_persistence::actor::CodecError;
+
+use super::{Attempting, Described, Work};
+use crate::base::Range;
+use crate::delivery::attempt::{Attempt, EntityRequest};
+use crate::protocol::inspection::Listed;
+use crate::protocol::{
+    Cause, Envelope, Lineage, Message, Origin, Progress, Record, Sent, Tag, command_name, envelope,
+    failure,
+};
+use crate::scheduler::{Pending, Policy, Round, Terms};
+use crate::tables::RangeState;
+
+/// The most unfinished receivers that a message names. With more, the receiving range keeps one
+/// entry for each further receiver until the backlog has cleared.
+const EXCEPTIONS_MAX: usize = 128;
+
+pub(super) struct MessageWork;
+
+impl Work for MessageWork {
+    fn policy(&self) -> Box<dyn Policy> {
+        Box::<Messages>::default()
+    }
+
+    fn attempt(&self, mut attempt: Attempt, _: &RangeState) -> Attempting {
+        Box::pin(async move {
+            match request(&mut attempt) {
+                Ok(request) => attempt.send(request).await,
+                Err(error) => failure(Cause::Certain, error),
+            }
+        })
+    }
+
+    fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
+        let message = Message::of_envelope(record)?;
+        (listed.from, listed.to) = (Some(message.from), Some(record.order.into()));
+        listed.name = command_name(&message.command).into();
+        listed.set_trace(message.trace);
+        Ok(Some(message.command))
+    }
+}
+
+fn request(attempt: &mut Attempt) -> Result<EntityRequest, CodecError> {
+    let record = envelope(&attempt.queued)?;
+    let message = Message::of_envelope(&record)?;
+    let sent = Sent {
+        from: attempt.holds.range.0,
+        id: attempt.begin.id,
+        progress: std::mem::take(&mut attempt.progress),
+        timeline: attempt.timeline,
+        lineage: Lineage::of_key(record.key),
+        trace: message.trace,
+    };
+    Ok(EntityRequest {
+        entity: record.order.to_owned(),
+        command: message.command,
+        origin: match attempt.after {
+            None => Origin::Message(sent),
+            Some(after) => Origin::Pipelined(sent, after),
+        },
+    })
+}
+
+#[derive(Default)]
+struct Messages {
+    /// The messages that have had an attempt, by the range of their receivers.
+    tried_by_range: BTreeSet<(Range, u64)>,
+}
+
+fn receiving_range(pending: &Pending, id: u64) -> Option<Range> {
+    let (_, key) = pending.records.order(id)?.split_once('/')?;
+    Some(Range::of(&key.to_owned()))
+}
+
+impl Policy for Messages {
+    fn terms(&self) -> Terms {
+        Terms {
+            is_pipelined: true,
+            ..Terms::default()
+        }
+    }
+
+    fn remove(&mut self, pending: &mut Pending, id: u64, _: Instant) {
+        if pending.is_tried(id)
+            && let Some(range) = receiving_range(pending, id)
+        {
+            self.tried_by_range.remove(&(range, id));
+        }
+    }
+
+    fn account<'a>(&self, pending: &'a Pending, id: u64) -> Option<(&'a Arc<str>, Tag)> {
+        Some((pending.records.order(id)?, Tag::of(pending.records.tag(id))))
+    }
+
+    fn entity<'a>(&'a self, pending: &'a Pending, id: u64) -> Option<&'a Arc<str>> {
+        pending.records.order(id)
+    }
+
+    fn begin(&mut self, pending: &Pending, id: u64) -> bool {
+        let range = receiving_range(pending, id);
+        self.tried_by_range.extend(range.map(|range| (range, id)));
+        true
+    }
+
+    fn progress(&self, pending: &Pending, first: u64, round: &Round) -> (Progress, Vec<Progress>) {
+        let Some(range) = receiving_range(pending, first) else {
+            return Default::default();
+        };
+        let after = |id: &u64| self.progress_after(pending, range, first, *id);
+        (after(&first), round.ahead.iter().map(after).collect())
+    }
+
+    fn target(&self, pending: &Pending, id: u64) -> String {
+        let receiver = pending.records.order(id).map_or("", |it| &**it);
+        format!("message to {receiver:?}")
+    }
+}
+
+impl Messages {
+    /// Returns what is true once the message `id` has been handled, in the round of `first`.
+    ///
+    /// Each unfinished message has been tried, is ready for its first attempt, or waits behind an
+    /// older one. Only a retry can start before an older message that is ready.
+    fn progress_after(&self, pending: &Pending, range: Range, first: u64, id: u64) -> Progress {
+        let receiver = |id| pending.records.order(id).map(|order| order.to_string());
+        let older = self.tried_by_range.range((range, 0)..(range, id));
+        let mut older = older.map(|&(_, id)| id).filter(|&id| id != first);
+        let named = older.by_ref().take(EXCEPTIONS_MAX);
+        let named = named.filter_map(|id| Some((receiver(id)?, id)));
+        let mut except: BTreeMap<_, _> = named.collect();
+        let untried = pending.records.first_ready().filter(|ready| *ready < id);
+        let Some(below) = older.next().into_iter().chain(untried).min() else {
+            let below = id + 1;
+            return Progress { below, except };
+        };
+        except.extend(receiver(id).map(|receiver| (receiver, id + 1)));
+        Progress { below, except }
+    }
+}

@@ -1,0 +1,278 @@
+//! Describes the deliveries of one range for an operator. It only reads.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use treewarden_persistence::ReadError;
+use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::outbox::plumbing::{QUEUED, take_number};
+use treewarden_runtime::Failure;
+
+use super::kinds::work_of;
+use crate::protocol::inspection::{LISTED_MAX, Listed, Listing, Stage, content};
+use crate::protocol::{
+    Envelope, Message, QueueKind, Record, Sender, decode_dead_letter, envelope, id_of, name_of,
+    sender_name,
+};
+use crate::tables::{Queue, RangeState, payload};
+
+/// The most stuck messages of a range that are read before its whole journal.
+const STUCK_MAX: usize = 100;
+/// The most bytes of a delivery's content that are shown.
+const CONTENT_BYTES: usize = 1024;
+
+fn describe(
+    kind: QueueKind,
+    queue: &str,
+    record: &Envelope<'_>,
+    sender: Option<&Sender>,
+    has_content: bool,
+) -> Result<Listed, CodecError> {
+    let mut listed = Listed {
+        queue: queue.into(),
+        name: record.name.into(),
+        from: sender_name(sender, record.order),
+        at: record.queued_ms,
+        attempts: record.attempts,
+        ..Listed::default()
+    };
+    listed.set_trace(sender.and_then(|it| it.trace));
+    let command = work_of(kind).describe(record, &mut listed)?;
+    let payload = command.as_deref().unwrap_or(record.payload);
+    listed.content = has_content.then(|| content(payload, CONTENT_BYTES));
+    Ok(listed)
+}
+
+/// In these functions, `entity` is `type/key`.
+impl RangeState {
+    pub(crate) async fn timers_of(
+        &self,
+        entity: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        self.timers.catch_up().await?;
+        let steady = self.disk_timers.steady().await?;
+        let mut rows = self.disk_timers.rows_of(&steady, entity).await?;
+        let ids = self.timers.with(|queue, _| {
+            rows.retain(|row| row.is_live(queue));
+            let names = queue.timers().timers_of(entity);
+            names
+                .filter_map(|name| queue.timers().timer(entity, name))
+                .collect()
+        });
+        let mut listing = self.list(&self.timers, ids, has_content).await?;
+        rows.sort_by_key(|row| row.place.due_ms);
+        let (kind, mut listed) = (QueueKind::Timers, Vec::new());
+        for row in rows.iter().take(LISTED_MAX) {
+            if let Some(record) = self.disk_timers.record(row).await? {
+                let described = envelope(&record)
+                    .and_then(|it| describe(kind, &kind.queue(""), &it, None, has_content));
+                listed.push(Listed {
+                    id: format!("{}:{}", self.range, row.place.id),
+                    ..described.map_err(Failure::boxed)?
+                });
+            }
+        }
+        listing.add(Listing {
+            total: rows.len(),
+            listed,
+        });
+        Ok(listing)
+    }
+
+    pub(crate) async fn sent_to(
+        &self,
+        entity: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        self.messages.catch_up().await?;
+        let ids = self.messages.with(|queue, _| {
+            let is_wanted = |id: &u64| queue.entity(*id).is_some_and(|it| **it == *entity);
+            queue.records.ids().filter(is_wanted).collect()
+        });
+        self.list(&self.messages, ids, has_content).await
+    }
+
+    /// Adds messages, outbox calls and dead letters to `listing`. It reads all messages and dead
+    /// letters of the range, so the caller sets a timeout. The quick parts come first.
+    pub(crate) async fn sent_by(
+        &self,
+        entity: &str,
+        has_content: bool,
+        listing: &mut Listing,
+    ) -> Result<(), Failure> {
+        let mut outboxes = Vec::new();
+        let name = name_of(entity);
+        for outbox in self.added_queues() {
+            outbox.catch_up().await?;
+            let ids = outbox.with(|queue, _| {
+                let is_wanted = |&id: &u64| match queue.sender(id) {
+                    Some(sender) => sender.from == name,
+                    None => queue.records.order(id).is_some_and(|it| **it == *entity),
+                };
+                queue.records.ids().filter(is_wanted).collect()
+            });
+            listing.add(self.list(&outbox, ids, has_content).await?);
+            outboxes.push(outbox.with(|it, _| (it.kind, it.name.clone())));
+        }
+        let stuck: Vec<u64> = self
+            .messages
+            .with(|queue, _| queue.stuck().take(STUCK_MAX).map(|it| it.0).collect());
+        for &id in &stuck {
+            let described = self.describe(&self.messages, id, has_content).await?;
+            let listed = Vec::from_iter(described.filter(|it| it.from.as_deref() == Some(entity)));
+            listing.add(Listing {
+                total: listed.len(),
+                listed,
+            });
+        }
+        let mut ids = self.messages_from(entity).await?;
+        ids.retain(|id| !stuck.contains(id));
+        listing.add(self.list(&self.messages, ids, has_content).await?);
+        for (kind, queue) in outboxes {
+            listing.add(
+                self.dead_letters_of(kind, &queue, &name, has_content)
+                    .await?,
+            );
+        }
+        Ok(())
+    }
+
+    /// The scheduler does not index the senders of messages, so this reads their journal once.
+    async fn messages_from(&self, entity: &str) -> Result<Vec<u64>, Failure> {
+        let (messages, mut ids) = (&self.messages, BTreeSet::new());
+        'start: loop {
+            messages.catch_up().await?;
+            let (from, to) = messages.with(|queue, read| (queue.records.first_needed(read), read));
+            let mut replay = messages.journal.replay(from..=to);
+            loop {
+                tokio::task::yield_now().await;
+                let events = match replay.next().await {
+                    // A compaction has overtaken the replay.
+                    Err(ReadError::Gone { .. })
+                        if messages.with(|it, read| it.records.first_needed(read) > from) =>
+                    {
+                        continue 'start;
+                    }
+                    events => events?,
+                };
+                let Some(events) = events else { break 'start };
+                for event in events.iter().filter(|event| event.name == QUEUED) {
+                    let unreadable = |cause| messages.unreadable(event.sequence, &cause);
+                    let record = envelope(event.payload).map_err(unreadable)?;
+                    if Message::of_envelope(&record).map_err(unreadable)?.from == entity {
+                        ids.insert(id_of(&record, event.sequence));
+                    }
+                }
+            }
+        }
+        messages.with(|queue, _| ids.retain(|&id| queue.records.contains(id)));
+        Ok(ids.into_iter().collect())
+    }
+
+    async fn dead_letters_of(
+        &self,
+        kind: QueueKind,
+        queue: &str,
+        name: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        let is_wanted = |reason: &str, record: &Envelope<'_>| {
+            sender_name(Sender::of_reason(reason).0.as_ref(), record.order).as_deref() == Some(name)
+        };
+        let mut found = self.find_dead(queue, &is_wanted).await?;
+        found.retain(|_, is_wanted| *is_wanted);
+        let (journal, total, mut listed) = (self.dead_journal(queue), found.len(), Vec::new());
+        for sequence in found.into_keys().take(LISTED_MAX) {
+            let mut replay = journal.replay(sequence..=sequence);
+            let event = replay.next().await?.and_then(|events| events.iter().next());
+            if let Some((reason, record)) =
+                event.and_then(|event| decode_dead_letter(event.payload))
+            {
+                let (sender, error) = Sender::of_reason(reason);
+                let described = describe(kind, queue, &record, sender.as_ref(), has_content);
+                listed.push(Listed {
+                    id: format!("{:032x}", record.key),
+                    stage: Stage::Dead,
+                    error: Some(error.into()),
+                    ..described.map_err(Failure::boxed)?
+                });
+            }
+        }
+        Ok(Listing { total, listed })
+    }
+
+    /// Returns whether each dead letter is wanted, by its sequence number. Unlike
+    /// `Outbox::dead_letters`, it does not keep their payloads in memory.
+    pub(crate) async fn find_dead(
+        &self,
+        queue: &str,
+        is_wanted: &(dyn Fn(&str, &Envelope<'_>) -> bool + Sync),
+    ) -> Result<BTreeMap<u64, bool>, Failure> {
+        let (journal, mut found) = (self.dead_journal(queue), BTreeMap::new());
+        let mut replay = journal.replay(journal.first_sequence()..=journal.last_sequence());
+        while let Some(events) = replay.next().await? {
+            for event in events.iter() {
+                let (sequence, mut payload) = (event.sequence, event.payload);
+                let applied = match event.name {
+                    "dead" => decode_dead_letter(payload)
+                        .map(|(reason, record)| found.insert(sequence, is_wanted(reason, &record))),
+                    "taken" => take_number(&mut payload).map(|taken| found.remove(&taken)),
+                    _ => None,
+                };
+                applied.ok_or_else(|| {
+                    Failure::msg(format!("failed to decode event {sequence} of {journal:?}"))
+                })?;
+            }
+        }
+        Ok(found)
+    }
+
+    async fn list(
+        &self,
+        queue: &Queue,
+        mut ids: Vec<u64>,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        queue.with(|queue, _| {
+            ids.sort_by_cached_key(|&id| (queue.stage(id), queue.records.queued_ms(id)));
+        });
+        let (mut total, mut listed) = (ids.len(), Vec::new());
+        for id in ids.into_iter().take(LISTED_MAX) {
+            match self.describe(queue, id, has_content).await? {
+                Some(described) => listed.push(described),
+                None => total -= 1,
+            }
+        }
+        Ok(Listing { total, listed })
+    }
+
+    /// Returns `None` if the record has ended.
+    pub(crate) async fn describe(
+        &self,
+        queue: &Queue,
+        id: u64,
+        has_content: bool,
+    ) -> Result<Option<Listed>, Failure> {
+        let Some(queued) = payload(queue, id).await? else {
+            return Ok(None);
+        };
+        let (kind, name, sender) = queue.with(|it, _| (it.kind, it.name.clone(), it.sender(id)));
+        let listed = envelope(&queued)
+            .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
+        let listed = listed.map_err(Failure::boxed)?;
+        let is_paused = self.holds.read(|it| it.stored.paused.contains(&*name));
+        Ok(queue.with(|queue, _| {
+            let stage = match queue.stage(id) {
+                stage if is_paused && stage != Stage::Running => Stage::Paused,
+                stage => stage,
+            };
+            queue.records.contains(id).then(|| Listed {
+                id: format!("{}:{id}", self.range),
+                stage,
+                attempts: queue.records.attempts(id),
+                error: queue.last_error(id),
+                ..listed
+            })
+        }))
+    }
+}

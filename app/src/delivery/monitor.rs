@@ -1,0 +1,245 @@
+//! The metrics and the health check. They cover the ranges of this node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_runtime::{HealthProblem, MetricFamily};
+
+use crate::base::{add_check, add_metrics};
+use crate::entity::Functions;
+use crate::node::Shared;
+use crate::protocol::QueueKind;
+use crate::tables::Messaging;
+
+/// The sums of one queue over all ranges.
+#[derive(Default)]
+struct Totals {
+    pending: usize,
+    stuck: usize,
+    dead: usize,
+    oldest_ms: Option<u64>,
+    example: Option<String>,
+}
+
+pub(super) fn register(shared: &Shared, messaging: &Arc<Messaging>, functions: Arc<Functions>) {
+    let (system, app) = (&shared.system, shared.name.clone());
+    add_metrics(system, messaging, move |it| metrics(it, &functions, &app));
+    let app = shared.name.clone();
+    add_check(system, messaging, move |it| problems(it, &app));
+}
+
+/// Returns the names of the queues, including outboxes that this release does not have.
+pub(crate) fn queue_names(messaging: &Messaging) -> BTreeSet<String> {
+    let fixed = [QueueKind::Messages, QueueKind::Timers].map(|kind| kind.queue(""));
+    let known = fixed.iter().chain(messaging.declared.queues.keys());
+    known
+        .map(|it| it.to_string())
+        .chain(totals(messaging).into_keys())
+        .collect()
+}
+
+/// Describes the holds of all ranges.
+#[derive(Default)]
+struct Held {
+    paused: BTreeSet<String>,
+    quarantined: Vec<String>,
+    waiting: Vec<String>,
+}
+
+fn held(messaging: &Messaging) -> Held {
+    let mut held = Held::default();
+    for state in messaging.served() {
+        state.holds.read(|holds| {
+            held.paused.extend(holds.stored.paused.iter().cloned());
+            let quarantined = holds.suspects().filter(|it| it.is_quarantined());
+            held.quarantined
+                .extend(quarantined.map(|it| it.subject.to_string()));
+            held.waiting.extend(
+                holds
+                    .waiting()
+                    .map(|(subject, why)| format!("{subject}: {why}")),
+            );
+        });
+    }
+    held
+}
+
+fn timers_on_disk(messaging: &Messaging) -> usize {
+    messaging.served().map(|it| it.disk_timers.count()).sum()
+}
+
+fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
+    let mut queues = BTreeMap::<String, Totals>::new();
+    for queue in messaging.served().flat_map(|state| state.queues()) {
+        queue.with(|queue, _| {
+            let name = &*queue.name;
+            if !queues.contains_key(name) {
+                queues.insert(name.into(), Totals::default());
+            }
+            let totals = queues.get_mut(name).expect("it was inserted");
+            totals.pending += queue.records.len();
+            totals.stuck += queue.stuck_count();
+            totals.dead += queue.dead_letters;
+            let oldest = totals.oldest_ms.into_iter().chain(queue.oldest_ms());
+            totals.oldest_ms = oldest.min();
+            if totals.example.is_none() && queue.stuck_count() > 0 {
+                let first = queue.stuck().next();
+                totals.example = first.map(|(id, error)| format!("{}: {error}", queue.target(id)));
+            }
+        });
+    }
+    if let Some(timers) = queues.get_mut(&*QueueKind::Timers.queue("")) {
+        for state in messaging.served() {
+            let unreadable = state.disk_timers.unreadable();
+            timers.pending += state.disk_timers.count();
+            timers.stuck += unreadable.len();
+            let oldest = [timers.oldest_ms, state.disk_timers.oldest_ms()];
+            timers.oldest_ms = oldest.into_iter().flatten().min();
+            let first = unreadable.into_iter().next().map(|it| it.1);
+            timers.example = timers.example.take().or(first);
+        }
+    }
+    queues
+}
+
+fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<MetricFamily> {
+    let mut families = vec![
+        MetricFamily::gauge(
+            "app_queue_pending",
+            "Undelivered messages, or pending timers.",
+        ),
+        MetricFamily::gauge(
+            "app_queue_oldest_seconds",
+            "The age of the oldest undelivered message, or the delay of the most overdue timer.",
+        ),
+        MetricFamily::gauge("app_queue_stuck", "Messages or timers that keep failing."),
+        MetricFamily::gauge(
+            "app_queue_dead_letters",
+            "Dead letters that wait for an operator.",
+        ),
+    ];
+    let of_activities = functions.metrics(app);
+    let of_schedules = messaging.declared.schedules.metrics(app);
+    let (app, now_ms) = (("app", app.to_owned().into()), now_ms());
+    for (queue, totals) in totals(messaging) {
+        let age_ms = totals.oldest_ms.map_or(0, |it| now_ms.saturating_sub(it));
+        let [pending, stuck, dead] = [totals.pending, totals.stuck, totals.dead].map(|n| n as f64);
+        let values = [pending, age_ms as f64 / 1000.0, stuck, dead];
+        for (family, value) in families.iter_mut().zip(values) {
+            family.push([Clone::clone(&app), ("queue", queue.clone().into())], value);
+        }
+    }
+    families.extend(of_activities.into_iter().chain(of_schedules));
+    let (held, backlog) = (held(messaging), &messaging.backlog);
+    let gauges = [
+        (
+            MetricFamily::gauge("app_timers_on_disk", "Pending timers that take no memory."),
+            timers_on_disk(messaging),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_deliveries_paused",
+                "Entities, entity types and outboxes that are paused.",
+            ),
+            held.paused.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_quarantined",
+                "Work that kept killing its process, and no longer runs.",
+            ),
+            held.quarantined.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_suspects_waiting",
+                "Work that may have killed a process, and waits for its turn.",
+            ),
+            held.waiting.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_runaway_loops",
+                "Large loops of messages that multiply.",
+            ),
+            backlog.runaways().len(),
+        ),
+    ];
+    families.extend(gauges.map(|(family, count)| family.sample([app.clone()], count as f64)));
+    let refused = MetricFamily::counter(
+        "app_backlog_refusals_total",
+        "Commands that were refused because they send to a full backlog.",
+    );
+    families.push(refused.sample([app.clone()], backlog.refusals() as f64));
+    let keys = MetricFamily::gauge("app_idempotency_keys", "Idempotency keys that are kept.");
+    families.push(keys.sample([app], messaging.keys.load(Ordering::Relaxed) as f64));
+    families
+}
+
+fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
+    let mut problems = Vec::new();
+    let mut add = |part: &str, reason: &str, detail: &str| {
+        let problem = HealthProblem::degraded(format!("app/{app}/{part}"), reason.to_owned());
+        problems.push(problem.with_detail(detail));
+    };
+    for (queue, totals) in totals(messaging) {
+        let (stuck, dead) = (totals.stuck, totals.dead);
+        if let Some(example) = totals.example {
+            let detail = format!("{example}; use the actions list, retry and discard");
+            let reason = format!("deliveries that keep failing: {stuck}");
+            add(&queue, &reason, &detail);
+        }
+        if dead > 0 {
+            let detail = "use the actions list, retry and discard";
+            let reason = format!("dead letters: {dead}");
+            add(&queue, &reason, detail);
+        }
+    }
+    let held = held(messaging);
+    if let Some(first) = held.paused.first() {
+        let detail = format!("{first:?}; use the actions list and resume");
+        let reason = format!("paused by an operator: {}", held.paused.len());
+        add("deliveries", &reason, &detail);
+    }
+    if let Some(first) = held.quarantined.first() {
+        let detail = format!("{first}; deploy a fix, and use the actions list and release");
+        let reason = format!(
+            "work that keeps killing its process: {}",
+            held.quarantined.len()
+        );
+        add("quarantine", &reason, &detail);
+    }
+    if let Some(first) = held.waiting.first() {
+        let reason = format!("suspects of a crash that wait: {}", held.waiting.len());
+        add("quarantine", &reason, first);
+    }
+    for (id, count, entity) in messaging.backlog.runaways() {
+        let detail = format!(
+            "{count} are pending, for example at {entity:?}; to end the loop, discard loop:{id:08x}"
+        );
+        add("messages", "messages keep multiplying", &detail);
+    }
+    if let Some(receiver) = messaging.backlog.last_refused(Instant::now().into_std()) {
+        let detail =
+            format!("for example to {receiver:?}; repair the slow receiver, or raise backlog_max");
+        add(
+            "backlog",
+            "commands that send to a full backlog are refused",
+            &detail,
+        );
+    }
+    let mut states = messaging.served();
+    let failed = states.find_map(|state| state.problems.locked().values().next().cloned());
+    if let Some(error) = failed {
+        add("messaging", "a journal cannot be processed", &error);
+    }
+    if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max {
+        let detail = "raise idempotency_keys_max, or lower idempotency_retention";
+        add("idempotency", "calls with new keys are refused", detail);
+    }
+    problems
+}

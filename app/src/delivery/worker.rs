@@ -1,0 +1,169 @@
+//! The worker of a range: runs its dispatchers and its maintenance, and restarts them after errors.
+//!
+//! The worker of an unused range is a task that waits for a notification.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, try_join_all, try_join4};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
+
+use super::attempt::Departure;
+use super::dispatcher;
+use crate::base::{Range, Ranges};
+use crate::node::Shared;
+use crate::protocol::QueueKind;
+use crate::tables::{Followed, Messaging, RangeState, Table, damage, maintenance};
+
+/// The first and the longest pause before work restarts whose journal cannot be read or written.
+const RESTART: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
+/// How long restarted work must run until its problem counts as solved.
+const RECOVERED_AFTER: Duration = Duration::from_secs(10);
+
+/// Runs `work` once the journal is in use. It restarts after an error, unless the store has
+/// failed, so one unreadable journal does not stop the others.
+async fn supervise<'a, T: Table>(
+    state: &RangeState,
+    followed: &Followed<T>,
+    departure: &Departure,
+    work: impl Fn() -> BoxFuture<'a, Result<(), Failure>>,
+) -> Result<(), Failure> {
+    let journal = followed.journal.name();
+    let mut failures = 0;
+    loop {
+        tokio::select! {
+            biased;
+            () = departure.started() => return Ok(()),
+            () = followed.until_used() => {}
+        }
+        let mut working = work();
+        let ended = match Box::pin(timeout(RECOVERED_AFTER, &mut working)).await {
+            Ok(ended) => ended,
+            Err(_) => {
+                failures = 0;
+                state.problems.locked().remove(journal);
+                (&mut working).await
+            }
+        };
+        drop(working);
+        let Err(error) = ended else {
+            return Ok(());
+        };
+        if state.store.has_failed() || departure.has_started() {
+            return Err(error);
+        }
+        state.report(journal, &error);
+        failures += 1;
+        let pause = grown(RESTART.0, RESTART.1, 2.0, failures);
+        let _ = Box::pin(timeout(pause, departure.started())).await;
+        followed.wake();
+    }
+}
+
+/// Counts as a worker of its range until it is dropped.
+pub(super) struct Worker(pub(super) Arc<RangeState>);
+
+impl Worker {
+    pub(super) fn new(state: Arc<RangeState>) -> Self {
+        state.workers.fetch_add(1, Ordering::Relaxed);
+        state.problems.locked().clear();
+        Self(state)
+    }
+
+    /// Returns when the range is leaving, and its outboxes have been handed over.
+    async fn run(self, shared: Arc<Shared>, departure: Departure) -> Result<(), Failure> {
+        let (state, shared, departure) = (&*self.0, &shared, &departure);
+        // This stores what an aborting node has reported. A dispatcher retries and reports an
+        // error.
+        match state.holds.load().await {
+            Ok(()) => drop(Box::pin(state.holds.save()).await),
+            Err(_) => state.messages.wake(),
+        }
+        let outboxes = state.added_queues();
+        let dispatch = |queue| {
+            supervise(state, Arc::as_ref(queue), departure, move || {
+                dispatcher::run(shared, state, queue, departure).boxed()
+            })
+        };
+        let expire = || {
+            maintenance::expire(state, shared.get::<Messaging>())
+                .map(Err)
+                .boxed()
+        };
+        let compact = || maintenance::compact(&state.receipts).map(Err).boxed();
+        let outboxes: Vec<_> = outboxes.iter().map(dispatch).collect();
+        let others = async {
+            let others = try_join4(
+                dispatch(&state.messages),
+                dispatch(&state.timers),
+                supervise(state, &state.keys, departure, expire),
+                supervise(state, &state.receipts, departure, compact),
+            );
+            tokio::select! {
+                biased;
+                () = departure.started() => Ok(()),
+                ended = others => ended.map(drop),
+            }
+        };
+        tokio::try_join!(try_join_all(outboxes), others).map(drop)
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        self.0.workers.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Serves the ranges of one store, until the store fails or its range leaves.
+pub(super) async fn serve(
+    shared: Arc<Shared>,
+    ranges: Ranges,
+    store: Store,
+    departure: Departure,
+) -> Result<(), Failure> {
+    let messaging = shared.get::<Messaging>();
+    let mut outboxes: Vec<Arc<str>> = messaging.declared.queues.keys().cloned().collect();
+    // Messages in an outbox that this version does not have are reported as stuck.
+    for journal in store.resident_journals(Range::JOURNAL_PREFIX) {
+        if let Some((_, name)) = Range::of_journal(&journal)
+            && QueueKind::parse(name).is_some()
+            && !outboxes.iter().any(|known| **known == *name)
+        {
+            outboxes.push(name.into());
+        }
+    }
+    let worker = |range| {
+        let state = messaging.range(range, &store);
+        for name in &outboxes {
+            let outbox = state.added_queue(messaging, name);
+            // The dispatcher counts the dead letters, also if no message is pending.
+            if outbox.journal.last_sequence() > 0 {
+                outbox.wake();
+            }
+        }
+        if state.disk_timers.is_used() {
+            state.timers.wake();
+        }
+        Worker::new(state).run(shared.clone(), departure.clone())
+    };
+    let work = async {
+        if let Ranges::One(range) = ranges {
+            return worker(range).await;
+        }
+        let mut workers: JoinSet<_> = ranges.iter().map(worker).collect();
+        workers.join_next().await.expect("there are ranges")?
+    };
+    tokio::select! {
+        biased;
+        ended = work => ended,
+        () = damage::watch(&shared, &store) => Ok(()),
+    }
+}

@@ -1,0 +1,167 @@
+//! How the nodes of a cluster select, learn and raise the format level.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_cluster::membership::{DownReason, Metadata, State};
+use treewarden_consensus::VoterState;
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
+use treewarden_supervisor::Child;
+use treewarden_volumes::Volumes;
+
+use super::peers::Peers;
+use crate::base::{Formats, NEWEST};
+
+/// The metadata value with the highest level that a node reads.
+const READS: &str = "treewarden.formats";
+const RETRY_AFTER: Duration = Duration::from_millis(50);
+/// How often a node checks for an upgrade, until there was one.
+const CHECK_EVERY: Duration = Duration::from_secs(2);
+/// How long a new cluster waits for the metadata of its members.
+const GOSSIP_TIMEOUT: Duration = Duration::from_secs(10);
+
+const SILENT: &str = "does not respond";
+const OUTDATED: &str = "runs an earlier release, or no app";
+
+impl Peers {
+    /// Returns the child without which the node takes no ranges.
+    pub(super) fn format_level_child(self: Arc<Self>) -> Child {
+        self.sharding
+            .wait_for_format_level(self.formats.subscribe());
+        Child::future("$format-level", move || self.clone().follow_level())
+    }
+
+    async fn follow_level(self: Arc<Self>) {
+        loop {
+            self.announce_level().await;
+            match self.check_level().await {
+                Ok(true) => {
+                    self.volumes.iter().for_each(Volumes::use_batched_entries);
+                    return std::future::pending().await;
+                }
+                Ok(false) => drop(timeout(CHECK_EVERY, self.formats.upgraded()).await),
+                // The Raft store reports its own problems.
+                Err(_) if self.formats.level().is_none() => sleep(RETRY_AFTER).await,
+                Err(_) => sleep(CHECK_EVERY).await,
+            }
+        }
+    }
+
+    async fn announce_level(&self) {
+        let agent = self.node.agent();
+        let add = |metadata: &mut Metadata| {
+            metadata.values.insert(READS.into(), NEWEST.to_string());
+        };
+        if !agent.metadata().values.contains_key(READS)
+            && let Err(error) = agent.change_metadata(add).await
+        {
+            // An upgrade is then refused with this node's name.
+            tracing::debug!(target: "treewarden::app", %error, "failed to announce the format level");
+        }
+    }
+
+    /// Returns whether the Raft store has the newest level.
+    async fn check_level(&self) -> Result<bool, Failure> {
+        let mut started = None;
+        loop {
+            match self.sharding.has_upgraded_formats().await? {
+                // This node has found upgraded data, for example in a backup.
+                Some(false) if self.formats.is_upgraded() => {
+                    self.sharding.upgrade_formats().await?
+                }
+                Some(is_upgraded) => {
+                    self.formats.learn(is_upgraded);
+                    return Ok(is_upgraded);
+                }
+                None => {
+                    self.propose(*started.get_or_insert_with(Instant::now))
+                        .await?
+                }
+            }
+        }
+    }
+
+    /// Proposes the level of a new cluster, or waits a moment for its members.
+    async fn propose(&self, started: Instant) -> Result<(), Failure> {
+        if self.has_data || !self.formats.starts_upgraded() {
+            return self.sharding.propose_formats(false).await;
+        }
+        // A Raft store is bootstrapped only when all of these are running.
+        let voters = self
+            .node
+            .consensus_settings()
+            .map(|it| it.voters().to_vec());
+        let Some(obstacles) = describe(&self.obstacles(voters.unwrap_or_default())) else {
+            return self.sharding.propose_formats(true).await;
+        };
+        if started.elapsed() < GOSSIP_TIMEOUT {
+            sleep(RETRY_AFTER).await;
+            return Ok(());
+        }
+        tracing::warn!(target: "treewarden::app", "the new cluster cannot use the newest formats: {obstacles}");
+        self.sharding.propose_formats(false).await
+    }
+
+    /// Returns the voters and members that may not read the newest formats, with the reasons.
+    fn obstacles(&self, voters: Vec<String>) -> BTreeMap<String, &'static str> {
+        let mut obstacles = BTreeMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
+        let (members, own) = (self.node.members(), self.node.agent().metadata());
+        let others = members
+            .iter()
+            .map(|it| (it.id.name.to_string(), it.state, &it.record.metadata));
+        for (name, state, metadata) in
+            others.chain([(self.node.id().name.to_string(), State::Alive, &own)])
+        {
+            let reads = metadata.values.get(READS);
+            match state {
+                State::Alive if reads.and_then(|it| it.parse().ok()) >= Some(NEWEST) => {
+                    obstacles.remove(&name)
+                }
+                State::Alive => obstacles.insert(name, OUTDATED),
+                // A node that was cut off can rejoin without a restart.
+                State::Down(reason) if reason == DownReason::Left || reads.is_some() => None,
+                _ => obstacles.insert(name, SILENT),
+            };
+        }
+        obstacles
+    }
+
+    /// Raises the level, or returns a description of the nodes that prevent that.
+    pub(super) async fn upgrade_formats(
+        &self,
+        ignored: &[&str],
+    ) -> Result<Option<String>, Failure> {
+        let voters = self.consensus.report().await?.voters;
+        let mut obstacles = self.obstacles(voters.iter().map(|it| it.node.clone()).collect());
+        let missing = voters
+            .into_iter()
+            .filter(|it| matches!(it.state, VoterState::Missing { .. }));
+        obstacles.extend(missing.map(|it| (it.node, SILENT)));
+        obstacles.retain(|node, _| !ignored.contains(&node.as_str()));
+        if obstacles.is_empty() {
+            self.sharding.upgrade_formats().await?;
+            self.formats.learn(true);
+        }
+        Ok(describe(&obstacles))
+    }
+}
+
+fn describe(obstacles: &BTreeMap<String, &str>) -> Option<String> {
+    let each = obstacles
+        .iter()
+        .map(|(node, why)| format!("the node {node} {why}"));
+    each.reduce(|all, next| format!("{all}; {next}"))
+}
+
+/// Learns the level from a store of this node, and records it there once it is raised.
+pub(super) async fn copy_level(formats: Formats, store: Store) -> Result<(), Failure> {
+    if !formats.is_upgraded() {
+        formats.read(&store, false).await?;
+        formats.upgraded().await;
+    }
+    formats.upgrade(&store).await?;
+    std::future::pending().await
+}

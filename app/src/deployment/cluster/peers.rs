@@ -1,0 +1,117 @@
+//! [`Peers`]: the services through which a node works with the others, and its agreement.
+
+use std::sync::{Arc, Mutex, Weak};
+
+use futures_util::future::BoxFuture;
+use tokio::time::Instant;
+use treewarden_base::lease::Token;
+use treewarden_cluster::Node;
+use treewarden_consensus::Consensus;
+use treewarden_runtime::{Actor, ActorRef, Failure};
+use treewarden_sharding::Sharding;
+use treewarden_volumes::Volumes;
+
+use crate::base::{Formats, Layout, Range};
+use crate::node::{Agreement, Profile, Shared, TURN_MAX};
+use crate::protocol::{RemoteMessage, Suspect};
+
+/// The suspects that other nodes have announced, each with the time and its range.
+pub(super) type Announced = Mutex<Vec<(Instant, Range, Suspect)>>;
+
+pub(crate) struct Peers {
+    pub(super) app: String,
+    pub(crate) node: Arc<Node>,
+    pub(crate) consensus: Consensus,
+    pub(crate) sharding: Sharding,
+    pub(crate) volumes: Option<Volumes>,
+    pub(super) formats: Formats,
+    /// Whether the database has stores. The service is then not new, even if its Raft store is.
+    pub(super) has_data: bool,
+    pub(super) announced: Arc<Announced>,
+}
+
+/// Withdraws and stops a server when it is dropped.
+pub(super) struct Exposed<'a, M: RemoteMessage>(&'a Node, &'a str, ActorRef<M>);
+
+impl<M: RemoteMessage> Drop for Exposed<'_, M> {
+    fn drop(&mut self) {
+        self.0.withdraw(self.1);
+        self.2.kill();
+    }
+}
+
+impl Peers {
+    /// Starts an actor that other nodes reach under this name.
+    pub(super) fn expose<'a, A: Actor<Msg: RemoteMessage>>(
+        &'a self,
+        name: &'a str,
+        server: A,
+    ) -> Result<Exposed<'a, A::Msg>, Failure> {
+        let server = treewarden_cluster::internal::spawn(self.node.system(), name, server);
+        let exposed = Exposed(&self.node, name, server);
+        self.node.expose(name, &exposed.2)?;
+        Ok(exposed)
+    }
+}
+
+pub(super) const PROFILE: Profile = Profile {
+    layout: Layout::StorePerRange,
+    // Each suspect needs a lease, so more of them would slow a failover.
+    defers_done: false,
+    records_cancelled_calls: true,
+    leases_slots: true,
+    short_turn: TURN_MAX,
+    limits_admission: true,
+    drains_commands: false,
+};
+
+/// Agrees through the Raft store. Only the app's children keep the node alive.
+pub(super) struct RaftAgreement(pub(super) Weak<Peers>);
+
+impl Agreement for RaftAgreement {
+    fn owner(&self, range: Range) -> String {
+        let peers = self.0.upgrade();
+        let owner = peers.and_then(|it| it.sharding.locate(&range.key()).owner);
+        owner.map_or_else(|| "no node".into(), |node| format!("node {node}"))
+    }
+
+    fn upgrade_formats<'a>(
+        &'a self,
+        _: &'a Shared,
+        ignored: &'a [&str],
+    ) -> BoxFuture<'a, Result<Option<String>, Failure>> {
+        Box::pin(async move {
+            let peers = self.0.upgrade();
+            let peers = peers.ok_or_else(|| Failure::msg("the node has stopped"))?;
+            peers.upgrade_formats(ignored).await
+        })
+    }
+
+    fn take_turn(&self) -> BoxFuture<'_, Result<Option<Token>, String>> {
+        Box::pin(async move {
+            let peers = self.0.upgrade().ok_or("the node is stopping")?;
+            peers.acquire_lease().await.map(Some)
+        })
+    }
+
+    fn end_turn(&self, lease: Token) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            if let Some(peers) = self.0.upgrade() {
+                peers.release_lease(lease).await;
+            }
+        })
+    }
+
+    fn announce<'a>(&'a self, range: Range, suspect: &'a Suspect) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            if let Some(peers) = self.0.upgrade() {
+                peers.send_notice(range, suspect).await;
+            }
+        })
+    }
+
+    fn take_announced(&self, range: Range) -> Vec<Suspect> {
+        let peers = self.0.upgrade();
+        peers.map_or_else(Vec::new, |it| it.take_announced(range))
+    }
+}

@@ -1,0 +1,141 @@
+//! [`ActivityContext`].
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use treewarden_persistence::actor::{CodecError, cbor};
+use treewarden_resilience::IdempotencyKey;
+
+use super::{Reporter, encode_any};
+use crate::entity::{DurableEntity, Entities, IntoKey};
+use crate::protocol::{Report, Saved};
+
+const PROGRESS_BYTES_MAX: usize = 64 << 10;
+
+/// The context of one attempt of an [activity](crate::Context::activity).
+pub struct ActivityContext {
+    reporter: Arc<Reporter>,
+    key: u128,
+    attempt: u32,
+    progress: Option<Bytes>,
+    step: AtomicU64,
+}
+
+/// The reason why an activity's progress cannot be saved or read.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ProgressError {
+    /// The encoded progress exceeds the limit.
+    #[error(
+        "the progress has {bytes} bytes, and the limit is {bytes_max}; save a position instead of the data"
+    )]
+    TooLarge {
+        /// The size of the encoded progress.
+        bytes: usize,
+        /// The limit, which is 64 KiB.
+        bytes_max: usize,
+    },
+    /// The progress does not encode, or was saved as another type.
+    #[error("failed to encode or decode the progress: {0}")]
+    Format(String),
+}
+
+impl ActivityContext {
+    pub(crate) fn new(
+        reporter: Arc<Reporter>,
+        key: u128,
+        attempt: u32,
+        saved: Option<Saved>,
+    ) -> Self {
+        Self {
+            reporter,
+            key,
+            attempt,
+            step: AtomicU64::new(saved.as_ref().map_or(0, |it| it.step)),
+            progress: saved.map(|it| it.value),
+        }
+    }
+
+    /// Returns the key that all attempts of this activity share, also after a crash or a restore.
+    /// Pass it to the outside system, or to [a call](crate::Call::idempotency_key).
+    #[must_use]
+    pub fn idempotency_key(&self) -> IdempotencyKey {
+        IdempotencyKey::new(self.key)
+    }
+
+    /// Returns the number of this attempt, starting at 1. After a crash, a number can repeat.
+    #[must_use]
+    pub fn attempt(&self) -> u32 {
+        self.attempt
+    }
+
+    /// Returns the client of an entity.
+    pub fn of<E: DurableEntity>(&self, key: impl IntoKey<E::Key>) -> E::Client {
+        Entities::<E>::new(self.reporter.shared.clone()).of(key)
+    }
+
+    /// Returns the value of this type that was given to [`App::provide`](crate::App::provide).
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is none, which fails the attempt.
+    #[must_use]
+    #[track_caller]
+    pub fn resource<T: 'static>(&self) -> &T {
+        self.reporter.shared.resource()
+    }
+
+    /// Returns the progress that the earlier attempts have last [saved](Self::save_progress).
+    ///
+    /// # Errors
+    ///
+    /// Fails if it does not decode as a `T`.
+    pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
+        let decoded = self.progress.as_deref().map(cbor::decode).transpose();
+        decoded.map_err(|error| ProgressError::Format(error.to_string()))
+    }
+
+    /// Saves a value for the next attempt, and waits until it is durable, also across a failover.
+    /// This costs as much as a command of the entity.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the value does not encode, or has more than 64 KiB.
+    pub fn save_progress<T: Serialize + DeserializeOwned>(
+        &self,
+        progress: &T,
+    ) -> BoxFuture<'_, Result<(), ProgressError>> {
+        self.save(encode_any(progress))
+    }
+
+    fn save(&self, encoded: Result<Bytes, CodecError>) -> BoxFuture<'_, Result<(), ProgressError>> {
+        Box::pin(async move {
+            let value = encoded.map_err(|error| ProgressError::Format(error.to_string()))?;
+            if value.len() > PROGRESS_BYTES_MAX {
+                return Err(ProgressError::TooLarge {
+                    bytes: value.len(),
+                    bytes_max: PROGRESS_BYTES_MAX,
+                });
+            }
+            let step = self.step.fetch_add(1, Ordering::Relaxed) + 1;
+            self.reporter
+                .report(&Report::Progress(Saved { step, value }))
+                .await;
+            Ok(())
+        })
+    }
+}
+
+impl fmt::Debug for ActivityContext {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ActivityContext")
+            .field("key", &self.idempotency_key())
+            .field("attempt", &self.attempt)
+            .finish_non_exhaustive()
+    }
+}

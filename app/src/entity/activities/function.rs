@@ -1,0 +1,281 @@
+//! The functions of activities, and their registration.
+
+use std::any::TypeId;
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::Semaphore;
+use treewarden_persistence::actor::{CodecError, cbor};
+use treewarden_persistence::outbox::SenderOptions;
+use treewarden_persistence::outbox::plumbing::Rules;
+use treewarden_runtime::{Failure, MetricFamily};
+
+use super::{ActivityContext, ActivityOptions, CONCURRENCY};
+use crate::base::{AppError, Gauge, check_name};
+use crate::entity::NodeSlots;
+use crate::protocol::{ActivityStage, Outcome, PAYLOAD_BYTES_MAX, QueueKind};
+use crate::tables::{OutcomeCounts, rules_for_a_range};
+
+const UNREPORTED_BYTES: usize = 64 << 20;
+
+/// An `async fn(ActivityContext, I) -> Result<T, E>`, which makes one attempt of an
+/// [activity](crate::Context::activity).
+///
+/// `I` and `T` are stored like the arguments of a command. `E` is an [`ActivityError`], or anything
+/// that converts into one, such as `anyhow::Error`.
+#[diagnostic::on_unimplemented(
+    message = "this is not an activity function for the input `{I}`",
+    note = "write `async fn name(cx: ActivityContext, input: Input) -> Result<Output, ActivityError>`",
+    note = "the output must implement `Serialize` and `Deserialize`, and the future must be `Send`"
+)]
+pub trait ActivityFn<I>: Copy + Send + Sync + 'static {
+    /// The value in [`Outcome::Done`].
+    type Output: Serialize + DeserializeOwned;
+
+    /// Calls the function.
+    fn attempt(
+        self,
+        cx: ActivityContext,
+        input: I,
+    ) -> impl Future<Output = Result<Self::Output, ActivityError>> + Send;
+}
+
+impl<I, T, E, F, Fut> ActivityFn<I> for F
+where
+    I: Send,
+    T: Serialize + DeserializeOwned,
+    E: Into<ActivityError>,
+    F: Fn(ActivityContext, I) -> Fut + Copy + Send + Sync + 'static,
+    Fut: Future<Output = Result<T, E>> + Send,
+{
+    type Output = T;
+
+    async fn attempt(self, cx: ActivityContext, input: I) -> Result<T, ActivityError> {
+        self(cx, input).await.map_err(Into::into)
+    }
+}
+
+/// The error of one attempt of an activity.
+///
+/// With `?`, a standard error, a boxed one, an `anyhow::Error`, a `Failure` or a string converts
+/// into an error that is retried. A permanent `Failure` stays permanent. This type does not
+/// implement `Error`, because that would conflict with the conversion.
+#[derive(Debug)]
+pub struct ActivityError {
+    pub(crate) cause: String,
+    pub(crate) is_permanent: bool,
+    pub(crate) retry_after: Option<Duration>,
+}
+
+impl ActivityError {
+    /// Creates an error that is retried.
+    pub fn transient(cause: impl fmt::Display) -> Self {
+        Self {
+            cause: format!("{cause:#}"),
+            is_permanent: false,
+            retry_after: None,
+        }
+    }
+
+    /// Creates an error that ends the activity with [`Outcome::Failed`] at once.
+    pub fn permanent(cause: impl fmt::Display) -> Self {
+        Self {
+            is_permanent: true,
+            ..Self::transient(cause)
+        }
+    }
+
+    /// Adds a delay that the outside system has requested, of at most one day, to the backoff.
+    #[must_use]
+    pub fn retry_after(mut self, wait: Duration) -> Self {
+        self.retry_after = Some(wait);
+        self
+    }
+}
+
+impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for ActivityError {
+    fn from(error: E) -> Self {
+        let failure = Failure::boxed(error.into());
+        Self {
+            is_permanent: failure.is_permanent(),
+            ..Self::transient(&failure)
+        }
+    }
+}
+
+impl fmt::Display for ActivityError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.cause)
+    }
+}
+
+/// Encodes a value, and checks that it decodes as the same value.
+pub(crate) fn encode_any<T: Serialize + DeserializeOwned>(value: &T) -> Result<Bytes, CodecError> {
+    let mut bytes = Vec::new();
+    cbor::encode(value, &mut bytes)?;
+    cbor::internal::decode_same::<T, _>(value, &bytes)?;
+    Ok(bytes.into())
+}
+
+/// Encodes an input or an outcome. The error continues a sentence about the value.
+pub(crate) fn encode<T: Serialize + DeserializeOwned>(value: &T) -> Result<Bytes, String> {
+    match encode_any(value) {
+        Ok(bytes) if bytes.len() <= PAYLOAD_BYTES_MAX => Ok(bytes),
+        Ok(bytes) => Err(format!(
+            "has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",
+            bytes.len()
+        )),
+        Err(error) => Err(format!("cannot be stored: {error}")),
+    }
+}
+
+/// An attempt, which returns the encoded outcome.
+pub(crate) type Calling = BoxFuture<'static, Result<Bytes, ActivityError>>;
+/// Decodes an input, and prepares an attempt.
+type Call = Box<dyn Fn(ActivityContext, &[u8]) -> Result<Calling, CodecError> + Send + Sync>;
+
+/// A registered function, with its state on this node.
+pub(crate) struct Function {
+    pub(crate) queue: Arc<str>,
+    type_id: TypeId,
+    pub(crate) options: ActivityOptions,
+    pub(crate) call: Call,
+    pub(crate) slots: NodeSlots,
+    /// A node requests one slot of the cluster at a time.
+    pub(crate) requesting: Arc<tokio::sync::Mutex<()>>,
+    /// One permit for each byte of the results that can be set aside.
+    pub(crate) unreported: Arc<Semaphore>,
+    pub(crate) running: Gauge,
+    pub(crate) failures: AtomicU64,
+    outcomes: OutcomeCounts,
+}
+
+impl Function {
+    pub(crate) fn name(&self) -> &str {
+        QueueKind::parse(&self.queue).map_or("", |it| it.1)
+    }
+}
+
+/// The functions by the names of their queues.
+#[derive(Default)]
+pub(crate) struct Functions(BTreeMap<Arc<str>, Function>);
+
+impl Functions {
+    pub(crate) fn named(&self, queue: &str) -> Option<&Function> {
+        self.0.get(queue)
+    }
+
+    pub(crate) fn of_type(&self, type_id: TypeId) -> Option<&Function> {
+        self.0.values().find(|it| it.type_id == type_id)
+    }
+
+    /// Returns each queue with the rules of one range's share of it. It never gives up, because
+    /// the last attempt reports its failure. Its spare slots are for results that wait for an
+    /// entity.
+    pub(crate) fn queues(&self) -> impl Iterator<Item = (Arc<str>, Rules)> {
+        self.0.values().map(|Function { queue, options, .. }| {
+            let sender = SenderOptions::new()
+                .attempts_max(u32::MAX)
+                .backoff(options.backoff);
+            let sender = sender.concurrency(options.node_concurrency() + CONCURRENCY);
+            (queue.clone(), rules_for_a_range(&sender))
+        })
+    }
+
+    pub(crate) fn outcomes(&self) -> BTreeMap<Arc<str>, OutcomeCounts> {
+        let counts = |it: &Function| (it.queue.clone(), it.outcomes.clone());
+        self.0.values().map(counts).collect()
+    }
+
+    pub(crate) fn metrics(&self, app: &str) -> [MetricFamily; 3] {
+        let mut running = MetricFamily::gauge(
+            "app_activity_running",
+            "Attempts of activities that are running.",
+        );
+        let mut failures = MetricFamily::counter(
+            "app_activity_failed_attempts_total",
+            "Attempts of activities that have failed, panicked or timed out.",
+        );
+        let mut outcomes = MetricFamily::counter(
+            "app_activity_outcomes_total",
+            "Outcomes of activities that their entities have handled.",
+        );
+        let label = |(label, value): (&'static str, &str)| (label, value.to_owned().into());
+        let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
+        for function in self.0.values() {
+            let (app, queue) = (("app", app), ("queue", &*function.queue));
+            running.push([app, queue].map(label), function.running.get() as f64);
+            failures.push([app, queue].map(label), read(&function.failures));
+            for (outcome, count) in ActivityStage::OUTCOMES.iter().zip(&function.outcomes) {
+                outcomes.push(
+                    [app, queue, ("outcome", outcome.name())].map(label),
+                    read(count),
+                );
+            }
+        }
+        [running, failures, outcomes]
+    }
+
+    pub(crate) fn add<I, F>(
+        &mut self,
+        name: &str,
+        options: ActivityOptions,
+        function: F,
+    ) -> Result<(), AppError>
+    where
+        I: Serialize + DeserializeOwned + Send + 'static,
+        F: ActivityFn<I>,
+    {
+        let call: Call = Box::new(move |cx, input| {
+            let input = cbor::decode_checked::<I>(input, "activity", &[])?;
+            Ok(Box::pin(async move {
+                let outcome = Outcome::Done(function.attempt(cx, input).await?);
+                encode(&outcome)
+                    .map_err(|cause| ActivityError::permanent(format!("the result {cause}")))
+            }))
+        });
+        self.insert(name, TypeId::of::<F>(), options, call)
+    }
+
+    fn insert(
+        &mut self,
+        name: &str,
+        type_id: TypeId,
+        options: ActivityOptions,
+        call: Call,
+    ) -> Result<(), AppError> {
+        check_name("activity", name)?;
+        let invalid =
+            |cause| AppError::Invalid(format!("failed to add the activity {name:?}: {cause}"));
+        options.check().map_err(invalid)?;
+        let queue = QueueKind::Activity.queue(name);
+        if let Some(other) = self.named(&queue).or(self.of_type(type_id)) {
+            return Err(invalid(format!(
+                "the activity {:?} already has this name or function",
+                other.name()
+            )));
+        }
+        let function = Function {
+            queue: queue.clone(),
+            type_id,
+            slots: NodeSlots::new(options.node_concurrency()),
+            options,
+            call,
+            requesting: Arc::default(),
+            unreported: Arc::new(Semaphore::new(UNREPORTED_BYTES)),
+            running: Gauge::default(),
+            failures: AtomicU64::new(0),
+            outcomes: Default::default(),
+        };
+        self.0.insert(queue, function);
+        Ok(())
+    }
+}

@@ -1,0 +1,24 @@
+//! Activities: async functions that run outside their entity, and return one outcome to it.
+//!
+//! An activity has two records, which commit together:
+//!
+//! - A record in the queue `activity/FUNCTION` has its input. Like an outbox, that queue has
+//!   retries, pauses, quarantine, drain and backlog.
+//! - A timer of its entity has its progress and the command for its outcome. At first that outcome
+//!   is a timeout, and the timer is due at the total timeout.
+//!
+//! A result or a cancellation replaces the timer with one that is due at once. Only the entity
+//! changes its timers, so an attempt sends it a report, and the entity decides
+//! every race. The transaction that ends the first timer also ends the record.
+//!
+//! Release 0.1.2 ignores the queue, but fires and deletes the timer. A record without its timer
+//! does not run.
+
+mod context;
+mod function;
+mod options;
+mod run;
+mod start;
+
+pub(crate) use self::run::*;
+pub use self::{context::*, function::*, options::*};

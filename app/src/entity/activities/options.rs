@@ -1,0 +1,141 @@
+//! [`ActivityOptions`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_resilience::backoff::{Backoff, BackoffConfig, Jitter};
+use treewarden_resilience::breaker::Breaker;
+
+use crate::base::DELAY_MAX;
+
+pub(crate) const CONCURRENCY: usize = 32;
+const CONCURRENCY_MAX: usize = 1_000_000;
+/// The holders of all slots are written together.
+const CLUSTER_CONCURRENCY_MAX: usize = 1000;
+
+/// The retries, timeouts and limits of an [activity's function](crate::App::activity_with).
+#[derive(Clone, Debug)]
+#[must_use = "options do nothing until an activity is registered with them"]
+pub struct ActivityOptions {
+    pub(crate) attempts_max: u32,
+    pub(crate) backoff: Backoff,
+    pub(crate) attempt_timeout: Duration,
+    pub(super) total_timeout: Duration,
+    concurrency: Option<usize>,
+    pub(crate) cluster_concurrency: Option<usize>,
+    pub(crate) breaker: Option<Arc<Breaker>>,
+}
+
+impl ActivityOptions {
+    /// Creates the default options.
+    pub fn new() -> Self {
+        let backoff = BackoffConfig::default()
+            .first(Duration::from_secs(1))
+            .cap(Duration::from_secs(60));
+        let backoff = backoff.jitter(Jitter::Equal).build();
+        Self {
+            attempts_max: 10,
+            backoff: backoff.expect("the defaults are within their bounds"),
+            attempt_timeout: Duration::from_secs(600),
+            total_timeout: Duration::from_secs(24 * 3600),
+            concurrency: None,
+            cluster_concurrency: None,
+            breaker: None,
+        }
+    }
+
+    /// Sets the number of failed attempts at which the activity ends. The default is 10.
+    ///
+    /// An attempt that a crash or a stop interrupts does not count, so even with a limit of 1 the
+    /// function can run twice.
+    pub fn attempts_max(mut self, attempts: u32) -> Self {
+        self.attempts_max = attempts;
+        self
+    }
+
+    /// Sets the delays between attempts. By default they grow from 1 second to 1 minute.
+    pub fn backoff(mut self, backoff: Backoff) -> Self {
+        self.backoff = backoff;
+        self
+    }
+
+    /// Sets the time after which an attempt is dropped and counts as failed. The default is 10
+    /// minutes.
+    pub fn attempt_timeout(mut self, timeout: Duration) -> Self {
+        self.attempt_timeout = timeout.min(DELAY_MAX);
+        self
+    }
+
+    /// Sets the time from an activity's start to [`Outcome::TimedOut`](crate::Outcome::TimedOut).
+    /// It includes all waiting and downtime. The default is 24 hours.
+    ///
+    /// An activity keeps the value with which it has started.
+    pub fn total_timeout(mut self, timeout: Duration) -> Self {
+        self.total_timeout = timeout;
+        self
+    }
+
+    /// Removes the limit on attempts and the total timeout, for a step whose result must be known.
+    pub fn retry_forever(self) -> Self {
+        self.attempts_max(u32::MAX).total_timeout(Duration::MAX)
+    }
+
+    /// Sets how many attempts run at once on each node, up to 1,000,000. The default is the
+    /// [limit for the cluster](Self::cluster_concurrency), or else 32.
+    pub fn concurrency(mut self, attempts: usize) -> Self {
+        self.concurrency = Some(attempts);
+        self
+    }
+
+    /// Sets how many attempts run at once on all nodes together, up to 1,000. In a cluster, this
+    /// costs two more writes for each attempt.
+    pub fn cluster_concurrency(mut self, attempts: usize) -> Self {
+        self.cluster_concurrency = Some(attempts);
+        self
+    }
+
+    /// Starts no attempt on this node while the circuit breaker is open. Neither that wait nor a
+    /// failed probe counts as an attempt.
+    pub fn breaker(mut self, breaker: Arc<Breaker>) -> Self {
+        self.breaker = Some(breaker);
+        self
+    }
+
+    pub(super) fn node_concurrency(&self) -> usize {
+        let limits = self.concurrency.into_iter().chain(self.cluster_concurrency);
+        limits.min().unwrap_or(CONCURRENCY)
+    }
+
+    pub(crate) fn check(&self) -> Result<(), String> {
+        for (option, is_zero) in [
+            ("attempts_max", self.attempts_max == 0),
+            ("attempt_timeout", self.attempt_timeout.is_zero()),
+            ("total_timeout", self.total_timeout.is_zero()),
+        ] {
+            if is_zero {
+                return Err(format!("its {option} is 0; it must be positive"));
+            }
+        }
+        for (option, value, max) in [
+            ("concurrency", self.concurrency, CONCURRENCY_MAX),
+            (
+                "cluster_concurrency",
+                self.cluster_concurrency,
+                CLUSTER_CONCURRENCY_MAX,
+            ),
+        ] {
+            if let Some(value) = value.filter(|it| !(1..=max).contains(it)) {
+                return Err(format!(
+                    "its {option} is {value}; it must be from 1 to {max}"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Default for ActivityOptions {
+    fn default() -> Self {
+        Self::new()
+    }
+}

@@ -1,0 +1,103 @@
+//! [`Run`]: what the queue of an activity shares with its attempts, and the reports of those.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::{Notify, OwnedSemaphorePermit};
+use tokio::time::{Instant, sleep};
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::Failure;
+
+use crate::client::ask_or_fail;
+use crate::node::Shared;
+use crate::protocol::{Origin, Record, Report, Started};
+
+/// The state of one activity, which has at most one attempt at a time.
+#[derive(Default)]
+pub(crate) struct Run {
+    pub(crate) ended: Notify,
+    /// Whether its function is running, here or on the previous owner of its range.
+    is_running: AtomicBool,
+    error: Mutex<Option<String>>,
+    /// An outcome that its entity has refused so far, with its share of memory.
+    pub(crate) unreported: Mutex<Option<Box<(Report, OwnedSemaphorePermit)>>>,
+    /// When its attempt on the previous owner was last known to run.
+    pub(crate) renewed: Mutex<Option<Instant>>,
+}
+
+/// Marks an activity as running until it is dropped.
+pub(crate) struct Running<'a>(&'a Run);
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.is_running.store(false, Ordering::Relaxed);
+    }
+}
+
+impl Run {
+    pub(crate) fn running(&self) -> Running<'_> {
+        self.is_running.store(true, Ordering::Relaxed);
+        Running(self)
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.is_running.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_error(&self, error: String) {
+        *self.error.locked() = Some(error);
+    }
+
+    pub(crate) fn last_error(&self) -> Option<String> {
+        self.error.locked().clone()
+    }
+}
+
+const REPORT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(3));
+
+/// Sends the reports of an activity to its entity, on whichever node that is.
+pub(crate) struct Reporter {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) started: Started,
+    pub(crate) run: Arc<Run>,
+}
+
+impl Reporter {
+    /// Returns once the entity has stored the report, or no longer has the activity.
+    pub(crate) async fn report(&self, report: &Report) {
+        self.report_unless(report, || None::<()>).await;
+    }
+
+    /// Like [`report`](Self::report), but ends after an error if `give_up` returns a value.
+    pub(crate) async fn report_unless<T>(
+        &self,
+        report: &Report,
+        give_up: impl Fn() -> Option<T>,
+    ) -> Option<(T, String)> {
+        let mut failures = 0;
+        loop {
+            let error = report_once(&self.shared, &self.started, report)
+                .await
+                .err()?;
+            let error = format!("failed to report to the entity: {error}");
+            if let Some(value) = give_up() {
+                return Some((value, error));
+            }
+            self.run.note_error(error);
+            failures += 1;
+            sleep(grown(REPORT_BACKOFF.0, REPORT_BACKOFF.1, 2.0, failures)).await;
+        }
+    }
+}
+
+pub(crate) async fn report_once(
+    shared: &Shared,
+    started: &Started,
+    report: &Report,
+) -> Result<(), Failure> {
+    let timer = started.timer.clone();
+    let origin = Origin::Report { timer };
+    ask_or_fail(shared, &started.entity, report.encode().into(), &origin).await
+}

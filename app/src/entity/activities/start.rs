@@ -1,0 +1,139 @@
+//! The effects of a command on its entity's activities.
+
+use std::any::{TypeId, type_name};
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_resilience::Dice;
+
+use super::{ActivityFn, Functions, encode};
+use crate::entity::{Call, Context, DurableEntity};
+use crate::node::{AnyEntity, Shared};
+use crate::protocol::{ActivityStage, ActivityTimer, Awaited, Outcome, Record, Started, Timer};
+use crate::transaction::Effect;
+
+impl<E: DurableEntity> Context<E> {
+    /// Starts an activity: `cx.activity("charge", charge_card, cents, OrderClient::charged)`.
+    ///
+    /// The activity commits with this command's events. The app then calls `function`, which must
+    /// be [registered](crate::App::activity), with `input` and retries it after errors. The entity
+    /// serves other commands in the meantime, and finally handles exactly one [`Outcome`].
+    ///
+    /// `then` selects the command for that outcome. It is a method of this entity's client, or a
+    /// closure such as `|job, outcome| job.answered(step, outcome)`. It runs at once with a
+    /// placeholder, which it must pass on without inspecting it.
+    ///
+    /// `name` is for [`cancel_activity`](Self::cancel_activity) and for operators. It has up to 255
+    /// bytes, and several activities can share it. The input can have up to 1 MiB. Each activity
+    /// counts as one of the entity's 1,000 timers.
+    pub fn activity<I, F>(
+        &mut self,
+        name: impl Into<String>,
+        function: F,
+        input: I,
+        then: impl FnOnce(&E::Client, Outcome<F::Output>) -> Call<E, ()>,
+    ) where
+        I: Serialize + DeserializeOwned,
+        F: ActivityFn<I>,
+    {
+        // Its type identifies it.
+        let _ = function;
+        let (name, (key, outcome)) = (name.into(), placeholder());
+        let call = then(&self.myself(), outcome);
+        let Some(command) = self.own_command("activity", &name, call) else {
+            return;
+        };
+        let start = Start {
+            function: TypeId::of::<F>(),
+            function_path: type_name::<F>(),
+            entity: self.identity.address(),
+            name,
+            key,
+            input: encode(&input),
+            command,
+        };
+        match start.into_effects(&self.identity.shared) {
+            Ok(effects) => self.draft.effects.extend(effects),
+            Err(cause) => self.draft.reject(cause),
+        }
+    }
+
+    /// Cancels this entity's activities with this name, if it has any.
+    ///
+    /// Each gets [`Outcome::Cancelled`], even if another outcome was already on its way. A running
+    /// function is dropped at its next `await`, and what it has done is not undone.
+    pub fn cancel_activity(&mut self, name: impl Into<String>) {
+        self.draft
+            .effects
+            .push(Effect::CancelActivities(name.into()));
+    }
+}
+
+/// Returns the key of a new activity, and an outcome that can be found in an encoded command.
+fn placeholder<T>() -> (u128, Outcome<T>) {
+    let [high, low] = [(); 2].map(|()| u128::from(Dice::unseeded().roll()));
+    let key = (high << 64) | low;
+    (key, placeholder_of(key))
+}
+
+fn placeholder_of<T>(key: u128) -> Outcome<T> {
+    Outcome::Failed(format!("the placeholder for the outcome of {key:032x}"))
+}
+
+/// An activity that a handler starts.
+struct Start {
+    function: TypeId,
+    function_path: &'static str,
+    entity: String,
+    name: String,
+    key: u128,
+    input: Result<Bytes, String>,
+    /// The command for the outcome, with the [`placeholder`].
+    command: Bytes,
+}
+
+impl Start {
+    /// Returns the record and the timer, or the reason to reject the command.
+    fn into_effects(self, shared: &Shared) -> Result<[Effect; 2], String> {
+        let (name, key, path) = (&*self.name, self.key, self.function_path);
+        let function = shared.get::<Functions>().of_type(self.function);
+        let function = function
+            .ok_or_else(|| format!("the app has no activity {path}; add it with App::activity"))?;
+        let input = self
+            .input
+            .map_err(|cause| format!("the input of the activity {name:?} {cause}"))?;
+        let Some(awaited) = Awaited::find(&self.command, &placeholder_of(key).encoded()) else {
+            return Err(format!(
+                "the command for the activity {name:?} must get the outcome once and unchanged; \
+                 inspect the outcome in that command's handler"
+            ));
+        };
+        let timer = Timer {
+            activity: Some(awaited),
+            ..Timer::after(function.options.total_timeout, self.command)
+        };
+        let name = ActivityTimer {
+            stage: ActivityStage::Running,
+            function: function.name(),
+            key,
+            name,
+        };
+        let started = Started {
+            entity: self.entity,
+            timer: name.to_string(),
+            input,
+        };
+        Ok([
+            Effect::Deliver(
+                function.queue.clone(),
+                started.queued_with(key, "", now_ms()),
+            ),
+            Effect::Timer(
+                started.timer,
+                Some(timer.with_outcome(&Outcome::TimedOut.encoded())),
+            ),
+        ])
+    }
+}

@@ -1,0 +1,144 @@
+//! The parts of an entity's report that the owners of ranges read.
+//!
+//! No part sends the entity a command or runs the user's code. Each has its own timeout, so a hung
+//! store leaves the parts that are in memory.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
+
+use crate::base::Range;
+use crate::deployment::Wiring;
+use crate::node::Shared;
+use crate::protocol::inspection::{
+    History, Holding, Listing, Owned, Query, RunningCommand, StoredRecord, abbreviated, content,
+};
+use crate::protocol::{ENTITIES, INCOMING, OWNED};
+use crate::supervision::Supervision;
+use crate::tables::{Messaging, RangeState};
+
+const PART_TIMEOUT: Duration = Duration::from_secs(3);
+const EVENTS_MAX: u64 = 10;
+/// The most bytes that are shown of a state, and of an event, a command or an error.
+const STATE_BYTES: usize = 16 << 10;
+const TEXT_BYTES: usize = 2 << 10;
+
+pub(super) fn serve(wiring: &mut Wiring) {
+    let shared = wiring.shared.clone();
+    wiring.services.add(OWNED, move |range, store, query| {
+        read(shared.clone(), range, store, query)
+    });
+    let shared = wiring.shared.clone();
+    wiring
+        .services
+        .add(INCOMING, move |range, store, query: Query| {
+            let state = shared.get::<Messaging>().range(range, &store);
+            async move { within(state.sent_to(&query.entity(), query.has_content)).await }
+        });
+}
+
+async fn within<T>(part: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let read = tokio::time::timeout(PART_TIMEOUT, part).await;
+    read.unwrap_or_else(|_| Err(Failure::msg(format!("no result within {PART_TIMEOUT:?}"))))
+}
+
+fn or_gap<T>(part: Result<T, Failure>, name: &str, gaps: &mut Vec<String>) -> Option<T> {
+    part.map_err(|error| gaps.push(format!("failed to read {name}: {error:#}")))
+        .ok()
+}
+
+async fn read(
+    shared: Arc<Shared>,
+    range: Range,
+    store: Store,
+    query: Query,
+) -> Result<Owned, Failure> {
+    let (state, entity) = (
+        shared.get::<Messaging>().range(range, &store),
+        query.entity(),
+    );
+    let (key, has_content) = (&query.key, query.has_content);
+    let entity_type = shared.get::<Supervision>().types.get(&*query.entity_type);
+    let activity = async {
+        let entity_type =
+            entity_type.ok_or_else(|| Failure::msg("its owner does not have this type"))?;
+        let state = entity_type.requests.locate(key).await.state;
+        let state = state.ok_or_else(|| Failure::msg("its host is not running"))?;
+        Ok(state.to_string().replace("asleep", "not in memory"))
+    };
+    let mut outgoing = Listing::default();
+    let (activity, held, stored, timers, scanned) = tokio::join!(
+        within(activity),
+        within(held(&state, &query)),
+        within(stored(&store, &query)),
+        within(state.timers_of(&entity, has_content)),
+        within(state.sent_by(&entity, has_content, &mut outgoing)),
+    );
+    let running = entity_type.and_then(|it| it.running(key));
+    let recovery_error = entity_type.and_then(|it| it.recovery_error(key));
+    let mut gaps = Vec::new();
+    Ok(Owned {
+        activity: or_gap(activity, "its activity", &mut gaps),
+        running: running.map(|(command, elapsed)| RunningCommand {
+            command: command.to_string(),
+            elapsed_ms: elapsed.as_millis() as u64,
+            content: has_content.then(|| content(&command.encoded, TEXT_BYTES)),
+        }),
+        recovery_error: recovery_error.map(|error| abbreviated(&error, TEXT_BYTES)),
+        held: or_gap(held, "its pauses", &mut gaps),
+        stored: or_gap(stored, "its state and events", &mut gaps),
+        timers: or_gap(timers, "its timers", &mut gaps),
+        outgoing: (or_gap(scanned, "all deliveries from it", &mut gaps).is_some()
+            || !outgoing.listed.is_empty())
+        .then_some(outgoing),
+        gaps,
+    })
+}
+
+async fn held(state: &RangeState, query: &Query) -> Result<Holding, Failure> {
+    state.holds.load().await?;
+    let scopes = [&query.entity(), &query.entity_type].map(|name| format!("{ENTITIES}{name}"));
+    Ok(state.holds.read(|holds| {
+        let pauses = scopes.iter().filter(|it| holds.stored.paused.contains(*it));
+        let suspects = holds.suspects().filter(|it| it.subject.target == scopes[0]);
+        let suspects = suspects.map(|it| {
+            (
+                it.subject.id(state.range),
+                it.subject.work.clone(),
+                it.is_quarantined(),
+            )
+        });
+        Holding {
+            pauses: pauses.cloned().collect(),
+            suspects: suspects.collect(),
+        }
+    }))
+}
+
+async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
+    let record = |sequence, name: &str, version, payload: &[u8], bytes_max| StoredRecord {
+        sequence,
+        name: name.into(),
+        version,
+        bytes: payload.len(),
+        content: query.has_content.then(|| content(payload, bytes_max)),
+    };
+    let (journal, mut events) = (store.journal(query.entity()), Vec::new());
+    let last = journal.load().await?;
+    let first = journal
+        .first_sequence()
+        .max(last.saturating_sub(EVENTS_MAX) + 1);
+    let mut replay = journal.replay(first..=last);
+    while let Some(batch) = replay.next().await? {
+        let batch = batch.iter();
+        events.extend(
+            batch.map(|it| record(it.sequence, it.name, it.version, it.payload, TEXT_BYTES)),
+        );
+    }
+    events.reverse();
+    let state = journal.snapshot(u64::MAX).await?;
+    let state = state.map(|it| record(it.sequence, &it.name, it.version, &it.payload, STATE_BYTES));
+    Ok(History { state, events })
+}

@@ -1,0 +1,156 @@
+//! Derives an entity's problems and their actions, so that the page and the CLI show the same.
+
+use serde_json::{Value, json};
+use treewarden_persistence::outbox::plumbing::now_ms;
+
+use crate::base::Range;
+use crate::protocol::inspection::{Listed, Listing, Owned, Query, Stage};
+use crate::protocol::{ENTITIES, QueueKind};
+
+/// A command that has run for this long is listed as a problem, because all others wait for it.
+const SLOW_MS: u64 = 5000;
+/// So is a delivery that is this late, although it has not failed itself.
+const LATE_MS: u64 = 30_000;
+
+fn action(path: &str, verb: &str, value: &str) -> Value {
+    json!({ "path": path, "verb": verb, "value": value })
+}
+
+pub(super) fn of(
+    app: &str,
+    query: &Query,
+    owner: &str,
+    owned: &Owned,
+    incoming: &Listing,
+    gaps: Vec<String>,
+) -> Value {
+    let (path, scope) = (
+        format!("{ENTITIES}{}", query.entity_type),
+        format!("{ENTITIES}{}", query.entity()),
+    );
+    let mut running = json!(owned.running);
+    if owned.running.is_some() {
+        running["actions"] = json!([action(&path, "cancel", &query.key)]);
+    }
+    let mut actions = vec![action(&path, "delete", &query.key)];
+    if owned
+        .held
+        .as_ref()
+        .is_some_and(|it| !it.pauses.contains(&scope))
+    {
+        actions.insert(0, action(&format!("app/{app}/deliveries"), "pause", &scope));
+    }
+    let mut listed_incoming = listing(app, incoming);
+    listed_incoming["is_partial"] = json!(!gaps.is_empty());
+    json!({
+        "type": query.entity_type,
+        "key": query.key,
+        "at": now_ms(),
+        "has_content": query.has_content,
+        "owner": owner,
+        "range": Range::of(&query.key),
+        "activity": owned.activity,
+        "problems": problems(app, owned, incoming),
+        "gaps": Vec::from_iter(owned.gaps.iter().chain(&gaps)),
+        "running": running,
+        "incoming": listed_incoming,
+        "outgoing": owned.outgoing.as_ref().map(|it| listing(app, it)),
+        "timers": owned.timers.as_ref().map(|it| listing(app, it)),
+        "stored": owned.stored,
+        "actions": actions,
+    })
+}
+
+fn listing(app: &str, listing: &Listing) -> Value {
+    let mut json = json!(listing);
+    for (
+        index,
+        Listed {
+            queue, id, stage, ..
+        },
+    ) in listing.listed.iter().enumerate()
+    {
+        let path = format!("app/{app}/{queue}");
+        let mut actions = Vec::new();
+        if matches!(stage, Stage::Failing | Stage::Dead | Stage::Retrying) {
+            actions.push(action(&path, "retry-one", id));
+        }
+        if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
+            actions.push(action(&format!("app/{app}/deliveries"), "resume", queue));
+        }
+        actions.push(match stage {
+            Stage::Failing | Stage::Dead => action(&path, "discard", id),
+            _ => action(&path, "discard", &format!("pending:{id}")),
+        });
+        json["listed"][index]["actions"] = actions.into();
+    }
+    json
+}
+
+fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
+    let mut problems = Vec::new();
+    let mut add = |text: String, action: Option<Value>| {
+        problems.push(json!({ "text": text, "actions": action.as_slice() }));
+    };
+    if let Some(error) = &owned.recovery_error {
+        let remedy = "Deploy a version that can read it, or delete it.";
+        add(
+            format!("Its stored data is unreadable: {error}. {remedy}"),
+            None,
+        );
+    }
+    if let Some(running) = owned.running.as_ref().filter(|it| it.elapsed_ms >= SLOW_MS) {
+        let (command, seconds) = (&running.command, running.elapsed_ms / 1000);
+        add(
+            format!("The {command} has run for {seconds} s, and all other commands wait for it."),
+            None,
+        );
+    }
+    for pause in owned.held.iter().flat_map(|it| &it.pauses) {
+        let resume = action(&format!("app/{app}/deliveries"), "resume", pause);
+        add(
+            format!("An operator has paused the messages and timers of {pause}."),
+            Some(resume),
+        );
+    }
+    for (id, work, is_quarantined) in owned.held.iter().flat_map(|it| &it.suspects) {
+        let text = match is_quarantined {
+            true => format!("Its {work} kept killing the process, and is quarantined."),
+            false => format!("Its {work} may have killed a process, and waits for its turn."),
+        };
+        add(
+            text,
+            is_quarantined.then(|| action(&format!("app/{app}/quarantine"), "release", id)),
+        );
+    }
+    let listings = [
+        ("A message to it", Some(incoming)),
+        ("A delivery from it", owned.outgoing.as_ref()),
+        ("One of its timers", owned.timers.as_ref()),
+    ];
+    for (subject, listing) in listings {
+        for (stage, problem) in [
+            (Stage::Failing, "keeps failing"),
+            (Stage::Dead, "is a dead letter, and is no longer retried"),
+            (Stage::Paused, "is paused"),
+            (Stage::Retrying, "has failed, and will be retried"),
+        ] {
+            if listing.is_some_and(|it| it.listed.iter().any(|it| it.stage == stage)) {
+                add(format!("{subject} {problem}."), None);
+            }
+        }
+        let listed = listing.iter().flat_map(|it| &it.listed);
+        let pending = listed.filter(|it| {
+            it.stage == Stage::Waiting
+                || (it.stage == Stage::Running && !QueueKind::Activity.has(&it.queue))
+        });
+        if let Some(late @ LATE_MS..) = pending.map(|it| now_ms().saturating_sub(it.at)).max() {
+            let cause = "Its receiver is slow, or an earlier delivery holds it up.";
+            add(
+                format!("{subject} is {} s late. {cause}", late / 1000),
+                None,
+            );
+        }
+    }
+    problems
+}

@@ -1,0 +1,128 @@
+//! Lists and inspects stored entities, and purges deleted data.
+//!
+//! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
+
+mod cancel;
+mod damage;
+mod deliveries;
+mod entity;
+pub(crate) mod formats;
+mod inspect;
+mod purge;
+mod quarantine;
+mod queues;
+pub(crate) mod unclaimed;
+
+use std::fmt;
+use std::sync::Arc;
+
+use treewarden_entities::admin::{Operations, entity_actions, purge_action};
+use treewarden_runtime::Failure;
+
+pub use self::deliveries::Deliveries;
+use crate::client::delete;
+use crate::deployment::{Volumes, Wiring};
+use crate::node::Shared;
+use crate::supervision::requests_of;
+pub use treewarden_entities::admin::{AdminError, EventPage, KeyPage, StoredEvent};
+
+/// The operations on all stored data of an app. Clones are cheap.
+#[derive(Clone)]
+pub struct Admin {
+    pub(crate) shared: Arc<Shared>,
+    volumes: Option<Volumes>,
+}
+
+pub(crate) fn unavailable(operation: &str, cause: &Failure) -> AdminError {
+    AdminError::Unavailable(format!("failed to {operation}: {cause:#}"))
+}
+
+/// Adds the services and the operator's actions to an app that is about to start.
+pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
+    queues::install(wiring);
+    damage::install(wiring);
+    let (admin, names) = (Arc::new(Admin::of(wiring)), entity_types.to_vec());
+    let weak = Arc::downgrade(&admin);
+    admin.shared.system.actions().add(move || {
+        let path = format!("app/{}", weak.upgrade()?.shared.name);
+        let mut actions = vec![purge_action(&weak, &path)];
+        actions.extend(deliveries::actions(&weak.upgrade()?));
+        actions.extend(quarantine::actions(&weak.upgrade()?));
+        actions.extend(formats::actions(&weak.upgrade()?));
+        for name in &names {
+            actions.extend(entity_actions(&weak, name));
+            actions.push(cancel::action(&weak, name));
+        }
+        Some(actions)
+    });
+    entity::install(wiring, &admin, entity_types.to_vec());
+    cancel::serve(&mut wiring.services, wiring.shared.clone());
+    inspect::serve(&mut wiring.services);
+    purge::serve(&mut wiring.services, admin);
+
+    deliveries::serve(wiring);
+    quarantine::serve(wiring);
+}
+
+impl Admin {
+    pub(crate) fn of(wiring: &Wiring) -> Self {
+        Self {
+            shared: wiring.shared.clone(),
+            volumes: wiring.deployment.volumes().cloned(),
+        }
+    }
+
+    /// Returns the text under which the entity that an operator has named is stored.
+    async fn key(&self, kind: &str, input: String) -> Result<String, AdminError> {
+        let parsed = requests_of(&self.shared, kind).and_then(|it| it.parse_key(&input));
+        if parsed.as_ref() == Some(&input) {
+            return Ok(input);
+        }
+        // An earlier key type may have stored this very text. It must not select another entity.
+        let stored = inspect::events(&self.shared, kind, input.clone(), 1, 1).await?;
+        match parsed {
+            _ if !stored.events.is_empty() => Ok(input),
+            Some(key) => Ok(key),
+            None => Err(AdminError::Unsupported(format!(
+                "{input:?} is not a valid key of {kind}"
+            ))),
+        }
+    }
+}
+
+impl Operations for Admin {
+    async fn keys(
+        self: Arc<Self>,
+        kind: String,
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<KeyPage, AdminError> {
+        inspect::keys(&self.shared, &kind, after.as_deref(), limit).await
+    }
+
+    async fn events(
+        self: Arc<Self>,
+        kind: String,
+        key: String,
+        from: u64,
+        limit: usize,
+    ) -> Result<EventPage, AdminError> {
+        let key = self.key(&kind, key).await?;
+        inspect::events(&self.shared, &kind, key, from, limit).await
+    }
+
+    async fn delete(self: Arc<Self>, kind: String, key: String) -> Result<(), Failure> {
+        let key = self.key(&kind, key).await?;
+        Ok(delete(&self.shared, &kind, &key).await?)
+    }
+
+    async fn purge(self: Arc<Self>) -> Result<(), AdminError> {
+        Admin::purge(&self).await
+    }
+}
+
+impl fmt::Debug for Admin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Admin({})", self.shared.name)
+    }
+}

@@ -1,0 +1,457 @@
+//! The operator's actions on a queue: `list`, `retry`, `retry-one` and `discard`. They cover the
+//! whole cluster.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep, timeout_at};
+use treewarden_persistence::outbox::plumbing::{DONE, TRIED, count_dead, numbers};
+use treewarden_persistence::outbox::{DeadLetter, Outbox};
+use treewarden_runtime::{Action, ActionOrder, Failure};
+
+use crate::base::{RANGES, Range};
+use crate::delivery::kinds::work_of;
+use crate::delivery::monitor::queue_names;
+use crate::deployment::Wiring;
+use crate::node::Shared;
+use crate::protocol::inspection::{abbreviated, content};
+use crate::protocol::{ENTITIES, Envelope, Note, OPERATE, QueueOperation, Sender, sender_name};
+use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
+
+/// The number of entries in a list, and of dead letters that are read at a time.
+const PAGE: usize = 100;
+/// The input that selects everything.
+const ALL: &str = "all";
+/// With this prefix, an ID also selects a delivery that is not failing.
+const PENDING: &str = "pending:";
+/// A list shows this many bytes of a delivery's content.
+const CONTENT_BYTES: usize = 256;
+/// How long a range has to respond to a list, and to a change.
+const TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+/// A loop is discarded in rounds, because its running handlers still add messages.
+const LOOP_ROUNDS: (u32, Duration) = (10, Duration::from_millis(500));
+
+/// The number of affected deliveries, and the lines of a list.
+type Found = (usize, Vec<String>);
+
+pub(super) fn install(wiring: &mut Wiring) {
+    let shared = Arc::downgrade(&wiring.shared);
+    wiring.shared.system.actions().add(move || {
+        let shared = shared.upgrade()?;
+        let names = shared.try_get().map(queue_names).unwrap_or_default();
+        let queue = |name| QueueActions {
+            shared: shared.clone(),
+            name,
+        };
+        Some(
+            names
+                .into_iter()
+                .map(queue)
+                .flat_map(QueueActions::actions)
+                .collect(),
+        )
+    });
+    serve_range(
+        wiring,
+        OPERATE,
+        |shared, state, (name, operation): (String, QueueOperation)| async move {
+            let Some(part) = Part::of(state, &name) else {
+                return Ok(Found::default());
+            };
+            match operation {
+                QueueOperation::List => part.list().await,
+                QueueOperation::Retry => Ok((part.retry().await?, Vec::new())),
+                QueueOperation::RetryOne(id) => Ok((part.retry_one(&id).await?, Vec::new())),
+                QueueOperation::Discard(wanted) => {
+                    Ok((part.discard(&shared, &wanted).await?, Vec::new()))
+                }
+            }
+        },
+    );
+}
+
+fn parse_id(wanted: &str) -> Option<(Range, u64)> {
+    let (range, id) = wanted.split_once(':')?;
+    Some((Range(range.parse().ok()?), id.parse().ok()?))
+}
+
+fn parse_loop(wanted: &str) -> Option<u32> {
+    let id = u32::from_str_radix(wanted.strip_prefix("loop:")?, 16);
+    id.ok().filter(|id| *id != 0)
+}
+
+/// One queue in all ranges.
+#[derive(Clone)]
+struct QueueActions {
+    shared: Arc<Shared>,
+    name: String,
+}
+
+impl QueueActions {
+    fn actions(self) -> [Action; 4] {
+        let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
+        let (listed, retried) = (self.clone(), self.clone());
+        let lists = "Lists the deliveries that keep failing and the dead letters, on all nodes.";
+        let retries = "Retries the failed deliveries and the dead letters on all nodes now.";
+        let discards = "Permanently deletes deliveries, on any node. The ones behind them \
+                        continue. An attempt that is in flight may still take effect.";
+        let retries_one = "Retries one failed delivery or dead letter now.";
+        let one = self.clone();
+        let retry_one = move |order: ActionOrder| one.clone().retry_one(order.value);
+        let discard = move |order: ActionOrder| self.clone().discard(order.value);
+        [
+            Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
+            Action::new(path.clone(), "retry", retries, move |_| {
+                retried.clone().retry()
+            }),
+            Action::new(path.clone(), "retry-one", retries_one, retry_one)
+                .input("an ID from the list", ""),
+            Action::new(path, "discard", discards, discard).input(
+                "an ID from the list, all, loop:ID, or entities/TYPE/KEY",
+                "",
+            ),
+        ]
+    }
+
+    /// Asks all ranges. Also returns a line about those that have failed, or an empty text.
+    async fn ask(&self, operation: QueueOperation, limit: Duration) -> (Found, String) {
+        let request = (&self.name, operation);
+        let ask = |range| {
+            self.shared
+                .call_range_within::<Found>(range, OPERATE, &request, limit)
+        };
+        let (mut found, mut errors) = (Found::default(), Vec::new());
+        // An action on one delivery must not wait for the owners of other ranges.
+        let only = match &request.1 {
+            QueueOperation::Discard(id) | QueueOperation::RetryOne(id) => {
+                parse_id(id.strip_prefix(PENDING).unwrap_or(id))
+            }
+            QueueOperation::List | QueueOperation::Retry => None,
+        };
+        let ranges = Range::all().filter(|range| only.is_none_or(|(only, _)| only == *range));
+        for response in join_all(ranges.map(ask)).await {
+            match response {
+                Ok((count, lines)) => {
+                    found.0 += count;
+                    found.1.extend(lines.into_iter().take(PAGE - found.1.len()));
+                }
+                Err(error) => errors.push(error),
+            }
+        }
+        let missing = errors.first().map(|first| {
+            format!(
+                "\nincomplete: {} of {RANGES} ranges have failed; {first:#}",
+                errors.len()
+            )
+        });
+        (found, missing.unwrap_or_default())
+    }
+
+    async fn list(self) -> Result<String, Failure> {
+        let ((total, mut lines), missing) = self.ask(QueueOperation::List, TIMEOUT.0).await;
+        lines.insert(
+            0,
+            format!("listed: {} of {}", lines.len(), total.max(lines.len())),
+        );
+        Ok(lines.join("\n") + &missing)
+    }
+
+    async fn retry(self) -> Result<String, Failure> {
+        let ((count, _), missing) = self.ask(QueueOperation::Retry, TIMEOUT.1).await;
+        Ok(format!("retried: {count}{missing}"))
+    }
+
+    async fn retry_one(self, id: String) -> Result<String, Failure> {
+        match self
+            .ask(QueueOperation::RetryOne(id.trim().into()), TIMEOUT.1)
+            .await
+        {
+            ((0, _), missing) => Err(Failure::msg(format!(
+                "failed to retry {id:?}: no failed delivery has this ID, or it is paused{missing}"
+            ))),
+            ((count, _), _) => Ok(format!("retried: {count}")),
+        }
+    }
+
+    async fn discard(self, wanted: String) -> Result<String, Failure> {
+        let (wanted, mut count, mut rounds) = (wanted.trim(), 0, 0);
+        let missing = loop {
+            let ((now, _), missing) = self
+                .ask(QueueOperation::Discard(wanted.into()), TIMEOUT.1)
+                .await;
+            (count, rounds) = (count + now, rounds + 1);
+            if now == 0 || parse_loop(wanted).is_none() || rounds == LOOP_ROUNDS.0 {
+                break missing;
+            }
+            sleep(LOOP_ROUNDS.1).await;
+        };
+        if count == 0 && wanted != ALL {
+            return Err(Failure::msg(format!(
+                "failed to discard {wanted:?}: no delivery matches; enter an ID from the action \
+                 list, {ALL}, loop:ID, or entities/TYPE/KEY{missing}"
+            )));
+        }
+        tracing::warn!(
+            target: "treewarden::app",
+            queue = self.name,
+            wanted,
+            count,
+            "an operator has discarded deliveries"
+        );
+        Ok(format!("discarded: {count}{missing}"))
+    }
+}
+
+/// A queue in one range.
+struct Part {
+    state: Arc<RangeState>,
+    queue: Arc<Queue>,
+    /// The journals of an outbox.
+    outbox: Option<Outbox<()>>,
+}
+
+impl Part {
+    fn of(state: Arc<RangeState>, name: &str) -> Option<Self> {
+        let mut queues = state.queues().into_iter();
+        let queue = queues.find(|it| it.with(|queue, _| *queue.name == *name))?;
+        let is_external = queue.with(|queue, _| queue.terms.is_external);
+        Some(Self {
+            outbox: is_external.then(|| state.journals_of(&queue)),
+            state,
+            queue,
+        })
+    }
+
+    async fn list(&self) -> Result<Found, Failure> {
+        let (mut total, stuck) = self.queue.with(|queue, _| {
+            let line = |(id, error)| {
+                let (target, attempts) = (queue.target(id), queue.records.attempts(id));
+                let range = self.state.range;
+                (
+                    id,
+                    format!("{range}:{id} {target}, attempts: {attempts}: {error:?}"),
+                )
+            };
+            let stuck: Vec<_> = queue.stuck().take(PAGE).map(line).collect();
+            (queue.stuck_count() + queue.dead_letters, stuck)
+        });
+        let mut lines = Vec::new();
+        let deadline = Instant::now() + TIMEOUT.0 / 2;
+        for (id, line) in stuck {
+            let described = timeout_at(deadline, self.state.describe(&self.queue, id, true)).await;
+            match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
+                Ok(Some(it)) => {
+                    lines.push(line + &details(it.from, &it.content.unwrap_or_default()))
+                }
+                Ok(None) => {}
+                // The operator needs its ID to discard it.
+                Err(error) => lines.push(format!("{line}, unreadable: {:?}", error.to_string())),
+            }
+        }
+        for dead in self.dead_letters(PAGE - lines.len()).await? {
+            let (key, attempts) = (dead.key, dead.attempts);
+            let (sender, error) = Sender::of_reason(&dead.reason);
+            let from = sender_name(sender.as_ref(), dead.order.as_deref().unwrap_or_default());
+            let details = details(from, &content(&dead.payload, usize::MAX));
+            lines.push(format!(
+                "{key} dead letter, attempts: {attempts}: {error:?}{details}"
+            ));
+        }
+        if Arc::ptr_eq(&self.queue, &self.state.timers) {
+            let (range, unreadable) = (self.state.range, self.state.disk_timers.unreadable());
+            total += unreadable.len();
+            let line = |(id, error)| format!("{range}:{id} timer on disk, unreadable: {error:?}");
+            lines.extend(unreadable.into_iter().take(PAGE).map(line));
+        }
+        Ok((total, lines))
+    }
+
+    async fn retry(&self) -> Result<usize, Failure> {
+        let now = Instant::now().into_std();
+        let count = self.queue.with(|queue, _| queue.retry_now(now));
+        if count > 0 {
+            self.queue.wake();
+        }
+        Ok(count + self.take_all_dead(true).await?)
+    }
+
+    async fn retry_one(&self, wanted: &str) -> Result<usize, Failure> {
+        let Some((_, id)) = parse_id(wanted).filter(|it| it.0 == self.state.range) else {
+            return self.take_one_dead(true, wanted).await;
+        };
+        let now = Instant::now().into_std();
+        let is_retried = self.queue.with(|queue, _| queue.retry_one(id, now));
+        self.queue.wake();
+        Ok(is_retried.into())
+    }
+
+    async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+        if !Arc::ptr_eq(&self.queue, &self.state.timers) {
+            return self.discard_records(shared, wanted).await;
+        }
+        let disk_timers = &self.state.disk_timers;
+        let _moves = disk_timers.moves.lock().await;
+        let in_memory = self.discard_records(shared, wanted).await?;
+        let (range, mut count) = (self.state.range, in_memory);
+        let unreadable = disk_timers.unreadable().into_iter().map(|it| it.0);
+        let unreadable =
+            unreadable.filter(|&id| wanted == ALL || parse_id(wanted) == Some((range, id)));
+        let pending = wanted
+            .strip_prefix(PENDING)
+            .and_then(parse_id)
+            .filter(|it| it.0 == range && in_memory == 0);
+        for id in Vec::from_iter(unreadable.chain(pending.map(|it| it.1))) {
+            count += disk_timers.discard_one(id).await?;
+        }
+        if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+            count += disk_timers.discard_entity(entity).await?;
+        }
+        Ok(count)
+    }
+
+    async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+        let (range, looping) = (self.state.range, parse_loop(wanted));
+        let mut ids: Vec<u64> = self.queue.with(|queue, _| {
+            let (pending, stuck) = (queue.records.ids(), queue.stuck().map(|(id, _)| id));
+            if let Some(looping) = looping {
+                shared
+                    .get::<Messaging>()
+                    .backlog
+                    .ban(looping, Instant::now().into_std());
+                pending
+                    .filter(|&id| queue.tag(id).looping == looping)
+                    .collect()
+            } else if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+                pending
+                    .filter(|&id| queue.entity(id).is_some_and(|it| **it == *entity))
+                    .collect()
+            } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
+                pending.filter(|&id| (range, id) == one).collect()
+            } else if wanted == ALL {
+                stuck.filter(|&id| !queue.is_waiting(id)).collect()
+            } else {
+                stuck
+                    .filter(|id| format!("{range}:{id}") == wanted)
+                    .collect()
+            }
+        });
+        let (work, mut refusal) = (self.queue.with(|it, _| work_of(it.kind)), None);
+        for page in std::mem::take(&mut ids).chunks(PAGE) {
+            let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
+            let cancelled = join_all(cancelling).await;
+            for (&id, cancelled) in page.iter().zip(cancelled) {
+                match cancelled {
+                    Ok(()) => ids.push(id),
+                    Err(error) => refusal = Some((id, error)),
+                }
+            }
+        }
+        // The oldest go last, because each of them lets the one behind it start.
+        for ids in ids.rchunks(4096) {
+            let done: Vec<_> = ids.iter().rev().map(|&id| numbers(&[id])).collect();
+            append(&self.queue.journal, DONE, &done).await?;
+            self.queue.wake();
+        }
+        if !ids.is_empty() {
+            self.queue.catch_up().await?;
+        }
+        if let Some((id, error)) = refusal {
+            return Err(Failure::msg(format!(
+                "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"
+            )));
+        }
+        let dead = match wanted {
+            ALL => self.take_all_dead(false).await?,
+            _ => self.take_one_dead(false, wanted).await?,
+        };
+        Ok(ids.len() + dead)
+    }
+
+    async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, Failure> {
+        match &self.outbox {
+            Some(outbox) => Ok(outbox.dead_letters(at_most).await?),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    async fn take_all_dead(&self, resend: bool) -> Result<usize, Failure> {
+        let Some(outbox) = &self.outbox else {
+            return Ok(0);
+        };
+        let mut taken = 0;
+        // The count bounds the loop, because a resent letter can die again at once.
+        let count = count_dead(outbox).await?;
+        while taken < count {
+            let letters = self.dead_letters(PAGE.min(count - taken)).await?;
+            if letters.is_empty() {
+                break;
+            }
+            taken += self.take_dead(outbox, &letters, resend).await?;
+        }
+        Ok(taken)
+    }
+
+    async fn take_one_dead(&self, resend: bool, key: &str) -> Result<usize, Failure> {
+        let (Some(outbox), Ok(key)) = (&self.outbox, u128::from_str_radix(key, 16)) else {
+            return Ok(0);
+        };
+        let name = self.queue.with(|queue, _| queue.name.clone());
+        let is_wanted = |_: &str, letter: &Envelope<'_>| letter.key == key;
+        let found = self.state.find_dead(&name, &is_wanted).await?;
+        let Some((sequence, _)) = found.into_iter().find(|(_, is_wanted)| *is_wanted) else {
+            return Ok(0);
+        };
+        let letters = outbox.dead_letters_at([sequence].into()).await?;
+        self.take_dead(outbox, &letters, resend).await
+    }
+
+    /// Resends or deletes dead letters, and returns their number.
+    async fn take_dead(
+        &self,
+        outbox: &Outbox<()>,
+        letters: &[DeadLetter],
+        resend: bool,
+    ) -> Result<usize, Failure> {
+        let (taken, note) = match resend {
+            true => {
+                let note = self.expect_senders(letters).await?;
+                (outbox.send_again(letters).await?, note.encode())
+            }
+            false => (outbox.discard(letters).await?, None),
+        };
+        self.queue
+            .with(|queue, _| queue.dead_letters = queue.dead_letters.saturating_sub(taken));
+        self.queue.wake();
+        if let Some(note) = note {
+            append(&self.queue.journal, TRIED, &[note]).await?;
+            self.queue.wake();
+        }
+        Ok(taken)
+    }
+
+    /// Gives the scheduler the senders of letters that are about to be resent, and returns their
+    /// note.
+    async fn expect_senders(&self, letters: &[DeadLetter]) -> Result<Note, Failure> {
+        // The end of the letters' previous attempts would remove the senders again.
+        self.queue.catch_up().await?;
+        let mut note = Note::default();
+        for letter in letters {
+            if let (Some(sender), _) = Sender::of_reason(&letter.reason) {
+                let tag = letter.key.bits() as u64;
+                self.queue
+                    .with(|queue, _| queue.senders.expect(tag, sender.clone()));
+                note.0.push((sender, vec![tag]));
+            }
+        }
+        Ok(note)
+    }
+}
+
+/// Describes the sender and the content of a delivery.
+fn details(from: Option<String>, content: &str) -> String {
+    let from = from
+        .map(|from| format!(", from {from:?}"))
+        .unwrap_or_default();
+    format!("{from}, content: {}", abbreviated(content, CONTENT_BYTES))
+}

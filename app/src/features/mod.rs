@@ -1,0 +1,5 @@
+//! What is built on entities and their ranges: administration, read models and subscriptions.
+
+pub(crate) mod admin;
+pub(crate) mod read_models;
+pub(crate) mod subscriptions;

@@ -1,0 +1,189 @@
+//! [`Guarded`]: protects the process from a read model that kills it or hangs.
+//!
+//! The first batch after a store was opened is suspect. After a crash in a batch, its events are
+//! tried one transaction at a time. A quarantined event fails the read model like any other error,
+//! so an operator can skip it.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use tokio::time::timeout;
+use treewarden_persistence::Store;
+use treewarden_persistence::follow::{
+    Cursor, EventId, FollowError, Followed, Projection, Undecoded,
+};
+use treewarden_runtime::Failure;
+
+use crate::base::Ranges;
+use crate::node::Shared;
+use crate::protocol::Subject;
+use crate::scheduler::Suspicion;
+use crate::tables::{Messaging, RangeState, watched};
+
+type Handling<'a> = BoxFuture<'a, Result<(), Failure>>;
+
+/// The state of one read model for one opening of a store.
+pub(super) struct Guard {
+    range: Arc<RangeState>,
+    target: String,
+    handler_timeout: Option<Duration>,
+    /// Whether the next batch may have been running when the previous owner ended.
+    is_inherited: AtomicBool,
+    /// The number of events that have passed one at a time.
+    passed: AtomicUsize,
+}
+
+impl Guard {
+    pub(super) fn new(
+        shared: &Shared,
+        name: &str,
+        ranges: Ranges,
+        store: &Store,
+        handler_timeout: Option<Duration>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            range: shared.get::<Messaging>().range(ranges.home(), store),
+            target: format!("read-model/{name}"),
+            handler_timeout,
+            is_inherited: AtomicBool::new(true),
+            passed: AtomicUsize::new(0),
+        })
+    }
+
+    /// Returns the number of events among which one has crashed a process, if any.
+    fn suspect_events(&self) -> Option<usize> {
+        self.range.holds.read(|holds| {
+            let own = holds
+                .suspects()
+                .filter(|it| it.subject.target == self.target);
+            own.map(|it| it.subject.batch_events().unwrap_or(1)).max()
+        })
+    }
+
+    fn run<'a>(&'a self, first: Option<EventId>, count: usize, work: Handling<'a>) -> Handling<'a> {
+        let work: Handling<'a> = match self.handler_timeout {
+            None => work,
+            Some(limit) => Box::pin(async move {
+                let late =
+                    || format!("the batch was cancelled after its handler_timeout of {limit:?}");
+                timeout(limit, work)
+                    .await
+                    .map_err(|_| Failure::msg(late()))?
+            }),
+        };
+        Box::pin(async move {
+            let suspects = self.suspect_events();
+            match first {
+                Some(first) => {
+                    self.try_events(&first, count, suspects.is_some(), work)
+                        .await?
+                }
+                None => work.await?,
+            }
+            if let Some(suspects) = suspects {
+                // The cursor is now past the event that had a record. It may have been skipped.
+                let is_last = self.passed.fetch_add(count, Relaxed) + count >= suspects;
+                self.clear(|it| is_last || it.batch_events().is_none());
+                self.range.holds.save().await?;
+            }
+            Ok(())
+        })
+    }
+
+    async fn try_events(
+        &self,
+        first: &EventId,
+        count: usize,
+        has_crashed: bool,
+        handling: Handling<'_>,
+    ) -> Result<(), Failure> {
+        let suspicion = match self.is_inherited.load(Relaxed) {
+            _ if has_crashed => Suspicion::Crashed,
+            true => Suspicion::Interrupted,
+            false => Suspicion::None,
+        };
+        let work = match has_crashed || count == 1 {
+            true => format!("event {first}"),
+            false => Subject::batch(count),
+        };
+        let (holds, subject) = (
+            &self.range.holds,
+            Subject {
+                target: self.target.clone(),
+                work,
+            },
+        );
+        let trial = holds.admit(|| subject.clone(), suspicion).await;
+        let trial = trial.map_err(|held| Failure::msg(held.to_string()))?;
+        let handled = watched(holds, move || subject.clone(), handling).await;
+        trial.survived();
+        self.is_inherited.fetch_and(handled.is_err(), Relaxed);
+        handled
+    }
+
+    fn clear(&self, is_cleared: impl Fn(&Subject) -> bool) {
+        let is_cleared = |it: &Subject| it.target == self.target && is_cleared(it);
+        self.range.holds.change(|holds| holds.forget(is_cleared));
+    }
+
+    fn load(&self) -> Handling<'_> {
+        Box::pin(self.range.holds.load())
+    }
+
+    /// No event is left that an earlier owner can have started.
+    fn caught_up(&self) {
+        self.is_inherited.store(false, Relaxed);
+        if self.suspect_events().is_some() {
+            self.clear(|_| true);
+            let holds = self.range.holds.clone();
+            // After an error, the next owner clears the record in the same way.
+            tokio::spawn(async move { holds.save().await });
+        }
+    }
+}
+
+pub(super) struct Guarded<P>(pub(super) P, pub(super) Arc<Guard>);
+
+impl<P: Projection> Projection for Guarded<P> {
+    type Event = P::Event;
+    type Error = Failure;
+
+    async fn resume(&mut self) -> Result<Cursor, Failure> {
+        self.1.load().await?;
+        self.0.resume().await.map_err(Into::into)
+    }
+
+    fn reset(&mut self, why: FollowError) -> impl Future<Output = Result<(), Failure>> + Send {
+        self.0.reset(why)
+    }
+
+    async fn handle(
+        &mut self,
+        events: Vec<Followed<P::Event>>,
+        cursor: &Cursor,
+    ) -> Result<(), Failure> {
+        self.0.handle(events, cursor).await.map_err(Into::into)
+    }
+
+    async fn handle_undecoded(
+        &mut self,
+        events: Undecoded,
+        cursor: &Cursor,
+    ) -> Result<(), Failure> {
+        let Self(projection, guard) = self;
+        let (first, count) = (events.first(), events.count());
+        let work = projection.handle_undecoded(events, cursor);
+        guard.run(first, count, Box::pin(work)).await
+    }
+
+    fn batch_events_max(&self) -> usize {
+        self.1.suspect_events().map_or(usize::MAX, |_| 1)
+    }
+
+    fn on_caught_up(&self) {
+        self.1.caught_up();
+    }
+}

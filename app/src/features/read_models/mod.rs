@@ -1,0 +1,144 @@
+//! Read models: one `Projection` for each store that this process owns.
+//!
+//! A target keeps the data and the cursors: [`view`] in the store itself, and [`postgres`] in the
+//! user's database. Everything else is common to both.
+
+mod guard;
+mod handle;
+mod options;
+mod parts;
+#[cfg(feature = "postgres")]
+pub(crate) mod postgres;
+mod status;
+
+pub(crate) mod view;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use treewarden_persistence::Store;
+use treewarden_persistence::follow::{Follow, ProjectionOptions};
+use treewarden_runtime::Failure;
+
+use self::guard::{Guard, Guarded};
+pub use self::handle::ReadModel;
+pub use self::options::ReadModelOptions;
+use self::parts::{Parts, Target};
+#[cfg(feature = "postgres")]
+pub use self::postgres::{PostgresReadModel, PostgresTarget};
+pub use self::status::ReadModelStatus;
+pub use self::view::{Index, IndexQuery, Page, PageRequest, View};
+use crate::base::{AppError, Ranges, check_name};
+use crate::deployment::Wiring;
+use crate::entity::DurableEntity;
+
+/// The start of the name under which a store retains its log for a read model.
+const FOLLOWER_PREFIX: &str = "read-model/";
+
+/// The read models of an app: the name of each, and the name of its follower.
+#[derive(Default)]
+pub(crate) struct ReadModels(BTreeMap<String, Arc<str>>);
+
+impl ReadModels {
+    /// Makes each store release the log that it retains for removed read models and old versions.
+    pub(crate) fn release_others(self, wiring: &mut Wiring) {
+        let current: Arc<[Arc<str>]> = self.0.into_values().collect();
+        let deployment = &mut wiring.deployment;
+        deployment.for_each_store("read models", move |_, store| {
+            let current = current.clone();
+            async move {
+                for name in store.followers().into_iter().map(|it| it.follower) {
+                    if name.starts_with(FOLLOWER_PREFIX) && !current.contains(&name) {
+                        store.forget_follower(&name).await?;
+                    }
+                }
+                Ok(())
+            }
+        });
+    }
+
+    /// Runs a read model of `E` for each store. `target` creates its target for one store.
+    fn add<E: DurableEntity, T: Target>(
+        &mut self,
+        wiring: &mut Wiring,
+        options: &ReadModelOptions,
+        target: impl Fn(Ranges, Store) -> T + Send + Sync + 'static,
+    ) -> Result<(ReadModel, Arc<Parts<T>>), AppError> {
+        self.check::<E>(options)?;
+        let name: Arc<str> = options.name.as_str().into();
+        // Skipped events are recorded under this name too, so a new version receives them again.
+        let follower: Arc<str> = format!("{FOLLOWER_PREFIX}{name}/{}", options.version).into();
+        self.0.insert(options.name.clone(), follower.clone());
+        let follow = Follow::journals(format!("{}/", E::NAME)).with_states();
+        let mut follow = follow.with_deletions().named(follower).keep(options.keep);
+        if options.without_deleted {
+            follow = follow.without_deleted();
+        }
+        let projection = ProjectionOptions::new()
+            .interval(options.interval)
+            .stall_timeout(options.stall_timeout);
+
+        let parts = Arc::new(Parts::new(wiring.shared.profile.layout));
+        let read_model = ReadModel::new(wiring.shared.clone(), name.clone(), parts.layout);
+        read_model.serve(&mut wiring.services, &parts);
+        let (app, running) = (wiring.shared.clone(), parts.clone());
+        let handler_timeout = options.handler_timeout;
+        let what = format!("read model {name}");
+        wiring
+            .deployment
+            .for_each_store(what, move |ranges, store| {
+                let path = match ranges {
+                    Ranges::One(range) => format!("read-model/{name}/{range}"),
+                    Ranges::All => format!("read-model/{name}/all"),
+                };
+                let target = Arc::new(target(ranges, store.clone()));
+                let shared = target.clone();
+                let guard = Guard::new(&app, &name, ranges, &store, handler_timeout);
+                let (run, handle) = projection.clone().run(
+                    &app.system,
+                    name.clone(),
+                    path.into(),
+                    &store,
+                    follow.clone(),
+                    move || Guarded(shared.clone().projection(), guard.clone()),
+                );
+                let listed = running.insert(ranges, target, handle);
+                let run = Box::pin(run);
+                async move {
+                    let _listed = listed;
+                    run.await;
+                    Ok(())
+                }
+            });
+        Ok((read_model, parts))
+    }
+
+    fn check<E: DurableEntity>(&self, options: &ReadModelOptions) -> Result<(), AppError> {
+        let name = &options.name;
+        check_name("read model", name)?;
+        if self.0.contains_key(name) {
+            return Err(AppError::Invalid(format!(
+                "the app already has a read model named {name:?}; clone its handle instead"
+            )));
+        }
+        if E::snapshots().deletes_events() && !options.without_deleted {
+            return Err(AppError::Invalid(format!(
+                "the read model {name:?} could not be rebuilt, because the entity type {} deletes \
+                 its events after snapshots; keep the events, or accept incomplete rebuilds with \
+                 ReadModelOptions::without_deleted",
+                E::NAME
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the text of the key of the entity that has this journal.
+fn key_text<E: DurableEntity>(journal: &str) -> &str {
+    &journal[E::NAME.len() + 1..]
+}
+
+fn parse_key<E: DurableEntity>(text: &str) -> Result<E::Key, Failure> {
+    let invalid = |_| Failure::msg(format!("{text:?} is not a valid key of {}", E::NAME));
+    text.parse().map_err(invalid)
+}

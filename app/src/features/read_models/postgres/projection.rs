@@ -1,0 +1,237 @@
+//! Applies the events of one store to the user's tables.
+//!
+//! All stores share those tables, and a row does not show which store it came from. So a reset for
+//! any store empties the tables and resets the cursors of all stores. The others notice that with
+//! their next batch, or through [`watch_cursors`] if they are idle.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{sleep, timeout};
+use treewarden_base::random::fresh_seed;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
+use treewarden_persistence::{Expected, NewEvent, Store};
+use treewarden_runtime::Failure;
+
+use super::PostgresReadModel;
+use super::cursors::{Cursors, Saved, begin};
+use super::pool::Pool;
+use crate::base::{Range, Ranges};
+use crate::entity::DurableEntity;
+use crate::features::read_models::parts::{Parts, Target};
+use crate::features::read_models::{key_text, parse_key};
+
+/// How often a process compares the cursors of its stores with the database, in one query.
+const WATCH_EVERY: Duration = Duration::from_secs(5);
+const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(super) struct Database<M> {
+    pub(super) cursors: Cursors,
+    pub(super) pool: Pool,
+    pub(super) model: M,
+}
+
+pub(super) struct PostgresPart<M> {
+    database: Arc<Database<M>>,
+    store: Store,
+    home: Range,
+    /// The row that the projection continues from. It is `None` during a write and after a failure.
+    saved: Mutex<Option<Saved>>,
+    /// The generation that the requested rebuild is to have.
+    requested: Mutex<Option<i64>>,
+}
+
+pub(super) struct PostgresProjection<M> {
+    part: Arc<PostgresPart<M>>,
+    /// The generation that this instance found when it resumed.
+    generation: Option<i64>,
+}
+
+impl<M> PostgresPart<M> {
+    pub(super) fn new(database: Arc<Database<M>>, ranges: Ranges, store: Store) -> Self {
+        Self {
+            database,
+            store,
+            home: ranges.home(),
+            saved: Mutex::default(),
+            requested: Mutex::default(),
+        }
+    }
+
+    fn saved(&self) -> Option<Saved> {
+        self.saved.locked().clone()
+    }
+
+    /// Returns whether another process wrote `found`, which was read after `before`.
+    fn differs(&self, before: Option<Saved>, found: Option<&Saved>) -> bool {
+        before.is_some() && before.as_ref() != found && before == self.saved()
+    }
+
+    /// Fails if another process has taken over the store. A former owner can mistake the current
+    /// owner's cursor for an invalid one, and must not empty the tables because of that.
+    async fn check_ownership(&self) -> Result<(), Failure> {
+        let journal = self.store.journal(self.home.journal("read-model-reset"));
+        let marker = NewEvent::new("read-model-reset", 1, &[]);
+        journal.put(Expected::Any, marker).await?;
+        Ok(())
+    }
+}
+
+impl<M: PostgresReadModel> Target for PostgresPart<M> {
+    type Projection = PostgresProjection<M>;
+
+    fn projection(self: Arc<Self>) -> Self::Projection {
+        *self.saved.locked() = None;
+        PostgresProjection {
+            part: self,
+            generation: None,
+        }
+    }
+
+    fn expect_rebuild(&self, id: i64) {
+        *self.requested.locked() = Some(id);
+    }
+
+    async fn has_changed(&self) -> Result<bool, Failure> {
+        let client = self.database.pool.get().await?;
+        let before = self.saved();
+        let found = self.database.cursors.load(&client, self.home).await?;
+        Ok(self.differs(before, found.as_ref()))
+    }
+}
+
+impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
+    type Event = Change<<M::Entity as DurableEntity>::Event>;
+    type Error = Failure;
+
+    async fn resume(&mut self) -> Result<Cursor, Failure> {
+        let Database { cursors, pool, .. } = &*self.part.database;
+        let saved = cursors.load(&*pool.get().await?, self.part.home).await?;
+        self.generation = saved.as_ref().map(|saved| saved.generation);
+        let saved = check(cursors, self.part.home, saved)?;
+        let cursor = saved.cursor.parse()?;
+        *self.part.saved.locked() = Some(saved);
+        Ok(cursor)
+    }
+
+    async fn reset(&mut self, why: FollowError) -> Result<(), Failure> {
+        let (part, database) = (&self.part, &self.part.database);
+        *part.saved.locked() = None;
+        let is_requested = matches!(why, FollowError::RebuildRequested);
+        let requested = is_requested.then(|| part.requested.locked().take());
+        if !is_requested && !matches!(why, FollowError::Outdated(_)) {
+            part.check_ownership().await?;
+        }
+        let first = Saved {
+            store: part.home.0.into(),
+            stores: database.cursors.stores,
+            version: database.cursors.version,
+            generation: requested.flatten().unwrap_or(fresh_seed().cast_signed()),
+            cursor: Cursor::start().to_string(),
+        };
+        let mut client = database.pool.get().await?;
+        let transaction = begin(&mut client).await?;
+        // Many stores have the same reason to reset, and only the first one does.
+        let current = database.cursors.lock_for_reset(&transaction).await?;
+        if current == Some(first.generation) {
+            return Ok(());
+        }
+        if !is_requested && current != self.generation {
+            return Err(FollowError::CursorChanged.into());
+        }
+        database.cursors.delete_all(&transaction).await?;
+        database.model.reset(&transaction).await?;
+        database.cursors.insert_all(&transaction, &first).await?;
+        transaction.commit().await?;
+        *part.saved.locked() = Some(first);
+        Ok(())
+    }
+
+    async fn handle(
+        &mut self,
+        events: Vec<Followed<Self::Event>>,
+        cursor: &Cursor,
+    ) -> Result<(), Failure> {
+        let database = &self.part.database;
+        let saved = self.part.saved.locked().take();
+        let mut saved = saved.expect("a projection resumes or resets before it handles events");
+        let mut client = database.pool.get().await?;
+        let transaction = begin(&mut client).await?;
+        if !database.cursors.lock(&transaction, &saved).await? {
+            return Err(FollowError::CursorChanged.into());
+        }
+        for Followed { journal, event, .. } in events {
+            let key = parse_key::<M::Entity>(key_text::<M::Entity>(&journal))?;
+            match event {
+                Change::Event(event) => database.model.apply(&transaction, &key, event).await?,
+                Change::Deleted => database.model.delete(&transaction, &key).await?,
+            }
+        }
+        // This fails if the handler has ignored an SQL error. The commit would roll back silently.
+        saved.cursor = cursor.to_string();
+        database.cursors.save(&transaction, &saved).await?;
+        transaction.commit().await?;
+        *self.part.saved.locked() = Some(saved);
+        Ok(())
+    }
+}
+
+/// Returns the row if this process can continue from it.
+fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, Failure> {
+    let outdated = |reason: String| Err(FollowError::Outdated(reason).into());
+    let Some(saved) = saved else {
+        return outdated("the database has no cursors for it".into());
+    };
+    let (found, own) = (saved.version, cursors.version);
+    if found > own {
+        // A reset here would alternate with those of the upgraded nodes.
+        return Err(Failure::msg(format!(
+            "the database has version {found} of the read model, and this process has version \
+             {own}; upgrade this process, or rebuild the read model after a rollback"
+        )));
+    }
+    if found < own {
+        return outdated(format!("its version has changed from {found} to {own}"));
+    }
+    if saved.stores != cursors.stores || saved.store != i32::from(home.0) {
+        return outdated("its cursors belong to a deployment with other stores".into());
+    }
+    Ok(saved)
+}
+
+/// Makes idle projections resume after another process has changed their cursors. That happens
+/// after a reset, and when the database was restored or has failed over to an older state.
+pub(super) async fn watch_cursors<M>(
+    database: Arc<Database<M>>,
+    parts: Arc<Parts<PostgresPart<M>>>,
+) {
+    let compare = || async {
+        let client = database.pool.get().await?;
+        let parts = parts.all();
+        let before: Vec<_> = parts.iter().map(|part| part.target.saved()).collect();
+        let found = database.cursors.load_all(&client).await?;
+        drop(client);
+        let mut resuming = Vec::new();
+        for (part, before) in parts.iter().zip(before) {
+            let own = found.get(&part.target.home.0.into());
+            if part.target.differs(before, own) {
+                resuming.push(part.projection.resume());
+            }
+        }
+        // A projection that has stopped in the meantime needs nothing.
+        join_all(resuming).await;
+        Ok::<_, Failure>(())
+    };
+    loop {
+        sleep(WATCH_EVERY).await;
+        // A projection reports an outage itself as soon as it has events to apply.
+        if let Ok(Err(error)) = timeout(WATCH_TIMEOUT, compare()).await {
+            tracing::debug!(
+                target: "treewarden::app",
+                %error, "failed to check the cursors of a read model"
+            );
+        }
+    }
+}

@@ -1,0 +1,292 @@
+//! [`Journals`]: the names and formats of a view's rows and index entries in one store.
+//!
+//! A row is the state of `$range/N/view/NAME/SLOT`, and an entry is
+//! `$range/HOME/view/NAME.index/INDEX/PLACE`. The store's own index of names orders both, so a view
+//! keeps nothing in memory for them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use serde::de::DeserializeOwned;
+use treewarden_entities::admin::Merge;
+use treewarden_persistence::actor::cbor;
+use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Snapshot, Store, Transaction};
+use treewarden_runtime::Failure;
+
+use crate::base::{Range, Ranges};
+use crate::protocol::{Definition, ENTITY_BYTES_MAX, ENTRY, ROW, RowData, RowId, Span, entries};
+
+const CONCURRENT_READS: usize = 16;
+/// The number of rows in one request to the store, and the number of concurrent requests.
+const BATCH: usize = 10;
+const CONCURRENT_BATCHES: usize = 2;
+/// A pass over all rows or entries scans this many names at a time, and commits about as many writes.
+const PAGE: usize = 1024;
+/// About how many bytes a write needs in a transaction besides its key and its value.
+const OVERHEAD: usize = 128;
+
+/// The new content of a row, and its effect on the indexes.
+pub(super) struct RowChange {
+    id: RowId,
+    row: Option<RowData>,
+    added: BTreeSet<String>,
+    removed: BTreeSet<String>,
+}
+
+impl RowChange {
+    pub(super) fn new(
+        indexes: &[Definition],
+        id: RowId,
+        before: Option<&RowData>,
+        row: Option<RowData>,
+    ) -> Result<Self, Failure> {
+        let (old, new) = (entries(indexes, before)?, entries(indexes, row.as_ref())?);
+        Ok(Self {
+            id,
+            row,
+            added: &new - &old,
+            removed: &old - &new,
+        })
+    }
+
+    pub(super) fn size(&self) -> usize {
+        let each = OVERHEAD + self.id.slot.len();
+        let entries = self.added.iter().chain(&self.removed);
+        let entries: usize = entries.map(|entry| each + entry.len()).sum();
+        each + self.row.as_ref().map_or(0, RowData::size) + entries
+    }
+}
+
+pub(super) struct Journals {
+    pub(super) store: Store,
+    ranges: Ranges,
+    name: Arc<str>,
+    /// The start of the names of all entries.
+    entry_prefix: String,
+}
+
+impl Journals {
+    pub(super) fn new(store: Store, ranges: Ranges, name: Arc<str>) -> Self {
+        Self {
+            entry_prefix: ranges.home().journal(&format!("view/{name}.index/")),
+            store,
+            ranges,
+            name,
+        }
+    }
+
+    fn row_prefix(&self, range: Range) -> String {
+        range.journal(&format!("view/{}/", self.name))
+    }
+
+    fn row_name(&self, id: &RowId) -> Arc<str> {
+        (self.row_prefix(id.range) + &id.slot).into()
+    }
+
+    fn row(&self, id: &RowId) -> Journal {
+        self.store.journal(self.row_name(id))
+    }
+
+    fn entry(&self, entry: &str) -> Journal {
+        self.store.journal([&self.entry_prefix, entry].concat())
+    }
+
+    pub(super) fn write(
+        &self,
+        mut transaction: Transaction,
+        generation: u64,
+        change: &RowChange,
+    ) -> Result<Transaction, Failure> {
+        for entry in &change.removed {
+            transaction = transaction.delete(&self.entry(entry), Expected::Any);
+        }
+        let (journal, mut payload) = (self.row(&change.id), Vec::new());
+        let Some(row) = &change.row else {
+            return Ok(transaction.delete(&journal, Expected::Any));
+        };
+        cbor::encode(&(generation, row), &mut payload).map_err(Failure::boxed)?;
+        let state = NewEvent::new(ROW.0, ROW.1, &payload);
+        transaction = transaction.put(&journal, Expected::Any, state);
+        self.add_entries(transaction, row, &change.added)
+    }
+
+    fn add_entries(
+        &self,
+        transaction: Transaction,
+        row: &RowData,
+        entries: &BTreeSet<String>,
+    ) -> Result<Transaction, Failure> {
+        let mut payload = Vec::new();
+        if row.key().len() > ENTITY_BYTES_MAX {
+            cbor::encode(&row.key(), &mut payload).map_err(Failure::boxed)?;
+        }
+        let state = NewEvent::new(ENTRY.0, ENTRY.1, &payload);
+        let journals = entries.iter().map(|entry| self.entry(entry));
+        Ok(journals.fold(transaction, |all, it| all.put(&it, Expected::Any, state)))
+    }
+
+    /// Deletes all rows and entries.
+    pub(super) async fn clear(&self) -> Result<(), Failure> {
+        for range in self.ranges.iter() {
+            self.delete_below(&self.row_prefix(range), &[]).await?;
+        }
+        self.delete_indexes_except(&[]).await
+    }
+
+    pub(super) async fn delete_indexes_except(&self, kept: &[String]) -> Result<(), Failure> {
+        self.delete_below(&self.entry_prefix, kept).await
+    }
+
+    /// Deletes the journals with a prefix, unless the next part of their name is one of `kept`.
+    async fn delete_below(&self, prefix: &str, kept: &[String]) -> Result<(), Failure> {
+        let mut scan = Scan::prefix(prefix, PAGE);
+        loop {
+            let names = self.store.scan(scan.clone()).await?;
+            let Some(last) = names.last() else {
+                return Ok(());
+            };
+            scan = scan.after(last);
+            let mut transaction = self.store.transaction();
+            for name in names {
+                let part = name[prefix.len()..].split('/').next();
+                if !kept.iter().any(|kept| Some(&**kept) == part) {
+                    transaction = transaction.delete(&self.store.journal(name), Expected::Any);
+                }
+            }
+            transaction.commit().await?;
+        }
+    }
+
+    /// Adds all rows to these indexes, and deletes the journals that have no current row.
+    pub(super) async fn fill(&self, generation: u64, new: &[Definition]) -> Result<(), Failure> {
+        let (mut transaction, mut writes) = (self.store.transaction(), 0);
+        for range in self.ranges.iter() {
+            let mut ids = self.ids_in(range, None, PAGE).await?;
+            while let Some(last) = ids.last().map(|id| id.slot.clone()) {
+                for ids in ids.chunks(BATCH * CONCURRENT_BATCHES) {
+                    let rows = self.read_rows(generation, ids.to_vec());
+                    let rows: Vec<_> = rows.try_collect().await?;
+                    for (id, row) in ids.iter().zip(rows) {
+                        let added = entries(new, row.as_ref()).map_err(unbuildable)?;
+                        writes += added.len() + usize::from(row.is_none());
+                        transaction = match row {
+                            Some(row) => self.add_entries(transaction, &row, &added)?,
+                            None => transaction.delete(&self.row(id), Expected::Any),
+                        };
+                        if writes >= PAGE {
+                            transaction.commit().await?;
+                            (transaction, writes) = (self.store.transaction(), 0);
+                        }
+                    }
+                }
+                ids = self.ids_in(range, Some(last), PAGE).await?;
+            }
+        }
+        transaction.commit().await?;
+        Ok(())
+    }
+
+    /// Returns the IDs of the first `limit` journals of rows after a slot.
+    pub(super) async fn ids(
+        &self,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<RowId>, Failure> {
+        let mut merge = Merge::new(self.ranges.iter(), after, limit);
+        while let Some(requests) = merge.requests() {
+            let scan = |(range, (after, limit))| self.ids_in(range, after, limit);
+            let scans = stream::iter(requests).map(scan).buffered(CONCURRENT_READS);
+            merge.add(scans.try_collect().await?);
+        }
+        Ok(merge.finish().0)
+    }
+
+    async fn ids_in(
+        &self,
+        range: Range,
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<Vec<RowId>, Failure> {
+        let prefix = self.row_prefix(range);
+        let mut scan = Scan::prefix(&prefix, limit);
+        if let Some(after) = after {
+            scan = scan.after(&format!("{prefix}{after}"));
+        }
+        let names = self.store.scan(scan).await?;
+        let slots = names.iter().map(|name| name[prefix.len()..].to_owned());
+        Ok(slots.map(|slot| RowId { slot, range }).collect())
+    }
+
+    /// Returns the place and the row of the first entries of a span.
+    pub(super) async fn entries(&self, span: &Span) -> Result<Vec<(String, RowId)>, Failure> {
+        let prefix = format!("{}{}/", self.entry_prefix, span.index);
+        let mut scan = Scan::prefix(&prefix, span.limit)
+            .after(&format!("{prefix}{}", span.above))
+            .before(&format!("{prefix}{}", span.below));
+        if span.is_descending {
+            scan = scan.backward();
+        }
+        let mut entries = Vec::new();
+        for name in self.store.scan(scan).await? {
+            let place = &name[prefix.len()..];
+            let key = place.split_once('.').map_or("", |it| it.1);
+            let whole = match key.len() > ENTITY_BYTES_MAX {
+                true => read::<String>(&self.store.journal(name.clone()), ENTRY).await?,
+                false => None,
+            };
+            // If the entry has just been deleted, the query finds no row that has its place.
+            entries.push((place.into(), RowId::of(whole.as_deref().unwrap_or(key))));
+        }
+        Ok(entries)
+    }
+
+    pub(super) fn read_rows(
+        &self,
+        generation: u64,
+        ids: Vec<RowId>,
+    ) -> impl Stream<Item = Result<Option<RowData>, Failure>> + Send {
+        let read = move |ids: Vec<RowId>| async move {
+            let names = Vec::from_iter(ids.iter().map(|id| self.row_name(id)));
+            let states = self.store.states(names.clone()).await?;
+            let rows = names.iter().zip(states).map(|(name, state)| {
+                let stored = decode::<(u64, RowData)>(name, state, ROW)?;
+                Ok(stored.and_then(|(of, row)| (of == generation).then_some(row)))
+            });
+            Ok::<_, Failure>(stream::iter(Vec::from_iter(rows)))
+        };
+        let batches = stream::iter(ids).chunks(BATCH).map(read);
+        batches.buffered(CONCURRENT_BATCHES).try_flatten()
+    }
+}
+
+fn unbuildable(cause: Failure) -> Failure {
+    Failure::msg(format!(
+        "failed to build a new index: {cause:#}; deploy a version without the index, or with \
+         another function for it"
+    ))
+}
+
+/// Reads the state of a journal. Returns `None` if it has none, or an empty one.
+pub(super) async fn read<T: DeserializeOwned>(
+    journal: &Journal,
+    format: (&str, u32),
+) -> Result<Option<T>, Failure> {
+    decode(journal.name(), journal.snapshot(u64::MAX).await?, format)
+}
+
+fn decode<T: DeserializeOwned>(
+    journal: &str,
+    state: Option<Snapshot>,
+    format: (&str, u32),
+) -> Result<Option<T>, Failure> {
+    let Some(state) = state.filter(|state| !state.payload.is_empty()) else {
+        return Ok(None);
+    };
+    let decoded = match (&*state.name, state.version) == format {
+        true => cbor::decode(&state.payload),
+        false => Err(format!("{:?} version {} is unknown", state.name, state.version).into()),
+    };
+    let failed = |error| Failure::msg(format!("failed to decode {journal:?}: {error}"));
+    decoded.map(Some).map_err(failed)
+}

@@ -1,0 +1,111 @@
+//! Applies events to the rows of a view.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures_util::TryStreamExt;
+use treewarden_persistence::actor::{Model, Stored};
+use treewarden_persistence::follow::{
+    BatchTooLarge, Change, Cursor, FollowError, Followed, Projection,
+};
+use treewarden_runtime::Failure;
+
+use super::journals::RowChange;
+use super::table::Table;
+use crate::entity::DurableEntity;
+use crate::features::read_models::parts::Target;
+use crate::features::read_models::{key_text, parse_key};
+use crate::protocol::{RowData, RowId};
+
+/// The size of the rows and index entries that one batch may write, unless it has only one row.
+const BATCH_BYTES: usize = 4 << 20;
+
+pub(crate) type Update<E, Row> = dyn Fn(&mut Option<Row>, &<E as DurableEntity>::Key, &<E as DurableEntity>::Event)
+    + Send
+    + Sync;
+
+pub(super) struct ViewTarget<E: DurableEntity, Row> {
+    pub(super) table: Table,
+    pub(super) update: Arc<Update<E, Row>>,
+}
+
+pub(super) struct ViewProjection<E: DurableEntity, Row>(Arc<ViewTarget<E, Row>>);
+
+impl<E: DurableEntity, Row: Stored + 'static> Target for ViewTarget<E, Row> {
+    type Projection = ViewProjection<E, Row>;
+
+    fn projection(self: Arc<Self>) -> Self::Projection {
+        ViewProjection(self)
+    }
+}
+
+impl<E: DurableEntity, Row: Stored> ViewTarget<E, Row> {
+    /// Returns the row of an entity after its events.
+    fn apply(
+        &self,
+        key_text: &str,
+        before: Option<&RowData>,
+        events: &[Change<E::Event>],
+    ) -> Result<Option<RowData>, Failure> {
+        let key = parse_key::<E>(key_text)?;
+        let mut row = before.map(RowData::decode).transpose()?;
+        for event in events {
+            match event {
+                Change::Event(event) => (self.update)(&mut row, &key, event),
+                Change::Deleted => row = None,
+            }
+        }
+        row.map(|row| RowData::encode(key_text, &row)).transpose()
+    }
+}
+
+impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, Row> {
+    type Event = Change<E::Event>;
+    type Error = Failure;
+
+    async fn resume(&mut self) -> Result<Cursor, Failure> {
+        self.0.table.resume().await
+    }
+
+    async fn reset(&mut self, _: FollowError) -> Result<(), Failure> {
+        self.0.table.reset().await
+    }
+
+    async fn handle(
+        &mut self,
+        events: Vec<Followed<Self::Event>>,
+        cursor: &Cursor,
+    ) -> Result<(), Failure> {
+        // The entities in the order of their first events, each with the index of that event.
+        let (mut places, mut entities) = (BTreeMap::new(), Vec::new());
+        for (index, Followed { journal, event, .. }) in events.into_iter().enumerate() {
+            let place = *places.entry(journal.clone()).or_insert(entities.len());
+            if place == entities.len() {
+                entities.push((index, journal, Vec::new()));
+            }
+            entities[place].2.push(event);
+        }
+        let ids: Vec<_> = entities
+            .iter()
+            .map(|it| RowId::of(key_text::<E>(&it.1)))
+            .collect();
+        let mut rows = self.0.table.current(ids.clone());
+        let (mut changes, mut bytes) = (Vec::new(), 0);
+        for (id, (first, journal, events)) in ids.into_iter().zip(entities) {
+            let before = rows.try_next().await?.expect("each ID has a result");
+            let after = (self.0).apply(key_text::<E>(&journal), before.as_ref(), &events)?;
+            if after == before {
+                continue;
+            }
+            let change = RowChange::new(&self.0.table.indexes, id, before.as_ref(), after)?;
+            bytes += change.size();
+            if bytes > BATCH_BYTES && first > 0 {
+                return Err(BatchTooLarge(first).into());
+            }
+            changes.push(change);
+        }
+        // A state that was replaced during the build arrives only after the existing ones.
+        let is_built = cursor.is_past_existing() && E::MODEL == Model::EventSourced;
+        self.0.table.commit(changes, cursor, is_built).await
+    }
+}

@@ -1,0 +1,293 @@
+//! [`Table`]: the rows, the indexes and the cursor of a view in one store.
+//!
+//! The [`Checkpoint`] commits with the rows and their index entries. A row counts only if it has the
+//! checkpoint's *generation*, a random number, so a reset takes effect with one write.
+//!
+//! Only the projection writes. Queries run concurrently with it.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::stream::BoxStream;
+use futures_util::{StreamExt, TryStreamExt};
+use tokio::time::{Instant, timeout};
+use treewarden_base::random::fresh_seed;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::actor::cbor;
+use treewarden_persistence::follow::{Cursor, FollowError, ProjectionHandle};
+use treewarden_persistence::{Expected, Journal, NewEvent, Store, Transaction};
+use treewarden_runtime::Failure;
+
+use super::journals::{Journals, RowChange, read};
+use crate::base::Ranges;
+use crate::features::read_models::status::why_behind;
+use crate::protocol::{CHECKPOINT, Checkpoint, Definition, RowData, RowId, Span};
+
+/// A response ends with the row that exceeds this size.
+const RESPONSE_BYTES: usize = 4 << 20;
+/// How often a query that waits for a build checks the projection.
+const CHECK_EVERY: Duration = Duration::from_millis(100);
+
+pub(super) struct Table {
+    journals: Journals,
+    version: u32,
+    pub(super) indexes: Vec<Definition>,
+    checkpoint: Journal,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// It is `None` until the checkpoint has been read, and during a reset.
+    generation: Option<u64>,
+    is_built: bool,
+    /// See [`Checkpoint::indexes`].
+    indexes: Option<Vec<String>>,
+}
+
+impl Table {
+    pub(super) fn new(
+        ranges: Ranges,
+        store: Store,
+        name: Arc<str>,
+        version: u32,
+        mut indexes: Vec<Definition>,
+    ) -> Self {
+        indexes.sort_by(|a, b| a.name.cmp(&b.name));
+        Self {
+            checkpoint: store.journal(ranges.home().journal(&format!("view/{name}"))),
+            journals: Journals::new(store, ranges, name),
+            version,
+            indexes,
+            state: Mutex::default(),
+        }
+    }
+
+    fn transaction(&self) -> Transaction {
+        self.journals.store.transaction()
+    }
+
+    fn index_names(&self) -> Vec<String> {
+        self.indexes.iter().map(|it| it.name.clone()).collect()
+    }
+
+    pub(super) async fn resume(&self) -> Result<Cursor, Failure> {
+        // A commit of the previous instance may still be pending.
+        if self.state.locked().generation.is_some() {
+            self.transaction().commit().await?;
+        }
+        let checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
+        // A reset may have been interrupted.
+        let start = Cursor::start().to_string();
+        if checkpoint.as_ref().is_some_and(|it| it.cursor == start) {
+            self.journals.clear().await?;
+        }
+        let cursor = self.adopt(checkpoint.as_ref())?;
+        if let Some(checkpoint) = checkpoint
+            && checkpoint.indexes != Some(self.index_names())
+            && cursor.belongs_to(&self.journals.store)
+        {
+            Box::pin(self.reindex(checkpoint)).await?;
+        }
+        Ok(cursor)
+    }
+
+    /// Serves the rows of a checkpoint, and returns its cursor.
+    fn adopt(&self, checkpoint: Option<&Checkpoint>) -> Result<Cursor, Failure> {
+        let mut state = self.state.locked();
+        let before = std::mem::take(&mut *state);
+        let Some(checkpoint) = checkpoint else {
+            state.generation = before.generation.or_else(|| Some(fresh_seed()));
+            state.is_built = before.is_built;
+            state.indexes = Some(self.index_names());
+            return Ok(Cursor::start());
+        };
+        if checkpoint.version != self.version {
+            let (old, new) = (checkpoint.version, self.version);
+            let reason = format!("its version has changed from {old} to {new}");
+            return Err(FollowError::Outdated(reason).into());
+        }
+        let cursor: Cursor = checkpoint.cursor.parse()?;
+        // The projection resets a cursor of another history, and its rows must not be served.
+        if cursor.belongs_to(&self.journals.store) {
+            state.generation = Some(checkpoint.generation);
+            state.indexes.clone_from(&checkpoint.indexes);
+            state.is_built =
+                checkpoint.is_built || before.is_built && before.generation == state.generation;
+        }
+        Ok(cursor)
+    }
+
+    /// Deletes the indexes that this program does not have, and builds its new ones from the rows.
+    async fn reindex(&self, mut checkpoint: Checkpoint) -> Result<(), Failure> {
+        let names = self.index_names();
+        if let Some(kept) = &mut checkpoint.indexes {
+            // After a crash, another version of the program must not trust a half-deleted index.
+            kept.retain(|name| names.contains(name));
+            self.save(self.transaction(), &checkpoint).await?;
+        }
+        let kept = checkpoint.indexes.replace(names).unwrap_or_default();
+        self.journals.delete_indexes_except(&kept).await?;
+        let mut new = self.indexes.clone();
+        new.retain(|index| !kept.contains(&index.name));
+        self.journals.fill(checkpoint.generation, &new).await?;
+        self.save(self.transaction(), &checkpoint).await
+    }
+
+    pub(super) async fn reset(&self) -> Result<(), Failure> {
+        *self.state.locked() = State::default();
+        let checkpoint = self.checkpoint(fresh_seed(), &Cursor::start(), false);
+        self.save(self.transaction(), &checkpoint).await?;
+        // A build does not receive earlier deletions, so it would never remove those rows.
+        self.journals.clear().await?;
+        self.state.locked().generation = Some(checkpoint.generation);
+        Ok(())
+    }
+
+    fn generation(&self) -> u64 {
+        let generation = self.state.locked().generation;
+        generation.expect("a projection resumes or resets before it handles events")
+    }
+
+    /// Returns rows for the projection.
+    pub(super) fn current(
+        &self,
+        ids: Vec<RowId>,
+    ) -> BoxStream<'_, Result<Option<RowData>, Failure>> {
+        self.journals.read_rows(self.generation(), ids).boxed()
+    }
+
+    pub(super) async fn commit(
+        &self,
+        changes: Vec<RowChange>,
+        cursor: &Cursor,
+        is_built: bool,
+    ) -> Result<(), Failure> {
+        let (generation, mut transaction) = (self.generation(), self.transaction());
+        for change in changes {
+            transaction = self.journals.write(transaction, generation, &change)?;
+        }
+        let is_built = is_built || self.state.locked().is_built;
+        let checkpoint = self.checkpoint(generation, cursor, is_built);
+        self.save(transaction, &checkpoint).await
+    }
+
+    fn checkpoint(&self, generation: u64, cursor: &Cursor, is_built: bool) -> Checkpoint {
+        Checkpoint {
+            version: self.version,
+            generation,
+            cursor: cursor.to_string(),
+            is_built,
+            indexes: Some(self.index_names()),
+        }
+    }
+
+    /// Commits a transaction together with the checkpoint.
+    async fn save(&self, transaction: Transaction, checkpoint: &Checkpoint) -> Result<(), Failure> {
+        let mut payload = Vec::new();
+        cbor::encode(checkpoint, &mut payload).map_err(Failure::boxed)?;
+        let saved = NewEvent::new(CHECKPOINT.0, CHECKPOINT.1, &payload);
+        let transaction = transaction.put(&self.checkpoint, Expected::Any, saved);
+        transaction.commit().await?;
+        let mut state = self.state.locked();
+        state.is_built |= checkpoint.is_built;
+        state.indexes.clone_from(&checkpoint.indexes);
+        Ok(())
+    }
+
+    /// Waits until the rows and an optional index are built, and returns their generation.
+    pub(super) async fn built(
+        &self,
+        projection: &ProjectionHandle,
+        index: Option<&String>,
+        wait: Duration,
+    ) -> Result<u64, Failure> {
+        if let Some(name) = index.filter(|name| !self.indexes.iter().any(|it| it.name == **name)) {
+            let error = format!("the owner's version does not have the index {name}");
+            return Err(Failure::msg(error));
+        }
+        let (started, mut caught_up_in) = (Instant::now(), None);
+        loop {
+            let generation = {
+                let mut state = self.state.locked();
+                state.is_built |= caught_up_in.is_some() && caught_up_in == state.generation;
+                let complete = state.indexes.as_deref().unwrap_or_default();
+                let has_index = index.is_none_or(|name| complete.contains(name));
+                match state.generation {
+                    Some(generation) if state.is_built && has_index => return Ok(generation),
+                    generation => generation,
+                }
+            };
+            if projection.failure().is_some() || started.elapsed() >= wait {
+                let why = why_behind(projection);
+                return Err(Failure::msg(format!("the view is being built, and {why}")));
+            }
+            let caught_up = timeout(CHECK_EVERY, projection.caught_up()).await;
+            caught_up_in = caught_up.ok().transpose()?.and(generation);
+        }
+    }
+
+    /// Returns the first rows of `ids`, at least one.
+    pub(super) async fn rows(
+        &self,
+        generation: u64,
+        ids: Vec<RowId>,
+    ) -> Result<Vec<Option<RowData>>, Failure> {
+        let mut reads = std::pin::pin!(self.journals.read_rows(generation, ids));
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        while bytes < RESPONSE_BYTES
+            && let Some(row) = reads.try_next().await?
+        {
+            bytes += row.as_ref().map_or(0, RowData::size);
+            rows.push(row);
+        }
+        self.state.locked().check(generation)?;
+        Ok(rows)
+    }
+
+    /// Returns the IDs of the first `limit` rows after a slot.
+    pub(super) async fn ids(
+        &self,
+        generation: u64,
+        mut after: Option<String>,
+        limit: usize,
+    ) -> Result<Vec<RowId>, Failure> {
+        let may_have_empty_rows = self.state.locked().indexes.is_none();
+        let (mut found, mut has_more) = (Vec::new(), true);
+        while has_more && found.len() < limit {
+            let mut ids = self.journals.ids(after.as_deref(), limit).await?;
+            (has_more, after) = (ids.len() == limit, ids.last().map(|id| id.slot.clone()));
+            if may_have_empty_rows {
+                let rows = self.journals.read_rows(generation, ids.clone());
+                let exist: Vec<_> = rows.map_ok(|row| row.is_some()).try_collect().await?;
+                let mut exist = exist.into_iter();
+                ids.retain(|_| exist.next() == Some(true));
+            }
+            found.extend(ids);
+        }
+        found.truncate(limit);
+        self.state.locked().check(generation)?;
+        Ok(found)
+    }
+
+    /// Returns the place and the row of the first entries of a span.
+    pub(super) async fn entries(
+        &self,
+        generation: u64,
+        span: &Span,
+    ) -> Result<Vec<(String, RowId)>, Failure> {
+        let entries = self.journals.entries(span).await?;
+        self.state.locked().check(generation)?;
+        Ok(entries)
+    }
+}
+
+impl State {
+    /// Fails if the view was reset during a query.
+    fn check(&self, generation: u64) -> Result<(), Failure> {
+        match self.generation == Some(generation) {
+            true => Ok(()),
+            false => Err(Failure::msg("a rebuild of the view has started")),
+        }
+    }
+}

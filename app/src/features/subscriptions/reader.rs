@@ -1,0 +1,193 @@
+//! [`Reader`]: one subscriber, without its Rust types.
+//!
+//! It has only a position. It takes pages from the window of its entity's feed, and asks the owner
+//! for those that the window lacks. Its first page always comes from the owner, so it is current.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use tokio::sync::{oneshot, watch};
+use tokio::time::{sleep, timeout};
+
+use super::Hub;
+use super::link::Failures;
+use super::window::{Step, Window};
+use crate::base::{Counted, Range, SubscriptionError};
+use crate::node::Shared;
+use crate::protocol::subscriptions::{End, Page, Source, Start};
+use crate::protocol::{ADDRESS_BYTES_MAX, Position, READ};
+
+/// A subscriber that has waited this long for its turn to read counts as interrupted.
+const QUEUED_MAX: Duration = Duration::from_secs(30);
+
+type Reading<'a> = BoxFuture<'a, Result<Arc<Page>, SubscriptionError>>;
+
+pub(super) struct Reader {
+    hub: Arc<Hub>,
+    entity_type: &'static str,
+    range: Range,
+    pub(super) source: Source,
+    /// The position after the last page.
+    pub(super) position: Position,
+    feed: Option<(u64, watch::Receiver<Window>)>,
+    /// The version that the window had before a read that reached the end of the journal.
+    read_at: Option<u64>,
+    _counted: Counted,
+}
+
+impl Reader {
+    pub(super) fn new(
+        shared: &Shared,
+        entity_type: &'static str,
+        key: &str,
+        is_state: bool,
+    ) -> Result<Box<Self>, SubscriptionError> {
+        let hub = Hub::of(shared);
+        let hub = hub.filter(|it| it.counts.types.contains_key(entity_type));
+        let hub = hub.ok_or(SubscriptionError::Stopped)?;
+        let key_max = ADDRESS_BYTES_MAX - entity_type.len() - 1;
+        if key.len() > key_max {
+            return Err(hub.counts.ended(SubscriptionError::KeyTooLong(key_max)));
+        }
+        let too_many = |_| hub.counts.ended(SubscriptionError::TooMany(hub.limit));
+        hub.places.try_acquire().map_err(too_many)?.forget();
+        let journal = [entity_type, "/", key].concat().into();
+        Ok(Box::new(Self {
+            _counted: hub.counts.types[entity_type].open.enter(),
+            hub,
+            entity_type,
+            range: Range::of(&key.to_owned()),
+            source: Source { journal, is_state },
+            position: Position::default(),
+            feed: None,
+            read_at: None,
+        }))
+    }
+
+    /// Waits for a page with records after the position. It may also have earlier ones.
+    pub(super) fn next(&mut self) -> Reading<'_> {
+        Box::pin(async move {
+            loop {
+                let mut version = None;
+                if let Some((_, window)) = &mut self.feed {
+                    let (step, seen) = {
+                        let window = window.borrow_and_update();
+                        (window.step(&self.position), Some(window.version))
+                    };
+                    match step {
+                        Step::Take(page) => {
+                            self.position = page.position;
+                            return Ok(page);
+                        }
+                        Step::Deleted => return Err(SubscriptionError::Deleted),
+                        Step::Leave => self.leave(),
+                        Step::Read if self.read_at != seen => version = seen,
+                        Step::Read | Step::Wait => match window.changed().await {
+                            Ok(()) => continue,
+                            Err(_) => return Err(SubscriptionError::Stopped),
+                        },
+                    }
+                }
+                let page = self.read(Start::After(self.position)).await?;
+                self.read_at = version.filter(|_| !page.has_more);
+                if !page.records.is_empty() {
+                    return Ok(page);
+                }
+            }
+        })
+    }
+
+    /// Gets a page from the owner. At the end of the journal, the reader joins the feed.
+    pub(super) fn read(&mut self, start: Start) -> Reading<'_> {
+        let (mut sender, receiver) = oneshot::channel();
+
+        let fetching = fetch(
+            self.hub.clone(),
+            self.entity_type,
+            self.range,
+            self.source.clone(),
+            start,
+        );
+        self.hub.spawn(Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = sender.closed() => {}
+                page = fetching => drop(sender.send(page)),
+            }
+        }));
+        Box::pin(async move {
+            let page = receiver.await.map_err(|_| SubscriptionError::Stopped)?;
+            if let Some(end) = page.end {
+                return Err(end.into());
+            }
+            self.position = page.position;
+            if self.feed.is_none() && !page.has_more && !matches!(start, Start::End) {
+                let link = self.hub.link(self.range);
+                self.feed = Some(link.join(&self.hub, &self.source, self.position)?);
+            }
+            Ok(Arc::new(page))
+        })
+    }
+
+    /// Leaves the feed, so that the next page comes from the owner.
+    pub(super) fn leave(&mut self) {
+        self.read_at = None;
+        if let Some((id, _)) = self.feed.take() {
+            self.hub.link(self.range).leave(id);
+        }
+    }
+
+    /// Counts the error that ends this subscription.
+    pub(super) fn ended(&self, error: SubscriptionError) -> SubscriptionError {
+        self.hub.counts.ended(error)
+    }
+}
+
+impl Drop for Reader {
+    fn drop(&mut self) {
+        self.leave();
+        self.hub.places.add_permits(1);
+    }
+}
+
+/// Repeats a request until an owner responds.
+async fn fetch(
+    hub: Arc<Hub>,
+    entity_type: &str,
+    range: Range,
+    source: Source,
+    start: Start,
+) -> Page {
+    let (mut failures, mut interrupted, mut permit) = (Failures::default(), None, None);
+    let (retrying, request) = (&hub.counts.types[entity_type].retrying, (source, start));
+    loop {
+        let mut turn = pin!(hub.link(range).reads.acquire());
+        while permit.is_none() {
+            match timeout(QUEUED_MAX, &mut turn).await {
+                Ok(acquired) => permit = Some(acquired),
+                Err(_) => _ = interrupted.get_or_insert_with(|| retrying.enter()),
+            }
+        }
+        let call = (hub.shared).call_range_within(range, READ, &request, failures.timeout());
+        // The box keeps the many requests that wait for a permit small.
+        match Box::pin(call).await {
+            // Other entities of the store can still be read, so they get the permit.
+            Ok(Page {
+                end: Some(End::Interrupted(cause)),
+                ..
+            }) => {
+                hub.counts.note_outage(&cause);
+                permit = None;
+            }
+            Ok(page) => return page,
+            Err(error) => hub.counts.note_outage(&error),
+        }
+        let pause = failures.add();
+        if failures.is_outage() {
+            interrupted.get_or_insert_with(|| retrying.enter());
+        }
+        sleep(pause).await;
+    }
+}

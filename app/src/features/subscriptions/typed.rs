@@ -1,0 +1,309 @@
+//! [`Subscribe`] and [`Subscription`]: decodes the pages of a reader.
+
+use std::fmt;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use futures_util::future::BoxFuture;
+use futures_util::stream::{self, BoxStream};
+use futures_util::{Stream, StreamExt};
+use serde::Serialize;
+use treewarden_persistence::actor::{Model, Stored};
+
+use super::reader::Reader;
+use crate::base::SubscriptionError;
+use crate::entity::{DurableEntity, EntityRef};
+use crate::protocol::Position;
+use crate::protocol::subscriptions::{Page, Record, Start};
+
+type Result<T> = std::result::Result<T, SubscriptionError>;
+type Updates<T> = BoxStream<'static, Result<Update<T>>>;
+type Open<T> = Box<dyn FnOnce(Box<Reader>) -> Updates<T> + Send>;
+
+/// A committed event or state of an entity.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Update<T> {
+    /// The position from which another subscription continues, on any node.
+    pub position: Position,
+    /// The event or the state.
+    pub value: T,
+}
+
+/// Adds subscriptions to the client of every entity: `auctions.of(id).subscribe(0)`.
+///
+/// They work on any node, continue across moves and failovers, and never activate or delay the
+/// entity. They wait during an outage, so apply a timeout if you need one. See
+/// `docs/guides/subscriptions.md`.
+///
+/// If the entity has a command of the same name, write `Subscribe::subscribe(&client, 0)`.
+pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
+    /// Returns the stored and future events after a position, in order and without gaps or
+    /// duplicates. Pass 0 for all events.
+    ///
+    /// The events of a state-stored entity are its states. Only the latest one is stored, so the
+    /// subscription can skip states.
+    fn subscribe(&self, after: impl Into<Position>) -> Subscription<E::Event> {
+        let open = |reader| stream::try_unfold((reader, None), next_event).boxed();
+        let mut subscription = Subscription::new(reader(self.as_ref()), Box::new(open));
+        subscription.resume(Some(after.into()));
+        subscription
+    }
+
+    /// Returns the current state, and then the latest state after each change. It skips states that
+    /// follow each other quickly, and never shows a part of a command.
+    ///
+    /// Each subscription applies the events to its own copy of the state.
+    fn states(&self) -> Subscription<E>
+    where
+        E: Clone,
+    {
+        self.states_with(E::clone)
+    }
+
+    /// Like [`states`](Self::states), and returns a value that is derived from each state.
+    fn states_with<T: 'static>(
+        &self,
+        select: impl FnMut(&E) -> T + Send + 'static,
+    ) -> Subscription<T> {
+        let open = |reader| {
+            let start = (Replica::<E>::new(reader), select);
+            let states = stream::try_unfold(start, |(mut replica, mut select)| async move {
+                replica.advance().await?;
+                let (position, value) = (replica.reader.position, select(&replica.state));
+                Ok(Some((Update { position, value }, (replica, select))))
+            });
+            states.boxed()
+        };
+        Subscription::new(reader(self.as_ref()), Box::new(open))
+    }
+
+    /// Returns the first of the entity's [states](Self::states) that satisfies a condition, without
+    /// polling. A condition that holds only briefly can be missed. An entity that was deleted before the
+    /// wait has started is in its default state, like any other that does not exist.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the subscription ends first, for example because the entity was deleted.
+    fn wait_until<'a>(
+        &self,
+        mut condition: impl FnMut(&E) -> bool + Send + 'a,
+    ) -> BoxFuture<'a, Result<E>> {
+        let reader = reader(self.as_ref());
+        Box::pin(async move {
+            let mut replica = Replica::new(reader?);
+            loop {
+                replica.advance().await?;
+                if condition(&replica.state) {
+                    return Ok(replica.state);
+                }
+            }
+        })
+    }
+
+    /// Returns the position after the last committed event, to subscribe only to later events.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a subscription would be refused, or if the app stops.
+    fn current_position(&self) -> BoxFuture<'static, Result<Position>> {
+        let reader = reader(self.as_ref());
+        Box::pin(async move { Ok(reader?.read(Start::End).await?.position) })
+    }
+}
+
+impl<E: DurableEntity, C: AsRef<EntityRef<E>>> Subscribe<E> for C {}
+
+fn reader<E: DurableEntity>(entity: &EntityRef<E>) -> Result<Box<Reader>> {
+    let is_state = E::MODEL == Model::StateStored;
+    Reader::new(entity.shared(), E::NAME, entity.key(), is_state)
+}
+
+fn decode<T: Stored>(reader: &Reader, record: &Record) -> Result<T> {
+    T::decode(&record.name, record.version, &record.payload).map_err(|error| {
+        SubscriptionError::Unreadable(format!(
+            "this program cannot decode event {} of {:?}, {:?} version {}: {error}",
+            record.sequence, reader.source.journal, record.name, record.version
+        ))
+    })
+}
+
+/// A reader, and its unfinished page with the last sequence number that was returned.
+type Events = (Box<Reader>, Option<(u64, Arc<Page>)>);
+
+async fn next_event<T: Stored>((mut reader, rest): Events) -> Result<Option<(Update<T>, Events)>> {
+    let (after, page) = match rest {
+        Some(rest) => rest,
+        None => (
+            reader.position.sequence,
+            reader.next().await.map_err(|it| reader.ended(it))?,
+        ),
+    };
+    let record = &page.after(after)[0];
+    let value = decode(&reader, record).map_err(|it| reader.ended(it))?;
+    let position = page.position.at(record.sequence);
+    let rest = (position != page.position).then_some((position.sequence, page));
+    Ok(Some((Update { position, value }, (reader, rest))))
+}
+
+/// A subscriber's copy of an entity's state.
+struct Replica<E> {
+    reader: Box<Reader>,
+    state: E,
+    /// It is set if the next step loads a snapshot, and has its highest sequence number.
+    load_up_to: Option<u64>,
+}
+
+impl<E: DurableEntity> Replica<E> {
+    fn new(reader: Box<Reader>) -> Self {
+        Self {
+            reader,
+            state: E::default(),
+            load_up_to: Some(u64::MAX),
+        }
+    }
+
+    /// Loads the current state, or waits for the next one.
+    async fn advance(&mut self) -> Result<()> {
+        loop {
+            let position = self.reader.position;
+            let has_more = if let Some(up_to) = self.load_up_to.take() {
+                self.reader.leave();
+                let page = self.reader.read(Start::Snapshot(position, up_to)).await;
+                page.and_then(|page| self.load(&page))
+            } else {
+                let page = self.reader.next().await;
+                page.and_then(|page| self.apply(&page, position.sequence))
+            };
+            match has_more {
+                Ok(false) => return Ok(()),
+                Ok(true) => {}
+                Err(SubscriptionError::Trimmed { .. }) => self.load_up_to = Some(u64::MAX),
+                Err(error) => return Err(self.reader.ended(error)),
+            }
+        }
+    }
+
+    /// Applies the events of a page, and returns whether more are stored.
+    fn apply(&mut self, page: &Page, after: u64) -> Result<bool> {
+        for record in page.after(after) {
+            self.state.apply_owned(decode(&self.reader, record)?);
+        }
+        Ok(page.has_more)
+    }
+
+    /// Starts from a snapshot if a recovery would, and returns whether events follow.
+    fn load(&mut self, page: &Page) -> Result<bool> {
+        if self.reader.source.is_state {
+            return self.apply(page, 0);
+        }
+        let decode = |it: &Record| E::snapshots().decode(&it.name, it.version, &it.payload);
+        match page.records.first().and_then(decode) {
+            Some((state, is_complete)) if is_complete || page.is_trimmed => self.state = state,
+            None if page.position.sequence > 0 => {
+                self.load_up_to = Some(page.position.sequence - 1);
+                return Ok(true);
+            }
+            _ if page.is_trimmed => {
+                return Err(SubscriptionError::Unreadable(format!(
+                    "this program cannot use the snapshot of {:?}, and its events were deleted",
+                    self.reader.source.journal
+                )));
+            }
+            _ if page.records.is_empty() => self.state = E::default(),
+            _ => {
+                self.reader.leave();
+                (self.state, self.reader.position.sequence) = (E::default(), 0);
+                return Ok(true);
+            }
+        }
+        Ok(page.has_more)
+    }
+}
+
+/// A stream of the committed events or states of one entity. See [`Subscribe`].
+///
+/// It starts when it is first polled, and ends only after an error. Drop it to unsubscribe.
+#[must_use = "a subscription does nothing until it is polled"]
+pub struct Subscription<T> {
+    unopened: Option<Result<(Box<Reader>, Open<T>)>>,
+    updates: Option<Updates<T>>,
+}
+
+impl<T> Subscription<T> {
+    fn new(reader: Result<Box<Reader>>, open: Open<T>) -> Self {
+        Self {
+            unopened: Some(reader.map(|reader| (reader, open))),
+            updates: None,
+        }
+    }
+
+    /// Waits for the next update. This is an alternative to the `Stream` interface.
+    ///
+    /// # Errors
+    ///
+    /// Fails when the subscription ends. Later calls return [`SubscriptionError::Stopped`].
+    ///
+    /// # Cancel safety
+    ///
+    /// No update is lost if the future is dropped.
+    pub async fn recv(&mut self) -> Result<Update<T>> {
+        self.next().await.unwrap_or(Err(SubscriptionError::Stopped))
+    }
+
+    /// Returns each update as JSON text, for example for a WebSocket:
+    /// `{"position":"…","value":…}`. The last text has the reason for the end, such as
+    /// `{"error":"deleted"}`.
+    pub fn into_json(self) -> BoxStream<'static, String>
+    where
+        T: Serialize + 'static,
+    {
+        let texts = stream::unfold(Some(self), |updates| async {
+            let mut updates = updates?;
+            Some(match updates.recv().await.and_then(|it| to_json(&it)) {
+                Ok(text) => (text, Some(updates)),
+                Err(error) => (format!(r#"{{"error":"{}"}}"#, error.reason()), None),
+            })
+        });
+        texts.boxed()
+    }
+
+    /// Replaces the start of a subscription that has not been polled, and returns the start.
+    pub(super) fn resume(&mut self, after: Option<Position>) -> Option<Position> {
+        let (reader, _) = self.unopened.as_mut()?.as_mut().ok()?;
+        reader.position = after.unwrap_or(reader.position);
+        Some(reader.position)
+    }
+
+    pub(super) fn refusal(&self) -> Option<SubscriptionError> {
+        self.unopened.as_ref()?.as_ref().err().cloned()
+    }
+}
+
+pub(super) fn to_json(value: &impl Serialize) -> Result<String> {
+    serde_json::to_string(value).map_err(|error| {
+        tracing::warn!(target: "treewarden::app", %error, "failed to encode an update as JSON");
+        SubscriptionError::Unreadable(error.to_string())
+    })
+}
+
+impl<T> Stream for Subscription<T> {
+    type Item = Result<Update<T>>;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        if let Some((reader, open)) = self.unopened.take().transpose()? {
+            self.updates = Some(open(reader));
+        }
+        match &mut self.updates {
+            Some(updates) => updates.poll_next_unpin(cx),
+            None => Poll::Ready(None),
+        }
+    }
+}
+
+impl<T> fmt::Debug for Subscription<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Subscription").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,165 @@
+//! [`Guard`]: keeps paused and quarantined work from an entity.
+//!
+//! It surrounds all code of the user: decoding, the handler, `apply` and the recovery. An entity
+//! whose recovery is held is active without a state, so that its callers get the reason.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use treewarden_entities::internal::{Intercepted, Interceptor};
+use treewarden_runtime::Failure;
+
+use super::Blueprint;
+use crate::base::Range;
+use crate::node::Shared;
+use crate::protocol::{DELETE, Held, Origin, Refusal, Request, Subject, decode_origin};
+use crate::scheduler::Suspicion;
+use crate::tables::{Messaging, RangeState, is_watching, watched};
+
+type Actor<'a> = Intercepted<'a, Request>;
+type Work<'a> = BoxFuture<'a, Result<(), Failure>>;
+
+struct Guard {
+    range: Arc<RangeState>,
+    /// The entity as `type/key`.
+    entity: Arc<str>,
+    has_started: bool,
+}
+
+impl Blueprint {
+    pub(crate) fn guarded(mut self, shared: Arc<Shared>) -> Self {
+        let create = self.create;
+        self.create = Box::new(move |key, journal| {
+            let guard = Guard {
+                range: shared
+                    .get::<Messaging>()
+                    .range(Range::of(&key), journal.store()),
+                entity: journal.name().clone(),
+                has_started: false,
+            };
+            Ok(create(key, journal)?.intercepted(guard))
+        });
+        self
+    }
+}
+
+impl Guard {
+    /// Returns whether a request can pass without a check.
+    fn is_idle(&self) -> bool {
+        let holds = &self.range.holds;
+        !is_watching()
+            && holds.is_loaded()
+            && holds.read(|it| it.stored.paused.is_empty() && !it.has_suspects())
+    }
+
+    async fn recover(&mut self, actor: &mut Actor<'_>) -> Result<Result<(), Held>, Failure> {
+        let (holds, entity) = (&self.range.holds, self.entity.clone());
+        // The dispatcher reports an error. Calls are served without the holds.
+        if holds.load().await.is_err() {
+            actor.start().await?;
+        } else {
+            let subject = move || Subject::recovery(&entity);
+            let trial = match holds.admit(&subject, Suspicion::None).await {
+                Ok(trial) => trial,
+                Err(held) => return Ok(Err(held)),
+            };
+            watched(holds, subject, actor.start()).await?;
+            trial.survived();
+        }
+        self.has_started = true;
+        Ok(Ok(()))
+    }
+
+    async fn check_and_handle(
+        &mut self,
+        request: Request,
+        mut actor: Actor<'_>,
+    ) -> Result<(), Failure> {
+        let is_delivery = request.is_delivery();
+        if !self.has_started && request.is_pipelined() {
+            return refuse(request, Refusal::declined());
+        }
+        if !self.has_started
+            && let Err(held) = Box::pin(self.recover(&mut actor)).await?
+        {
+            if request.command != DELETE {
+                return refuse(request, refusal(&held, is_delivery));
+            }
+            actor
+                .start_unreadable(Failure::msg(held.to_string()))
+                .await?;
+            self.has_started = true;
+            // The deletion may still fail, so the next recovery is a trial.
+            self.range
+                .holds
+                .change(|it| it.release(&Subject::recovery(&self.entity)));
+            Box::pin(self.range.holds.save()).await?;
+        }
+        let holds = &self.range.holds;
+        if let Err(error) = holds.load().await {
+            return match is_delivery {
+                true => refuse(request, Refusal::overload(format!("{error:#}"))),
+                false => actor.handle(request).await,
+            };
+        }
+        if is_delivery && holds.read(|it| it.is_paused(&self.entity)) && !only_sets_timers(&request)
+        {
+            return refuse(request, Refusal::paused());
+        }
+        let (entity, command) = (self.entity.clone(), request.command.clone());
+        let subject = move || Subject::command(&entity, &command);
+        let mut trial = None;
+        if holds.read(|it| it.suspects_entity(&self.entity)) {
+            // It could be declined without running, and that must not clear it as a suspect.
+            if request.is_pipelined() {
+                return refuse(request, Refusal::declined());
+            }
+            let suspicion = if is_delivery {
+                Suspicion::None
+            } else {
+                Suspicion::Call
+            };
+            match holds.admit(&subject, suspicion).await {
+                Ok(admitted) => trial = Some(admitted),
+                Err(held) => return refuse(request, refusal(&held, is_delivery)),
+            }
+        }
+        watched(holds, subject, actor.handle(request)).await?;
+        trial.unwrap_or_default().survived();
+        Ok(())
+    }
+}
+
+/// A pause lets these through, because they run no handler. An activity's result is thus stored.
+fn only_sets_timers(request: &Request) -> bool {
+    matches!(
+        decode_origin(&request.headers),
+        Ok(Some(Origin::Report { .. } | Origin::Declared { .. }))
+    )
+}
+
+fn refusal(held: &Held, is_delivery: bool) -> Refusal {
+    match held.is_quarantined {
+        _ if is_delivery => Refusal::held(held),
+        true => Refusal::rejected(held.to_string()),
+        false => Refusal::overload(held.to_string()),
+    }
+}
+
+fn refuse(request: Request, refusal: Refusal) -> Result<(), Failure> {
+    request.reply.send(Err(refusal));
+    Ok(())
+}
+
+impl Interceptor<Request> for Guard {
+    fn start<'a>(&'a mut self, mut actor: Actor<'a>) -> Work<'a> {
+        Box::pin(async move { self.recover(&mut actor).await.map(drop) })
+    }
+
+    fn handle<'a>(&'a mut self, request: Request, actor: Actor<'a>) -> Work<'a> {
+        match self.has_started && self.is_idle() {
+            true => actor.handle(request),
+            false => Box::pin(self.check_and_handle(request, actor)),
+        }
+    }
+}

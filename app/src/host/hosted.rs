@@ -1,0 +1,266 @@
+//! [`Hosted`]: runs a [`DurableEntity`] as a persistent entity.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use treewarden_entities::internal::AnyPersistent;
+use treewarden_persistence::actor::{
+    CodecError, Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
+};
+use treewarden_persistence::outbox::plumbing::store_of;
+use treewarden_persistence::{Expected, NewEvent};
+use treewarden_runtime::Failure;
+
+use super::Blueprint;
+use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, undecodable};
+use crate::entity::{Context, DurableEntity, Identity};
+use crate::node::Shared;
+use crate::protocol::{DELETE, NO_REPLY, Names, Origin, Refusal, Request, Trace, decode_origin};
+use crate::supervision::{Command, Running, Source};
+use crate::transaction::{Admission, Commit, Handled, Writes};
+
+struct Hosted<E: DurableEntity> {
+    identity: Arc<Identity<E>>,
+    incarnation: Incarnation,
+}
+
+/// Returns the entity type that hosts `E`.
+pub(crate) fn blueprint<E: DurableEntity>(shared: Arc<Shared>) -> Blueprint {
+    let options = Arc::new(PersistentOptions::with_model(E::MODEL).snapshots(E::snapshots()));
+    Blueprint {
+        name: E::NAME,
+        create: Box::new(move |key, journal| {
+            let hosted = Hosted::<E>::new(shared.clone(), key)?;
+            Ok(AnyPersistent::new(Persistent::new(
+                hosted,
+                journal,
+                options.clone(),
+            )))
+        }),
+        normalize_key: normalize_key::<E>,
+    }
+}
+
+/// Accepts each form that the key type parses, also within the quotes of the JSON output.
+fn normalize_key<E: DurableEntity>(input: &str) -> Option<String> {
+    let parse = |text: &str| text.parse::<E::Key>().ok();
+    let key = parse(input).or_else(|| parse(input.strip_prefix('"')?.strip_suffix('"')?));
+    key.map(|key| key.to_string())
+}
+
+fn recode<E: DurableEntity>(command: &[u8]) -> Result<(Vec<u8>, Names), CodecError> {
+    let (decoded, mut bytes) = (cbor::decode::<E::Command>(command)?, Vec::new());
+    cbor::encode(&decoded, &mut bytes)?;
+    Ok((bytes, cbor::internal::names(&decoded)))
+}
+
+/// Returns a command, or `None` for a deletion, and its names if it has an idempotency key.
+fn decode<E: DurableEntity>(
+    command: &Bytes,
+    origin: Option<&Origin>,
+) -> Result<(Option<E::Command>, Names), Refusal> {
+    if *command == DELETE {
+        return Ok((None, Names::new()));
+    }
+    let decoded = cbor::decode_checked::<E::Command>(command, E::NAME, &[]);
+    let decoded = decoded.map_err(|error| undecodable(E::NAME, &error))?;
+    let names = match origin {
+        Some(Origin::Call { .. }) => cbor::internal::names(&decoded),
+        _ => Names::new(),
+    };
+    Ok((Some(decoded), names))
+}
+
+/// Runs the handler under supervision, and returns the trace for its effects.
+async fn dispatch<E: DurableEntity>(
+    entity: &Arc<Identity<E>>,
+    state: &E,
+    decoded: Option<E::Command>,
+    encoded: &Bytes,
+    origin: Option<&Origin>,
+    cx: &mut Context<E>,
+) -> Result<Option<Trace>, Refusal> {
+    let command = Command {
+        entity: entity.clone(),
+        encoded: encoded.clone(),
+        source: Source::of(origin),
+    };
+    let mut trace = None;
+    {
+        let handler = pin!(async {
+            match decoded {
+                Some(decoded) => state.handle(decoded, cx).await?,
+                None => cx.delete(),
+            }
+            if !cx.draft.effects.is_empty() {
+                trace = Trace::of_handler(origin);
+            }
+            Ok(())
+        });
+        Running::start(&entity.shared, command, handler)?.await?;
+    }
+    if cx.draft.rolls_back {
+        cx.events.clear();
+    }
+    Ok(trace)
+}
+
+impl<E: DurableEntity> Hosted<E> {
+    fn new(shared: Arc<Shared>, key_text: String) -> Result<Self, Failure> {
+        let Ok(key) = key_text.parse() else {
+            return Err(Failure::permanent(format!(
+                "{key_text:?} is not a valid key of {}; the key type's FromStr must accept what \
+                 its Display writes",
+                E::NAME
+            )));
+        };
+        let identity = Arc::new(Identity {
+            shared,
+            key,
+            key_text,
+        });
+        Ok(Self {
+            identity,
+            incarnation: Incarnation::default(),
+        })
+    }
+
+    /// Takes a request through its steps, and returns its reply.
+    async fn respond(
+        &mut self,
+        request: Incoming,
+        state: &E,
+        effects: &mut Effects<'_, Self>,
+    ) -> Result<Bytes, Abort> {
+        let (entity, steps, command) = (&*self.identity, &mut self.incarnation, &request.command);
+        let origin = decode_origin(&request.headers).map_err(|it| undecodable(E::NAME, &it))?;
+        if let Some(origin) = &origin {
+            let admitting =
+                steps.admit(entity, &|| store_of(effects), origin, command, recode::<E>);
+            match admitting.await? {
+                Admission::New => {}
+                Admission::Repeated(reply) => return Ok(reply),
+                Admission::Recorded(writes) => {
+                    write(writes, effects);
+                    return Ok(NO_REPLY);
+                }
+            }
+        }
+        steps.check_failure(&request)?;
+        let (decoded, names) = decode::<E>(command, origin.as_ref())?;
+        let mut cx = Context::new(self.identity.clone());
+        steps.prepare(&mut cx.draft, origin.as_ref());
+        let handling = dispatch(
+            &self.identity,
+            state,
+            decoded,
+            command,
+            origin.as_ref(),
+            &mut cx,
+        );
+        let trace = match handling.await {
+            Ok(trace) => trace,
+            Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
+        };
+        let writes = origin.is_some() || !cx.events.is_empty();
+        let reply = steps.finish(entity, &mut cx.draft, writes)?;
+        if origin.is_some() || !cx.draft.effects.is_empty() {
+            let handled = Handled {
+                command,
+                names: &names,
+                reply: &reply,
+                trace,
+            };
+            let wanted = std::mem::take(&mut cx.draft.effects);
+            let recording = steps.record(entity, &|| store_of(effects), origin, handled, wanted);
+            write(recording.await?, effects);
+        }
+        self.persist(cx, effects);
+        Ok(reply)
+    }
+
+    /// Adds the entity's own changes to the transaction.
+    fn persist(&mut self, cx: Context<E>, effects: &mut Effects<'_, Self>) {
+        if let Some(state) = cx.transient {
+            effects.apply_transient(state);
+        }
+        if cx.draft.deletes || !cx.events.is_empty() {
+            let commit = Commit::new(cx.identity, cx.draft.deletes, store_of(effects));
+            effects.then(move || commit.finish());
+        }
+        for event in cx.events {
+            effects.persist(event);
+        }
+        if cx.draft.deletes {
+            effects.delete();
+            self.incarnation.note_deleted(&*self.identity);
+        }
+    }
+}
+
+fn write<A: EventSourced>(writes: Writes, effects: &mut Effects<'_, A>) {
+    for (journal, name, payload) in &writes.records {
+        effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
+    }
+    effects.then(writes.on_durable());
+}
+
+impl<E: DurableEntity> EventSourced for Hosted<E> {
+    type Msg = Request;
+    type Event = E::Event;
+    type State = E;
+    type Error = Failure;
+
+    // A state keeps the fields that it declares as transient.
+    const APPLIES_DECODED: bool =
+        !(matches!(E::MODEL, Model::StateStored) && E::Event::HAS_SKIPPED_FIELDS);
+
+    fn apply(state: &mut E, event: &E::Event) {
+        state.apply(event);
+    }
+
+    fn apply_owned(state: &mut E, event: E::Event) {
+        state.apply_owned(event);
+    }
+
+    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+        let failure = LastFailure::unreadable(&*self.identity, &failure);
+        self.incarnation.failure = Some(Box::new(failure));
+        Ok(())
+    }
+
+    async fn handle(
+        &mut self,
+        request: Request,
+        state: &E,
+        effects: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        let Request {
+            command,
+            headers,
+            reply,
+            has_joined,
+        } = request;
+        let request = Incoming {
+            command,
+            headers,
+            has_joined,
+        };
+        let response = match self.respond(request, state, effects).await {
+            Ok(reply) => Ok(reply),
+            Err(Abort::Refuse(refusal)) => Err(refusal),
+            Err(Abort::StoreFailed) => return Err(Failure::msg("the store has failed")),
+        };
+        let failure = self.incarnation.failure.as_deref();
+        if failure.is_some_and(LastFailure::is_outdated) {
+            reply.send(response);
+            return Err(Failure::msg(
+                "the entity is unreadable; its recovery is repeated",
+            ));
+        }
+        // Even a repeated reply waits until the entity's earlier writes are durable.
+        effects.reply(reply, response);
+        Ok(())
+    }
+}

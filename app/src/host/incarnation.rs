@@ -1,0 +1,211 @@
+//! [`Incarnation`]: the steps of a command that do not depend on the entity's type.
+//!
+//! Each step is a plain function or returns a boxed future, so no program compiles it again.
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use tokio::time::Instant;
+use treewarden_persistence::Store;
+use treewarden_persistence::actor::CodecError;
+use treewarden_runtime::{Failure, Severity, SystemEvent};
+
+use crate::entity::{Draft, Transients};
+use crate::node::AnyEntity;
+use crate::protocol::{DELETE, Origin, Recode, Refusal, identity};
+use crate::supervision::{Supervision, UNREADABLE_FOR};
+use crate::transaction::{Admission, Effect, Handled, Recorder, Writes};
+
+/// A request without its reply.
+pub(super) struct Incoming {
+    pub(super) command: Bytes,
+    pub(super) headers: Bytes,
+    pub(super) has_joined: bool,
+}
+
+/// The reason why a command ends early.
+pub(super) enum Abort {
+    Refuse(Refusal),
+    /// It fails the entity, because its next incarnation gets the reopened store.
+    StoreFailed,
+}
+
+impl From<Refusal> for Abort {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refuse(refusal)
+    }
+}
+
+pub(super) fn undecodable(entity_type: &str, error: &CodecError) -> Refusal {
+    Refusal::unknown_command(format!(
+        "failed to decode a command of {entity_type}: {error}"
+    ))
+}
+
+fn abort(recorder: &Recorder, refusal: Refusal) -> Abort {
+    match recorder.state.store.has_failed() {
+        true => Abort::StoreFailed,
+        false => Abort::Refuse(refusal),
+    }
+}
+
+/// The state of an entity from its recovery until it stops.
+#[derive(Default)]
+pub(super) struct Incarnation {
+    /// It starts with the first message, timer, delivery or idempotency key.
+    recorder: Option<Recorder>,
+    pub(super) failure: Option<Box<LastFailure>>,
+    transients: Option<Box<Transients>>,
+}
+
+impl Incarnation {
+    fn recorder(&mut self, entity: &dyn AnyEntity, store: &dyn Fn() -> Store) -> &mut Recorder {
+        let start = || Recorder::new(entity.shared().get(), entity.key(), &store());
+        self.recorder.get_or_insert_with(start)
+    }
+
+    /// Decides whether the handler of a request with an origin runs.
+    pub(super) fn admit<'a>(
+        &'a mut self,
+        entity: &'a dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        origin: &'a Origin,
+        command: &'a [u8],
+        recode: Recode,
+    ) -> BoxFuture<'a, Result<Admission, Abort>> {
+        let recorder = self.recorder(entity, store);
+        Box::pin(async move {
+            let (shared, address) = (entity.shared(), entity.address());
+            let admitting = recorder.admit(shared.get(), &address, origin, command, recode);
+            let admission = admitting.await.map_err(|it| abort(recorder, it))?;
+            if let Admission::Recorded(_) = admission {
+                shared.write_gate.check(entity.key())?;
+            }
+            Ok(admission)
+        })
+    }
+
+    /// Refuses a request if the entity is unreadable, or if it has joined an attempt that has
+    /// failed.
+    pub(super) fn check_failure(&mut self, request: &Incoming) -> Result<(), Refusal> {
+        let joined = request.has_joined.then_some(&*request.headers);
+        let failure = self.failure.as_ref();
+        if let Some(refusal) = failure.and_then(|it| it.refusal(&request.command, joined)) {
+            return Err(refusal);
+        }
+        self.failure.take_if(|it| !it.is_unreadable());
+        Ok(())
+    }
+
+    pub(super) fn prepare(&mut self, draft: &mut Draft, origin: Option<&Origin>) {
+        // A handler that does not return may leave them half changed, so they are dropped with it.
+        draft.transients = self.transients.take();
+        draft.due_ms = origin.and_then(Origin::due_ms);
+    }
+
+    /// Notes that a handler has not returned. It cannot have changed the state, so the entity
+    /// continues without a recovery.
+    pub(super) fn fail(&mut self, request: Incoming, has_origin: bool, refusal: Refusal) -> Abort {
+        if has_origin && self.failure.is_none() {
+            let (headers, refusal) = (request.headers, refusal.clone());
+            self.failure = Some(Box::new(LastFailure::Failed { headers, refusal }));
+        }
+        Abort::Refuse(refusal)
+    }
+
+    /// Checks the effects of a handler that has returned, and returns its reply. `writes` is
+    /// whether the command has an origin or events.
+    pub(super) fn finish(
+        &mut self,
+        entity: &dyn AnyEntity,
+        draft: &mut Draft,
+        writes: bool,
+    ) -> Result<Bytes, Refusal> {
+        self.transients = draft.transients.take();
+        let reply = draft.finish()?;
+        if (writes || !draft.effects.is_empty()) && !draft.deletes {
+            entity.shared().write_gate.check(entity.key())?;
+        }
+        Ok(reply)
+    }
+
+    /// Returns the records that commit with the events of a command.
+    pub(super) fn record<'a>(
+        &'a mut self,
+        entity: &'a dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        origin: Option<Origin>,
+        handled: Handled<'a>,
+        effects: Vec<Effect>,
+    ) -> BoxFuture<'a, Result<Writes, Abort>> {
+        let recorder = self.recorder(entity, store);
+        Box::pin(async move {
+            let (messaging, address) = (entity.shared().get(), entity.address());
+            let recording = recorder.record(messaging, &address, origin, handled, effects);
+            recording.await.map_err(|it| abort(recorder, it))
+        })
+    }
+
+    pub(super) fn note_deleted(&mut self, entity: &dyn AnyEntity) {
+        self.transients = None;
+        if self.failure.take().is_some() {
+            let types = &entity.shared().get::<Supervision>().types;
+            types[entity.entity_type()].note_deleted(entity.key());
+        }
+    }
+}
+
+pub(super) enum LastFailure {
+    /// The recovery has failed, so the state is not the stored one. Only a deletion may run.
+    Unreadable { cause: String, since: Instant },
+    /// The last handler has failed or was cancelled. The attempts that have joined it do not run.
+    Failed { headers: Bytes, refusal: Refusal },
+}
+
+impl LastFailure {
+    /// Reports an entity whose recovery has failed.
+    pub(super) fn unreadable(entity: &dyn AnyEntity, failure: &Failure) -> Self {
+        let (shared, entity_type, key) = (entity.shared(), entity.entity_type(), entity.key());
+        let cause = format!("{failure:#}");
+        tracing::warn!(
+            target: "treewarden::app",
+            entity = format_args!("{entity_type}/{key}"), error = cause,
+            "failed to recover an entity; it refuses all commands except its deletion"
+        );
+        let supervision = shared.get::<Supervision>();
+        let entity_type = &supervision.types[entity_type];
+        shared.system.emit_event(|| {
+            let path = entity_type.requests.path_of(key);
+            SystemEvent::new(path, "entity.failed", &*cause)
+                .severity(Severity::Warn)
+                .reason("failed")
+        });
+        entity_type.note_unreadable(key, &cause);
+        supervision.note_activity();
+        Self::Unreadable {
+            cause,
+            since: Instant::now(),
+        }
+    }
+
+    pub(super) fn is_unreadable(&self) -> bool {
+        matches!(self, Self::Unreadable { .. })
+    }
+
+    /// Returns whether the entity should try to recover again, in case its data was repaired.
+    pub(super) fn is_outdated(&self) -> bool {
+        matches!(self, Self::Unreadable { since, .. } if since.elapsed() >= UNREADABLE_FOR)
+    }
+
+    /// Returns the reason why a request must not run. `joined` has its headers if it has joined an
+    /// earlier attempt.
+    pub(super) fn refusal(&self, command: &Bytes, joined: Option<&[u8]>) -> Option<Refusal> {
+        match self {
+            Self::Unreadable { cause, .. } => {
+                (*command != DELETE).then(|| Refusal::unreadable(cause.clone()))
+            }
+            Self::Failed { headers, refusal } => {
+                (identity(joined?) == identity(headers)).then(|| refusal.clone())
+            }
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! Runs the commands of an active entity.
+
+pub(crate) mod blueprint;
+mod guard;
+mod hosted;
+mod incarnation;
+
+pub(crate) use self::{blueprint::*, hosted::*};

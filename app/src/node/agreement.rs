@@ -1,0 +1,66 @@
+//! All that the higher layers know about their deployment: its [`Agreement`] and its [`Profile`].
+
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use treewarden_base::lease::Token;
+use treewarden_runtime::Failure;
+
+use super::Shared;
+use crate::base::{Layout, Range};
+use crate::protocol::Suspect;
+
+/// What the processes of an app must agree on. A single process agrees with itself.
+pub(crate) trait Agreement: Send + Sync {
+    /// Names the owner of a range for an operator.
+    fn owner(&self, range: Range) -> String;
+
+    /// Raises the format level, or describes the nodes that prevent that, apart from `ignored`.
+    fn upgrade_formats<'a>(
+        &'a self,
+        shared: &'a Shared,
+        ignored: &'a [&str],
+    ) -> BoxFuture<'a, Result<Option<String>, Failure>>;
+
+    /// Returns the turn to run a suspect, with its lease if it needs one, or the reason to wait.
+    fn take_turn(&self) -> BoxFuture<'_, Result<Option<Token>, String>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    fn end_turn(&self, _lease: Token) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
+    /// Sends a suspect to all peers. One that does not get it relies on the store.
+    fn announce<'a>(&'a self, _range: Range, _suspect: &'a Suspect) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
+    /// Takes the suspects that peers have recently announced for a range.
+    fn take_announced(&self, _range: Range) -> Vec<Suspect> {
+        Vec::new()
+    }
+}
+
+/// The longest time for which one suspect keeps the others waiting.
+pub(crate) const TURN_MAX: Duration = Duration::from_secs(30);
+pub(crate) const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const TAKEN: &str = "another suspect has its turn";
+
+/// The settings that a deployment selects.
+#[derive(Clone, Copy)]
+pub(crate) struct Profile {
+    pub(crate) layout: Layout,
+    /// Whether the `done` events of messages may wait. A crash then leaves more suspects.
+    pub(crate) defers_done: bool,
+    /// Whether a stop records the outside calls that it cancels, for the next owner.
+    pub(crate) records_cancelled_calls: bool,
+    /// Whether an activity's `cluster_concurrency` needs leases, besides the slots of the process.
+    pub(crate) leases_slots: bool,
+    /// How long a suspect with a single crash runs alone.
+    pub(crate) short_turn: Duration,
+    /// Whether a saturated runtime limits new requests, because it could lose its session.
+    pub(crate) limits_admission: bool,
+    /// Whether a stop handles all accepted commands, because no other process takes them over.
+    pub(crate) drains_commands: bool,
+}

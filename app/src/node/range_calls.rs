@@ -1,0 +1,168 @@
+//! Calls to the owner of a range, and the services that handle them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::time::{Instant, sleep};
+use treewarden_base::backoff::grown;
+use treewarden_base::lease::Token;
+use treewarden_entities::{Entities, Entity, EntityContext, Kind, ShardId};
+use treewarden_persistence::Store;
+use treewarden_persistence::actor::cbor;
+use treewarden_runtime::{AskError, Failure};
+
+use super::Shared;
+use crate::base::Range;
+use crate::base::backups::STORES;
+use crate::protocol::{RangeCall, RangeError, RangeErrorKind};
+
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+/// The timeout of one attempt to notify an owner, and of all attempts.
+const NOTIFY_TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+
+/// Returns the store of a shard that this process owns with this fencing token.
+pub(crate) type StoreOf =
+    Arc<dyn Fn(ShardId, Token) -> BoxFuture<'static, Result<Store, Failure>> + Send + Sync>;
+
+type Service =
+    Box<dyn Fn(Range, Store, Bytes) -> BoxFuture<'static, Result<Bytes, Failure>> + Send + Sync>;
+
+/// The functions that the owner of a range runs for other nodes, by name.
+#[derive(Default)]
+pub(crate) struct RangeServices(BTreeMap<String, Service>);
+
+impl RangeServices {
+    /// Adds a service. Its calls run concurrently, and the store may be closed during one.
+    pub(crate) fn add<Q, R, F>(
+        &mut self,
+        name: impl Into<String>,
+        serve: impl Fn(Range, Store, Q) -> F + Send + Sync + 'static,
+    ) where
+        Q: DeserializeOwned,
+        R: Serialize,
+        F: Future<Output = Result<R, Failure>> + Send + 'static,
+    {
+        let service: Service = Box::new(move |range, store, request| {
+            let serving = cbor::decode(&request).map(|request| serve(range, store, request));
+            Box::pin(async move { encode(&serving.map_err(Failure::boxed)?.await?) })
+        });
+        self.0.insert(name.into(), service);
+    }
+
+    /// Returns the entity type that receives the calls. It has one entity in each range, so calls
+    /// are routed, held during moves and checked against the owner's session like any other ask.
+    pub(crate) fn into_kind(self, store_of: StoreOf) -> Kind<RangeServer> {
+        let services = Arc::new(self);
+        Kind::new(STORES, move |_: &String| RangeServer {
+            services: services.clone(),
+            store_of: store_of.clone(),
+        })
+    }
+}
+
+fn encode(value: &impl Serialize) -> Result<Bytes, Failure> {
+    let mut bytes = Vec::new();
+    cbor::encode(value, &mut bytes).map_err(Failure::boxed)?;
+    Ok(bytes.into())
+}
+
+pub(crate) type RangeCalls = Entities<String, RangeCall>;
+
+pub(crate) struct RangeServer {
+    services: Arc<RangeServices>,
+    store_of: StoreOf,
+}
+
+impl Entity for RangeServer {
+    type Key = String;
+    type Msg = RangeCall;
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        call: RangeCall,
+        cx: &mut EntityContext<Self>,
+    ) -> Result<(), Failure> {
+        let Some(service) = self.services.0.get(&call.service) else {
+            let error = RangeError::unknown_service(&call.service);
+            call.reply.send(Err(error));
+            return Ok(());
+        };
+        // The handler waits for the store, so that none is opened after its range has left.
+        match (self.store_of)(ShardId::of(cx.key()), cx.token()).await {
+            Ok(store) => {
+                let serving = service(Range::of(cx.key()), store, call.request);
+                tokio::spawn(async move {
+                    let served = serving.await;
+                    call.reply
+                        .send(served.map_err(|error| format!("{error:#}")));
+                });
+            }
+            Err(error) => call.reply.send(Err(format!("{error:#}"))),
+        }
+        Ok(())
+    }
+}
+
+impl Shared {
+    /// Calls a service on the owner of a range, once. After an error, it may or may not have run.
+    pub(crate) async fn call_range<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+    ) -> Result<R, Failure> {
+        self.call_range_within(range, service, request, self.call_timeout)
+            .await
+    }
+
+    /// Like [`call_range`](Self::call_range), with another timeout than that of the app's calls.
+    pub(crate) async fn call_range_within<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<R, Failure> {
+        let calls = self.range_calls()?;
+        let (service, request) = (service.to_owned(), encode(request)?);
+        let call = |reply| RangeCall {
+            service,
+            request,
+            reply,
+        };
+        let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
+        let failed = |cause: String| Failure::from(RangeError::new(range, cause));
+        let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
+        let reply = reply.map_err(|error| failed(error.to_string()))?;
+        cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
+    }
+
+    /// Calls an idempotent service, and retries across a move or a failover.
+    pub(crate) async fn notify_range(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+    ) -> Result<(), Failure> {
+        let (started, mut failures) = (Instant::now(), 0);
+        loop {
+            match self
+                .call_range_within(range, service, request, NOTIFY_TIMEOUT.0)
+                .await
+            {
+                Err(error)
+                    if !RangeErrorKind::UnknownService.matches(&error)
+                        && started.elapsed() < NOTIFY_TIMEOUT.1 => {}
+                result => return result,
+            }
+            failures += 1;
+            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+        }
+    }
+}

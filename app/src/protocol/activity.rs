@@ -1,0 +1,215 @@
+//! What is stored about an activity, and what its attempts send to its entity.
+
+use std::fmt;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::actor::cbor;
+
+use super::{QueueKind, Record, Timer, internal, text_of};
+
+const TIMER_PREFIX: &str = "$activity/";
+
+/// The record of an activity. Its key is the idempotency key.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Started {
+    pub(crate) entity: String,
+    /// The name of its first timer.
+    pub(crate) timer: String,
+    pub(crate) input: Bytes,
+}
+
+impl Record for Started {
+    const NAME: &str = "activity";
+}
+
+/// Ends the record whose key has this lower half. An entity does not know the IDs of its records.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Ended {
+    pub(crate) tag: u64,
+}
+
+impl Record for Ended {
+    const NAME: &str = "activity-ended";
+}
+
+/// Whether an activity is running, or which outcome waits for its entity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ActivityStage {
+    Done,
+    Failed,
+    TimedOut,
+    Cancelled,
+    Running,
+}
+
+impl ActivityStage {
+    pub(crate) const OUTCOMES: [Self; 4] =
+        [Self::Done, Self::Failed, Self::TimedOut, Self::Cancelled];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Done => "done",
+            Self::Failed => "failed",
+            Self::TimedOut => "timed_out",
+            Self::Cancelled => "cancelled",
+            Self::Running => "running",
+        }
+    }
+}
+
+/// The internal name of an activity's timer: `$activity/STAGE/FUNCTION/KEY/NAME`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ActivityTimer<'a> {
+    pub(crate) stage: ActivityStage,
+    pub(crate) function: &'a str,
+    pub(crate) key: u128,
+    /// The name that the entity has given to the activity.
+    pub(crate) name: &'a str,
+}
+
+impl<'a> ActivityTimer<'a> {
+    /// Returns `None` for any other timer.
+    pub(crate) fn parse(timer: &'a str) -> Option<Self> {
+        let mut parts = text_of(timer)?.strip_prefix(TIMER_PREFIX)?.splitn(4, '/');
+        let (stage, mut stages) = (
+            parts.next()?,
+            ActivityStage::OUTCOMES
+                .into_iter()
+                .chain([ActivityStage::Running]),
+        );
+        Some(Self {
+            stage: stages.find(|it| it.name() == stage)?,
+            function: parts.next()?,
+            key: u128::from_str_radix(parts.next()?, 16).ok()?,
+            name: parts.next()?,
+        })
+    }
+
+    pub(crate) fn queue(&self) -> Arc<str> {
+        QueueKind::Activity.queue(self.function)
+    }
+
+    /// Returns the name under which an operator sees any timer.
+    pub(crate) fn shown(timer: &'a str) -> String {
+        match Self::parse(timer) {
+            Some(it) if it.stage == ActivityStage::Running => {
+                format!("{} (activity timeout)", it.name)
+            }
+            Some(it) => format!("{} (activity outcome)", it.name),
+            None => text_of(timer).unwrap_or(timer).into(),
+        }
+    }
+}
+
+impl fmt::Display for ActivityTimer<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            stage,
+            function,
+            key,
+            name,
+        } = self;
+        f.write_str(&internal(&format!(
+            "{TIMER_PREFIX}{}/{function}/{key:032x}/{name}",
+            stage.name()
+        )))
+    }
+}
+
+/// The part of a timer that belongs to an activity.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Awaited {
+    /// The start and the end of the outcome within the timer's command.
+    outcome: (usize, usize),
+    pub(crate) progress: Option<Saved>,
+}
+
+/// The progress of an activity. A delayed report cannot replace one with a higher step.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Saved {
+    pub(crate) step: u64,
+    pub(crate) value: Bytes,
+}
+
+impl Awaited {
+    /// Returns `None` unless `command` contains `outcome` exactly once.
+    pub(crate) fn find(command: &[u8], outcome: &[u8]) -> Option<Self> {
+        let windows = command.windows(outcome.len()).enumerate();
+        let mut starts = windows.filter(|(_, window)| *window == outcome);
+        let (start, _) = starts.next()?;
+        starts.next().is_none().then_some(Self {
+            outcome: (start, start + outcome.len()),
+            progress: None,
+        })
+    }
+}
+
+impl Timer {
+    /// Replaces the outcome in an activity's command. A CBOR container counts items and not bytes,
+    /// so the rest of the command stays valid.
+    pub(crate) fn with_outcome(mut self, outcome: &[u8]) -> Self {
+        if let Some(awaited) = &mut self.activity {
+            let (start, end) = awaited.outcome;
+            self.command = [&self.command[..start], outcome, &self.command[end..]]
+                .concat()
+                .into();
+            (awaited.outcome.1, awaited.progress) = (start + outcome.len(), None);
+        }
+        self
+    }
+}
+
+/// What an entity gets in place of a command. No handler runs for it.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Report {
+    Progress(Saved),
+    /// With the encoded outcome.
+    Outcome(ActivityStage, Bytes),
+}
+
+impl Record for Report {
+    const NAME: &str = "activity-report";
+}
+
+/// How an [activity](crate::Context::activity) has ended.
+///
+/// Only `Done` tells what the function has done. After any other outcome, an attempt may still have
+/// taken effect in the outside system.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome<T> {
+    /// The function has returned this value.
+    Done(T),
+    /// The function has failed permanently, or in its last attempt. This is the start of the error.
+    Failed(String),
+    /// The total timeout has passed, or the last attempt has timed out.
+    TimedOut,
+    /// The entity has cancelled the activity, or an operator has discarded it.
+    Cancelled,
+}
+
+impl<T> Outcome<T> {
+    /// Returns the function's value.
+    ///
+    /// # Errors
+    ///
+    /// Returns a description of any other outcome.
+    pub fn into_result(self) -> Result<T, String> {
+        match self {
+            Self::Done(value) => Ok(value),
+            Self::Failed(error) => Err(error),
+            Self::TimedOut => Err("the activity has timed out".into()),
+            Self::Cancelled => Err("the activity was cancelled".into()),
+        }
+    }
+}
+
+impl Outcome<()> {
+    /// An outcome without a value has the same encoding for every `T`.
+    pub(crate) fn encoded(&self) -> Bytes {
+        let mut bytes = Vec::new();
+        cbor::encode(self, &mut bytes).expect("plain data can be encoded");
+        bytes.into()
+    }
+}

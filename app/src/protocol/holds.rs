@@ -1,0 +1,81 @@
+//! [`StoredHolds`]: the pauses, suspects, handovers and slots of a range.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Attempted, Record, Suspect};
+
+/// The start of the name of a pause of an entity type or of an entity.
+pub(crate) const ENTITIES: &str = "entities/";
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct StoredHolds {
+    /// Each is `entities/TYPE`, `entities/TYPE/KEY`, `outbox/NAME` or `activity/NAME`.
+    pub(crate) paused: BTreeSet<String>,
+    pub(crate) suspects: Vec<Suspect>,
+    pub(crate) handovers: Vec<Handover>,
+    /// The cluster's slots that this range has granted: the queue of each holder, by its token.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) slots: BTreeMap<u64, String>,
+}
+
+impl Record for StoredHolds {
+    const NAME: &str = "holds";
+}
+
+/// An outside call that an earlier owner of the range has started.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Handover {
+    pub(crate) outbox: String,
+    pub(crate) id: u64,
+    pub(crate) at_ms: u64,
+    /// How long the record waits from then on.
+    pub(crate) wait: Duration,
+    pub(crate) outcome: Option<Attempted>,
+}
+
+impl Handover {
+    pub(crate) fn is_of(&self, outbox: &str, id: u64) -> bool {
+        self.id == id && self.outbox == outbox
+    }
+
+    /// Returns the remaining wait in a process with this age. A wrong clock cannot extend it.
+    pub(crate) fn remaining(&self, now_ms: u64, uptime: Duration) -> Duration {
+        let age = Duration::from_millis(now_ms.saturating_sub(self.at_ms));
+        match self.outcome {
+            None => self.wait.saturating_sub(age),
+            Some(Attempted::Cancelled) if uptime > age => self.wait.saturating_sub(age),
+            Some(_) => Duration::ZERO,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn next_owner_waits_for_a_report_or_a_restarted_process() {
+        let seconds = Duration::from_secs;
+        let remaining = |outcome, now: u64, uptime| {
+            let handover = Handover {
+                outbox: String::new(),
+                id: 1,
+                at_ms: 100_000,
+                wait: seconds(40),
+                outcome,
+            };
+            handover.remaining(now * 1000, seconds(uptime)).as_secs()
+        };
+        assert_eq!(
+            [0, 110, 150].map(|now| remaining(None, now, 1)),
+            [40, 30, 0]
+        );
+        assert_eq!(remaining(Some(Attempted::Delivered), 110, 99), 0);
+        assert_eq!(remaining(Some(Attempted::Cancelled), 110, 99), 30);
+        assert_eq!(remaining(Some(Attempted::Cancelled), 110, 5), 0);
+    }
+}

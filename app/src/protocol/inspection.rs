@@ -1,0 +1,152 @@
+//! What the owner of a range reports to an operator. The dashboard gets these fields as JSON.
+
+use serde::{Deserialize, Serialize};
+use treewarden_entities::admin::payload_json;
+
+use super::Trace;
+
+/// The most deliveries in a [`Listing`].
+pub(crate) const LISTED_MAX: usize = 20;
+
+/// What a delivery is doing, the most urgent first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Stage {
+    Failing,
+    Dead,
+    Paused,
+    Running,
+    Retrying,
+    #[default]
+    #[serde(other)]
+    Waiting,
+}
+
+/// A message, a timer, an outbox call or a dead letter.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Listed {
+    pub(crate) queue: String,
+    pub(crate) id: String,
+    pub(crate) stage: Stage,
+    /// The name of the command, of the activity, or of the outbox message's format.
+    pub(crate) name: String,
+    pub(crate) from: Option<String>,
+    pub(crate) to: Option<String>,
+    pub(crate) timer: Option<String>,
+    pub(crate) period_ms: Option<u64>,
+    pub(crate) schedule: Option<String>,
+    /// When it was sent or, for a timer, when it is due, in Unix milliseconds.
+    pub(crate) at: u64,
+    pub(crate) attempts: u32,
+    pub(crate) error: Option<String>,
+    pub(crate) trace: Option<String>,
+    pub(crate) content: Option<String>,
+}
+
+impl Listed {
+    pub(crate) fn set_trace(&mut self, trace: Option<Trace>) {
+        let parent = trace.and_then(|it| it.parent());
+        self.trace = parent.map(|it| format!("{:032x}", it.trace_id));
+    }
+}
+
+/// The most urgent deliveries of a selection, and the number of all.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Listing {
+    pub(crate) total: usize,
+    pub(crate) listed: Vec<Listed>,
+}
+
+impl Listing {
+    pub(crate) fn add(&mut self, other: Self) {
+        self.total += other.total;
+        self.listed.extend(other.listed);
+        self.listed.sort_by_key(|it| (it.stage, it.at));
+        self.listed.truncate(LISTED_MAX);
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Query {
+    pub(crate) entity_type: String,
+    pub(crate) key: String,
+    pub(crate) has_content: bool,
+}
+
+impl Query {
+    pub(crate) fn entity(&self) -> String {
+        format!("{}/{}", self.entity_type, self.key)
+    }
+}
+
+/// What the entity's owner knows. A part that it has failed to read is `None`, and has a gap.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Owned {
+    pub(crate) activity: Option<String>,
+    pub(crate) running: Option<RunningCommand>,
+    pub(crate) recovery_error: Option<String>,
+    pub(crate) held: Option<Holding>,
+    pub(crate) stored: Option<History>,
+    pub(crate) timers: Option<Listing>,
+    pub(crate) outgoing: Option<Listing>,
+    pub(crate) gaps: Vec<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RunningCommand {
+    pub(crate) command: String,
+    pub(crate) elapsed_ms: u64,
+    pub(crate) content: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Holding {
+    pub(crate) pauses: Vec<String>,
+    /// The ID and the description of each suspect, and whether it is quarantined.
+    pub(crate) suspects: Vec<(String, String, bool)>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct History {
+    /// The state of a state-stored entity, or else the latest snapshot.
+    pub(crate) state: Option<StoredRecord>,
+    /// The latest events, the newest first.
+    pub(crate) events: Vec<StoredRecord>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredRecord {
+    pub(crate) sequence: u64,
+    pub(crate) name: String,
+    pub(crate) version: u32,
+    pub(crate) bytes: usize,
+    pub(crate) content: Option<String>,
+}
+
+/// Work during which a process has died.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Suspect {
+    /// The argument for [`Admin::release`](crate::Admin::release).
+    pub id: String,
+    /// `entities/TYPE/KEY`, `outbox/NAME` or `read-model/NAME`.
+    pub target: String,
+    /// A description of the command, recovery, delivery or event, without its content.
+    pub work: String,
+    /// The number of recorded attempts during which a process has died.
+    pub crashes: u32,
+    /// Whether it no longer runs. Otherwise it runs again once the cluster can lose a node.
+    pub is_quarantined: bool,
+}
+
+/// Returns the start of a payload as JSON, or as hexadecimal digits if it is not CBOR.
+pub(crate) fn content(payload: &[u8], bytes_max: usize) -> String {
+    abbreviated(&payload_json(payload), bytes_max)
+}
+
+pub(crate) fn abbreviated(text: &str, bytes_max: usize) -> String {
+    let shown = &text[..text.floor_char_boundary(bytes_max)];
+    [shown, if shown.len() < text.len() { "..." } else { "" }].concat()
+}

@@ -1,0 +1,55 @@
+//! Everything that an app stores in its journals or sends to another node.
+//!
+//! `docs/reference/compatibility.md` lists the formats. Records are CBOR with named fields, so the
+//! names of fields and variants are fixed, and those of types are not. These quirks keep earlier
+//! releases working, and each has a test in `tests.rs`:
+//!
+//! | Quirk | Reason |
+//! |---|---|
+//! | [`Request`] and [`names_in`] read CBOR by its prefixes | Decoding each one would be too slow. |
+//! | [`Origin::Pipelined`] is a variant, not a field | Release 0.1.2 must refuse it, not ignore it. |
+//! | [`Refusal::interrupted`] is a failure with a fixed text | Earlier releases retry only known codes. |
+//! | [`RangeError`] finds its kind in the text of the reply | Releases up to 0.1.3 send only text. |
+//! | [`QueueKind`] is a prefix of a journal's name | Journals, pauses and suspects store that name. |
+//! | A [`Note`] is a `tried` event of the ID 0 | Earlier releases refuse unknown events. |
+//! | A dead letter has its [`Sender`] in its reason | The event has no spare field. |
+//! | A schedule stores an undecodable command | Release 0.1.2 would run the real one only once. |
+//! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. |
+
+mod activity;
+#[cfg(feature = "cron")]
+pub(crate) mod cron;
+mod encoding;
+mod holds;
+mod idempotency_key;
+pub(crate) mod inspection;
+mod keys;
+mod lanes;
+mod lineage;
+mod origin;
+pub(crate) mod outline;
+mod position;
+mod progress;
+mod queues;
+pub(crate) mod records;
+pub(crate) mod refusal;
+mod remote;
+mod request;
+mod senders;
+mod service;
+pub(crate) mod subscriptions;
+mod suspect;
+#[cfg(test)]
+mod tests;
+mod timer;
+mod timer_names;
+mod trace;
+mod view;
+mod write_token;
+
+pub use self::{activity::*, idempotency_key::*, position::*, view::*, write_token::*};
+pub(crate) use self::{
+    encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*, progress::*,
+    queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*, suspect::*,
+    timer::*, timer_names::*, trace::*,
+};

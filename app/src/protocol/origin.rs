@@ -1,0 +1,95 @@
+//! [`Origin`]: the header of a request that is not a plain call.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Cron, Lineage, Progress, Trace};
+
+/// Why a command must take effect only once. It travels with the request as CBOR. A later version
+/// can add fields, and a node refuses a variant that it does not know.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Origin {
+    /// A call with an idempotency key.
+    Call {
+        key: String,
+    },
+    Message(Sent),
+    /// A message that may run only after the one with this ID. Release 0.1.2 refuses this variant,
+    /// where it would ignore a new field.
+    Pipelined(Sent, u64),
+    Timer {
+        name: String,
+        id: u64,
+        due_ms: u64,
+        period_ms: Option<u64>,
+        /// The timeline of the store that it was read from.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeline: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        trace: Option<Trace>,
+    },
+    Tick(Box<Tick>),
+    /// The request to set the timer of a schedule that the app declares.
+    Declared {
+        timer: String,
+    },
+    /// A report about the activity that has this timer.
+    Report {
+        timer: String,
+    },
+}
+
+/// The message `id` of the range `from`.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Sent {
+    pub(crate) from: u16,
+    pub(crate) id: u64,
+    pub(crate) progress: Progress,
+    /// The timeline of the store that it was read from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) timeline: Option<u64>,
+    #[serde(default, skip_serializing_if = "Lineage::is_empty")]
+    pub(crate) lineage: Lineage,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trace: Option<Trace>,
+}
+
+/// A run of the schedule whose timer has this name and ID.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Tick {
+    pub(crate) name: String,
+    pub(crate) id: u64,
+    pub(crate) due_ms: u64,
+    pub(crate) cron: Cron,
+    /// Before this time, the timer is from a wrong clock.
+    pub(crate) valid_from_ms: u64,
+    pub(crate) timeline: Option<u64>,
+    pub(crate) trace: Option<Trace>,
+}
+
+impl Origin {
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        match self {
+            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Tick(tick) => tick.trace,
+            Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
+            Self::Timer { trace, .. } => *trace,
+        }
+    }
+
+    pub(crate) fn due_ms(&self) -> Option<u64> {
+        match self {
+            Self::Timer { due_ms, .. } => Some(*due_ms),
+            Self::Tick(tick) => Some(tick.due_ms),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn timeline(&self) -> Option<u64> {
+        match self {
+            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Tick(tick) => tick.timeline,
+            Self::Message(sent) | Self::Pipelined(sent, _) => sent.timeline,
+            Self::Timer { timeline, .. } => *timeline,
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! The kinds of queues, and the outcomes of their attempts.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::outbox::plumbing::take_number;
+use treewarden_resilience::retry::{Class, Failed};
+
+use super::Envelope;
+
+/// The kind of work in a queue. The scheduler and the dispatcher do not depend on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QueueKind {
+    Messages,
+    Timers,
+    Outbox,
+    Activity,
+}
+
+impl QueueKind {
+    /// The name of each kind's queue, which is also that of its journal within a range. It ends
+    /// with a slash if a program can add any number of such queues.
+    const NAMES: [(Self, &str); 4] = [
+        (Self::Messages, "messages"),
+        (Self::Timers, "timers"),
+        (Self::Outbox, "outbox/"),
+        (Self::Activity, "activity/"),
+    ];
+
+    /// Splits the name of a queue that a program has added into its kind and its own name.
+    pub(crate) fn parse(queue: &str) -> Option<(Self, &str)> {
+        let mut prefixes = Self::NAMES.into_iter().filter(|it| it.1.ends_with('/'));
+        prefixes.find_map(|(kind, prefix)| Some((kind, queue.strip_prefix(prefix)?)))
+    }
+
+    /// Returns the name of a queue. `own` is empty for a kind that has only one.
+    pub(crate) fn queue(self, own: &str) -> Arc<str> {
+        [Self::NAMES[self as usize].1, own].concat().into()
+    }
+
+    /// Returns whether a program has added a queue with this name and kind.
+    pub(crate) fn has(self, queue: &str) -> bool {
+        Self::parse(queue).is_some_and(|(kind, _)| kind == self)
+    }
+}
+
+const DEAD_LETTERS: &str = "dead-letters/";
+
+/// Returns the journal with the dead letters of a queue. Only that of an outbox is ever written.
+pub(crate) fn dead_letters(queue: &str) -> String {
+    let outbox = QueueKind::parse(queue).filter(|it| it.0 == QueueKind::Outbox);
+    format!("{DEAD_LETTERS}{}", outbox.map_or("", |it| it.1))
+}
+
+/// Returns the queue whose dead letters a journal has, if any.
+pub(crate) fn outbox_of_dead_letters(journal: &str) -> Option<Arc<str>> {
+    Some(QueueKind::Outbox.queue(journal.strip_prefix(DEAD_LETTERS)?))
+}
+
+/// The outcome of an attempt. It is stored in handovers, and sent between nodes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Attempted {
+    Delivered,
+    /// With the error, and the delay that the receiver has requested.
+    Failed(Cause, String, Option<Duration>),
+    /// The circuit breaker is open, for this long if it knows.
+    BreakerOpen(Option<Duration>),
+    Paused,
+    /// The node is stopping, the range is leaving, the outbox was paused, or a pipelined message
+    /// was declined.
+    NotStarted,
+    /// It did not finish within the drain timeout.
+    Cancelled,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Cause {
+    /// The receiver is unavailable or overloaded.
+    Transient,
+    /// There was no response, so the receiver's process may have died.
+    Interrupted,
+    /// The failure will not pass without a change.
+    Certain,
+    /// The message becomes a dead letter.
+    Permanent,
+    /// A circuit breaker's probe has failed, which says nothing about the message.
+    Probe,
+    /// The handler sends to a full backlog, at this distance from the cause.
+    Blocked(u8),
+    /// The delivery is suspect, and waits for its turn.
+    Waiting,
+    Quarantined,
+    /// The handler would multiply a loop that has filled its share of the backlog.
+    Looping,
+    /// This release does not have an activity's function, or cannot decode its input.
+    Unsupported,
+}
+
+impl Cause {
+    pub(crate) fn failed(self, retry_after: Option<Duration>) -> Failed {
+        let mut failed = Failed::from(match self {
+            Self::Permanent => Class::Permanent,
+            _ => Class::MaybeHandled,
+        });
+        failed.retry_after = retry_after;
+        failed
+    }
+}
+
+pub(crate) fn failure(cause: Cause, error: impl ToString) -> Attempted {
+    Attempted::Failed(cause, error.to_string(), None)
+}
+
+/// Splits the payload of a `dead` event into the reason and the record.
+pub(crate) fn decode_dead_letter(mut payload: &[u8]) -> Option<(&str, Envelope<'_>)> {
+    let (_died_ms, length) = (take_number(&mut payload)?, take_number(&mut payload)?);
+    let (reason, record) = payload.split_at_checked(length.try_into().ok()?)?;
+    Some((str::from_utf8(reason).ok()?, Envelope::take(record)?))
+}

@@ -1,0 +1,72 @@
+//! The senders of the records in an outbox.
+//!
+//! Such a record has no spare field, and earlier releases refuse an unknown event. So a [`Note`]
+//! follows the records in their transaction, as a `tried` event of the ID 0, which no record has.
+//! Earlier releases ignore that event. A dead letter has its sender at the start of its reason.
+//!
+//! No delivery depends on its sender. It is unknown if an earlier release has written the record.
+
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::actor::cbor;
+use treewarden_persistence::outbox::plumbing::numbers;
+
+use super::{Trace, hash};
+
+/// A longer name is abbreviated, so that a dead letter's reason has space for the error.
+const NAME_BYTES_MAX: usize = 128;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Sender {
+    /// The [name](name_of) of the entity.
+    pub(crate) from: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trace: Option<Trace>,
+}
+
+/// Returns the name under which the entity `type/key` is recorded as a sender.
+pub(crate) fn name_of(entity: &str) -> String {
+    if entity.len() <= NAME_BYTES_MAX {
+        return entity.into();
+    }
+    let start = &entity[..entity.floor_char_boundary(NAME_BYTES_MAX)];
+    format!("{start}...{:08x}", hash(entity, ""))
+}
+
+impl Sender {
+    /// Returns the reason to store with a dead letter.
+    pub(crate) fn reason(&self, error: &str) -> String {
+        format!("{} {error}", serde_json::json!(self))
+    }
+
+    /// Splits the reason of a dead letter into its sender and its error.
+    pub(crate) fn of_reason(reason: &str) -> (Option<Self>, &str) {
+        let mut values = serde_json::Deserializer::from_str(reason).into_iter();
+        let sender = values.next().and_then(Result::ok);
+        let rest = reason.get(values.byte_offset()..);
+        match rest.and_then(|rest| rest.strip_prefix(' ')) {
+            Some(error) if sender.is_some() && reason.starts_with('{') => (sender, error),
+            _ => (None, reason),
+        }
+    }
+}
+
+/// Senders, each with the tags of its records. A tag is the lower half of a record's random key.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Note(pub(crate) Vec<(Sender, Vec<u64>)>);
+
+impl Note {
+    /// Returns the payload of the `tried` event, unless the note is empty.
+    pub(crate) fn encode(&self) -> Option<Vec<u8>> {
+        self.0.first()?;
+        let mut bytes = numbers(&[0, 0]);
+        bytes.reserve(128);
+        cbor::encode(self, &mut bytes).expect("plain data can be encoded");
+        Some(bytes)
+    }
+}
+
+/// The ordering key of an outbox's record is its sender, also in earlier releases.
+pub(crate) fn sender_name(sender: Option<&Sender>, order: &str) -> Option<String> {
+    let ordered = || (!order.is_empty()).then(|| name_of(order));
+    sender.map(|it| it.from.clone()).or_else(ordered)
+}

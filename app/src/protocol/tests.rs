@@ -1,0 +1,193 @@
+//! The formats and their quirks, as earlier releases read and write them.
+
+use bytes::Bytes;
+use serde::Deserialize;
+use serde_json::json;
+use treewarden_persistence::actor::cbor;
+use treewarden_runtime::Reply;
+
+use super::{
+    Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note, Origin, QueueKind, RangeError,
+    RangeErrorKind, Received, Record, Refusal, Replied, Request, Sender, Sent, Timer, TimerEnded,
+    TimerSet, dead_letters, declared_name, declared_timer, encode_headers, envelope, fingerprint,
+    name_of, names_in,
+};
+use crate::base::Range;
+
+fn terms(origin: Option<Origin>) -> (bool, Option<u64>) {
+    let request = Request {
+        command: DELETE,
+        headers: origin.as_ref().map(encode_headers).unwrap_or_default(),
+        reply: Reply::from_fn(drop),
+        has_joined: false,
+    };
+    (request.is_delivery(), request.id())
+}
+
+#[test]
+fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
+    let call = |key: &str| terms(Some(Origin::Call { key: key.into() }));
+    let sent = |id, timeline| Sent {
+        id,
+        timeline: Some(timeline),
+        ..Sent::default()
+    };
+    let message = |id, timeline| terms(Some(Origin::Message(sent(id, timeline))));
+    assert_eq!(terms(None), (false, None));
+    assert!(!call("a").0 && call("a") == call("a") && call("a") != call("b"));
+    assert!(message(1, 1).0 && message(1, 1) == message(1, 2));
+    assert_ne!(message(1, 1), message(2, 1));
+    assert_eq!(terms(Some(Origin::Pipelined(sent(2, 1), 1))), message(2, 1));
+}
+
+#[test]
+fn release_0_1_2_reads_a_message_and_refuses_a_pipelined_one() {
+    #[derive(Debug, PartialEq, Deserialize)]
+    enum Released {
+        Message { from: u16, id: u64 },
+    }
+    let read = |origin| cbor::decode::<Headers<Released>>(&encode_headers(&origin));
+    let message = read(Origin::Message(Sent::default())).unwrap();
+    assert_eq!(message.origin, Some(Released::Message { from: 0, id: 0 }));
+    assert!(read(Origin::Pipelined(Sent::default(), 1)).is_err());
+}
+
+#[test]
+fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
+    #[derive(Deserialize)]
+    struct Released {
+        command: Bytes,
+    }
+    #[derive(Debug, Deserialize)]
+    enum Command {
+        Run,
+    }
+    let cron = Cron {
+        expression: "@daily".into(),
+        zone: "UTC".into(),
+    };
+    let timer = Timer {
+        cron: Some(Box::new(cron)),
+        command: "\x63Run".into(),
+        ..Timer::default()
+    };
+    cbor::decode::<Command>(&timer.command).unwrap();
+    let queued = timer.queued("t/1".into(), "n".into(), false, 0);
+    let Released { command } = cbor::decode(envelope(&queued).unwrap().payload).unwrap();
+    let error = cbor::decode::<Command>(&command).unwrap_err().to_string();
+    assert!(error.contains("a schedule needs release 0.1.3"), "{error}");
+}
+
+#[test]
+fn reason_keeps_any_sender_apart_from_any_error() {
+    for entity in ["orders/7", "a/\"} b", &"\u{1}".repeat(1000)] {
+        let (from, trace) = (name_of(entity), None);
+        let sender = Sender { from, trace };
+        assert!(sender.reason("").len() < 900);
+        for error in ["", "é", "400 Bad", r#"{"from":"x"}"#, r#"["x"] y"#] {
+            let reason = sender.reason(error);
+            assert_eq!(Sender::of_reason(&reason), (Some(sender.clone()), error));
+            assert_eq!(Sender::of_reason(error), (None, error));
+        }
+    }
+    assert_ne!(name_of(&"a".repeat(200)), name_of(&"a".repeat(201)));
+}
+
+#[test]
+fn stored_records_keep_their_format() {
+    fn check<R: Record>(name: &str, bytes: &[u8]) {
+        assert_eq!(R::decode(name, 1, bytes).unwrap().encode(), bytes);
+        assert!(R::decode(name, 2, bytes).is_err());
+        assert!((0..bytes.len()).all(|cut| R::decode(name, 1, &bytes[..cut]).is_err()));
+    }
+    check::<Message>("message", b"\xa2\x64from\x63t/1\x67command\x41\xf6");
+    check::<TimerSet>(
+        "timer",
+        b"\xa4\x66entity\x63t/1\x64name\x61n\x69period_ms\x05\x67command\x41\xf6",
+    );
+    check::<TimerEnded>("timer-ended", b"\xa2\x66entity\x63t/1\x64name\x61n");
+    check::<Received>(
+        "received",
+        b"\xa2\x64from\x07\x68progress\xa2\x65below\x09\x66except\xa1\x63t/1\x03",
+    );
+    check::<Replied>(
+        "replied",
+        b"\xa5\x66entity\x63t/1\x63key\x61k\x65at_ms\x01\x67command\x41\x00\x65reply\x41\xf6",
+    );
+    let digest = fingerprint(b"\xa2\x61b\x02\x61a\x01");
+    assert_eq!(format!("{digest:x}"), "7be58f31f65acb9a19f52444f43af6d5");
+}
+
+#[test]
+fn refusals_keep_their_codes() {
+    let (text, held) = (String::new, |is_quarantined| Held {
+        is_quarantined,
+        cause: "".into(),
+    });
+    let refusals = [
+        Refusal::rejected(text()),
+        Refusal::unknown_command(text()),
+        Refusal::key_reused(),
+        Refusal::overload(text()),
+        Refusal::failed(text()),
+        Refusal::cancelled(text()),
+        Refusal::unreadable(text()),
+        Refusal::paused(),
+        Refusal::held(&held(false)),
+        Refusal::held(&held(true)),
+        Refusal::looping(text()),
+        Refusal::declined(),
+        Refusal::blocked(DISTANCE_MAX, text()),
+    ];
+    let codes = refusals.map(|it| json!(it)["code"].as_u64().unwrap());
+    assert_eq!(codes, [0, 1, 2, 3, 4, 5, 6, 100, 101, 102, 103, 104, 116]);
+    let interrupted = json!({ "code": 4, "cause": "a stop has interrupted the handler" });
+    assert_eq!(json!(Refusal::interrupted()), interrupted);
+}
+
+#[test]
+fn range_errors_of_release_0_1_3_have_their_kinds() {
+    let unknown = r#"the owner's version does not have "x""#;
+    assert_eq!(RangeError::unknown_service("x"), unknown);
+    for (text, kind) in [
+        (unknown, RangeErrorKind::UnknownService),
+        (
+            "the store is closed; nothing was written",
+            RangeErrorKind::StoreClosed,
+        ),
+        ("the disk is full", RangeErrorKind::Other),
+    ] {
+        assert!(kind.matches(&RangeError::new(Range(7), text.into()).into()));
+    }
+}
+
+#[test]
+fn queues_timers_and_notes_keep_their_names() {
+    use QueueKind::{Activity, Messages, Outbox, Timers};
+    let names = [Messages, Timers, Outbox, Activity].map(|it| it.queue(""));
+    assert_eq!(names.join(" "), "messages timers outbox/ activity/");
+    assert_eq!(dead_letters("outbox/mail"), "dead-letters/mail");
+    assert_eq!(declared_timer("a"), format!("{:256}", "$schedule/a/"));
+    assert_eq!(declared_name("$schedule/a/"), None);
+    let (from, trace) = ("t/1".into(), None);
+    let note = Note(vec![(Sender { from, trace }, vec![7])]).encode();
+    assert_eq!(note.unwrap(), b"\0\0\x81\x82\xa1\x64from\x63t/1\x81\x07");
+}
+
+#[test]
+fn short_names_are_read_without_decoding_their_record() {
+    for length in [1, 23, 24, 255, 256] {
+        let [command, reply, outline] = Default::default();
+        let (entity, key) = ("e".repeat(length), "k".repeat(length));
+        let replied = Replied {
+            entity,
+            key,
+            at_ms: 7,
+            command,
+            reply,
+            outline,
+        };
+        let expected = (length < 256).then_some((&*replied.entity, &*replied.key));
+        assert_eq!(names_in(&replied.encode()), expected);
+    }
+}

@@ -1,0 +1,59 @@
+//! [`Trace`]: the request that has caused a message, a timer or an outbox call.
+
+use std::num::NonZeroU64;
+
+use serde::{Deserialize, Serialize};
+use treewarden_operate::traces::TraceContext;
+use treewarden_runtime::MessageContext;
+
+use super::Origin;
+
+/// A trace ends after this many consecutive deliveries, so that a loop does not extend it forever.
+const DEPTH_MAX: u8 = 64;
+
+/// The two halves of the trace ID, the ID of the sender's span, and whether the trace is sampled.
+type Parent = (u64, u64, u64, bool);
+
+/// The request ID, the parent span, and the position in a chain of deliveries, from 1. It is stored
+/// with each delivery, so its fields have no names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Trace(Option<NonZeroU64>, Option<Parent>, u8);
+
+impl Trace {
+    /// Returns the trace for the effects of the handler that is being polled.
+    pub(crate) fn of_handler(origin: Option<&Origin>) -> Option<Self> {
+        let depth = origin.and_then(Origin::trace).map_or(0, |it| it.2);
+        if depth >= DEPTH_MAX {
+            return None;
+        }
+        let context = MessageContext::inherited()?;
+        let parent = context.trace_parent().and_then(|it| it.parse().ok());
+        let parent = parent.map(|it: TraceContext| {
+            let (high, low) = ((it.trace_id >> 64) as u64, it.trace_id as u64);
+            (high, low, it.span_id, it.is_sampled)
+        });
+        let request = context.request_id();
+        (request.is_some() || parent.is_some()).then_some(Self(request, parent, depth + 1))
+    }
+
+    pub(crate) fn parent(self) -> Option<TraceContext> {
+        let (high, low, span_id, is_sampled) = self.1?;
+        Some(TraceContext {
+            trace_id: (u128::from(high) << 64) | u128::from(low),
+            span_id,
+            is_sampled,
+        })
+    }
+
+    /// Returns the context in which the delivery runs.
+    pub(crate) fn context(self) -> MessageContext {
+        let mut context = MessageContext::new();
+        if let Some(id) = self.0 {
+            context = context.with_request_id(id);
+        }
+        match self.parent() {
+            Some(parent) => context.with_trace_parent(parent.to_string()),
+            None => context,
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! Decides what follows the outcome of an attempt, and when failed and paused records run again.
+
+use std::time::{Duration, Instant};
+
+use treewarden_persistence::outbox::plumbing::AfterFailure;
+
+use super::{Blocked, Scheduler, Tried};
+use crate::base::DELAY_MAX;
+use crate::protocol::{Attempted, Cause};
+
+/// A message that has failed for this long is stuck. A failover is usually faster.
+const STUCK_AFTER: Duration = Duration::from_secs(30);
+/// One long attempt can take more time than that, so its record also needs this many failures.
+const STUCK_LONG_ATTEMPTS: u32 = 3;
+/// After this many attempts, a receiver that is only unavailable is retried at a steady interval
+/// in this range of milliseconds, so that deliveries resume soon after an outage.
+const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
+/// Only another release can run an unsupported activity, and that one starts without this delay.
+const UNSUPPORTED_RETRY: Duration = Duration::from_secs(3600);
+const ERROR_BYTES_MAX: usize = 512;
+
+/// The pause after an open breaker that names no time.
+const BREAKER_PAUSE: Duration = Duration::from_secs(1);
+/// The number of stuck records that are logged for each queue of a range.
+const LOGGED_MAX: usize = 3;
+
+/// What the dispatcher must do after an attempt.
+#[derive(Default)]
+pub(crate) struct Decision {
+    pub(crate) store: Option<ToStore>,
+    /// The target and the error to log, if the record has just become stuck.
+    pub(crate) stuck: Option<(String, String)>,
+}
+
+pub(crate) enum ToStore {
+    /// With `may_wait`, the event only saves an attempt after a restart.
+    Done {
+        may_wait: bool,
+    },
+    Tried {
+        attempts: u32,
+    },
+    Dead {
+        attempts: u32,
+        error: String,
+    },
+}
+
+impl Scheduler {
+    /// Applies the outcome of an attempt. `sender` is the [ID](super::backlog::sender_id) of a
+    /// blocked message's sender.
+    pub(crate) fn finish(
+        &mut self,
+        id: u64,
+        attempted: Attempted,
+        sender: u32,
+        now: Instant,
+        random: u64,
+    ) -> Decision {
+        let (terms, mut decision) = (self.terms, Decision::default());
+        match attempted {
+            // The record may have been cancelled or discarded during the attempt.
+            _ if !self.records.contains(id) => {}
+            // An outside receiver may see duplicates, but none out of order. So the next record
+            // waits until the `done` event is durable.
+            Attempted::Delivered if terms.is_external => {
+                self.records.delivered(id);
+                decision.store = Some(ToStore::Done { may_wait: false });
+            }
+            Attempted::Delivered => {
+                self.end(id, now);
+                let done = ToStore::Done { may_wait: true };
+                decision.store = (!terms.is_ended_by_receiver).then_some(done);
+            }
+            Attempted::NotStarted | Attempted::Cancelled => self.put_back(id, now),
+            // The receiver's range does not announce the end of its pause.
+            Attempted::Paused => {
+                self.park(id, now);
+                self.retry_steadily(id, now, random);
+            }
+            Attempted::BreakerOpen(wait) => {
+                self.put_back(id, now);
+                self.records.pause(now + wait.unwrap_or(BREAKER_PAUSE));
+            }
+            Attempted::Failed(cause @ Cause::Probe, _, wait) => {
+                self.put_back(id, now);
+                self.records.put_off(id, cause.failed(wait), now, random);
+            }
+            Attempted::Failed(cause, error, wait) => {
+                let before = self.records.attempts(id);
+                let (after, has_become_stuck) = self.failed(id, cause, &error, wait, now, random);
+                if let Cause::Blocked(distance) = cause {
+                    self.blocked(id, sender, distance, now);
+                }
+                if has_become_stuck && self.stuck <= LOGGED_MAX {
+                    decision.stuck = Some((self.target(id), error.clone()));
+                }
+                decision.store = match after {
+                    AfterFailure::GiveUp { attempts } => Some(ToStore::Dead { attempts, error }),
+                    AfterFailure::Retry { attempts } => (terms.is_external && attempts > before)
+                        .then_some(ToStore::Tried { attempts }),
+                };
+            }
+        }
+        decision
+    }
+
+    /// Records a failed attempt of a record that has not ended. Also returns whether the record has
+    /// just become stuck.
+    fn failed(
+        &mut self,
+        id: u64,
+        cause: Cause,
+        error: &str,
+        retry_after: Option<Duration>,
+        now: Instant,
+        random: u64,
+    ) -> (AfterFailure, bool) {
+        // A record that was held has not run, and must not use up its attempts.
+        let is_held = matches!(
+            cause,
+            Cause::Waiting | Cause::Quarantined | Cause::Unsupported
+        );
+        let is_certain = matches!(
+            cause,
+            Cause::Certain | Cause::Quarantined | Cause::Looping | Cause::Unsupported
+        );
+        let (terms, attempts) = (self.terms, self.records.attempts(id));
+        let after = match is_held {
+            true => AfterFailure::Retry { attempts },
+            false => self
+                .records
+                .failed(id, cause.failed(retry_after), now, random),
+        };
+        let mut has_become_stuck = false;
+        if let AfterFailure::Retry { .. } = after
+            && let Some(tried) = self.pending.tried.get_mut(&id)
+        {
+            tried.is_in_flight = false;
+            tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
+            tried.is_suspect = match cause {
+                Cause::Transient => tried.is_suspect && !terms.is_external,
+                Cause::Unsupported => false,
+                _ => is_held || cause == Cause::Interrupted,
+            };
+            let is_lasting = now >= tried.since + STUCK_AFTER
+                && (!terms.is_long || is_held || attempts + 1 >= STUCK_LONG_ATTEMPTS);
+            if is_certain || tried.stuck.is_some() || is_lasting {
+                let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
+                has_become_stuck = tried.stuck.replace(error.into()).is_none();
+                self.pending.stuck += usize::from(has_become_stuck);
+            }
+            if cause == Cause::Unsupported {
+                self.records.retry_at(id, now + UNSUPPORTED_RETRY);
+            } else if is_held || (attempts >= STEADY_RETRY.0 && !is_certain && !terms.is_external) {
+                self.retry_steadily(id, now, random);
+            }
+        }
+        self.policy.release(&mut self.pending, id, now);
+        (after, has_become_stuck)
+    }
+
+    fn retry_steadily(&mut self, id: u64, now: Instant, random: u64) {
+        let (_, interval) = STEADY_RETRY;
+        let pause = interval.start + random % (interval.end - interval.start);
+        self.records
+            .retry_at(id, now + Duration::from_millis(pause));
+    }
+
+    /// Counts a message as blocked by backpressure, until it ends.
+    fn blocked(&mut self, id: u64, sender: u32, distance: u8, now: Instant) {
+        let (flow, pending) = (self.tag(id).flow, &mut self.pending);
+        let (account, backlog) = (Blocked { flow, sender }, &pending.backlog);
+        if let (Some(tried), Some(receiver)) =
+            (pending.tried.get_mut(&id), pending.records.order(id))
+        {
+            backlog.block(receiver, account, distance, now);
+            if let Some(before) = tried.blocked.replace(account) {
+                backlog.unblock(before);
+            }
+        }
+    }
+
+    /// Sets a record aside until [`resume`](Self::resume). A timer keeps the slot of its entity.
+    pub(super) fn park(&mut self, id: u64, now: Instant) {
+        if let Some(tried) = self.tried.get_mut(&id) {
+            (tried.is_in_flight, tried.is_parked) = (false, true);
+        }
+        self.records.schedule(id, now + DELAY_MAX);
+    }
+
+    /// Makes the parked records ready. Those that are still paused are parked again.
+    pub(crate) fn resume(&mut self, now: Instant) {
+        let parked = self.tried.iter_mut().filter(|(_, tried)| tried.is_parked);
+        let unpark = |(&id, tried): (&u64, &mut Tried)| {
+            (tried.is_parked, tried.since) = (false, now);
+            id
+        };
+        for id in parked.map(unpark).collect::<Vec<_>>() {
+            self.policy.resume(&mut self.pending, id, now);
+        }
+    }
+
+    /// Notes that an activity runs again. If it was stuck only by waiting, it no longer is.
+    pub(crate) fn stop_waiting(&mut self, id: u64) {
+        if let Some(tried) = self.pending.tried.get_mut(&id).filter(|it| it.is_waiting) {
+            self.pending.stuck -= usize::from(tried.stuck.take().is_some());
+        }
+    }
+
+    /// Ends the backoff of all records that have failed, and returns their number.
+    pub(crate) fn retry_now(&mut self, now: Instant) -> usize {
+        let tried = self.tried.iter();
+        let waiting = tried.filter(|(_, it)| !it.is_in_flight && !it.is_parked);
+        let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
+        for &id in &waiting {
+            self.records.schedule(id, now);
+        }
+        waiting.len()
+    }
+
+    /// Ends the backoff of one record. Returns whether it is now ready or running.
+    pub(crate) fn retry_one(&mut self, id: u64, now: Instant) -> bool {
+        let tried = self.pending.tried.get(&id).filter(|it| !it.is_parked);
+        if tried.is_some_and(|it| !it.is_in_flight) {
+            self.pending.records.schedule(id, now);
+        }
+        tried.is_some()
+    }
+}

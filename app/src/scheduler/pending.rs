@@ -1,0 +1,166 @@
+//! [`Pending`]: the state that every queue has, whatever its kind.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+use std::time::Instant;
+
+use treewarden_persistence::actor::cbor;
+use treewarden_persistence::outbox::plumbing::{Queue, Rules};
+
+use super::{Backlog, Blocked, Pipelines, Policy, Terms};
+use crate::protocol::{Note, Sender};
+
+pub(crate) struct Pending {
+    /// The name of the journal within its range, which is also the label for operators.
+    pub(crate) name: Arc<str>,
+    pub(crate) terms: Terms,
+    /// It decides the order, the concurrency, the backoff and the compaction.
+    pub(crate) records: Queue,
+    pub(crate) senders: Senders,
+    pub(super) backlog: Arc<Backlog>,
+    /// The records that have had an attempt and are not done.
+    pub(super) tried: BTreeMap<u64, Tried>,
+    pub(super) pipelines: Pipelines,
+    pub(super) stuck: usize,
+    /// The number of records that have ended after an attempt.
+    pub(super) finished: usize,
+    /// The records that have ended during the first read of the journal. `None` after that read.
+    pub(crate) ended: Option<HashSet<u64>>,
+    pub(crate) stale_copies: Vec<u64>,
+    pub(crate) dead_letters: usize,
+    /// The events up to this one are to be deleted without delay.
+    pub(crate) purge_to: u64,
+    /// Whether the journal has many finished events, which a new owner should not have to read.
+    pub(crate) is_compaction_urgent: bool,
+    pub(crate) inherited: Inherited,
+}
+
+/// The last ID and the latest due time that an earlier owner can have started.
+#[derive(Default)]
+pub(crate) struct Inherited {
+    pub(crate) last_id: u64,
+    pub(crate) due_ms: u64,
+}
+
+pub(super) struct Tried {
+    pub(super) since: Instant,
+    pub(super) is_in_flight: bool,
+    /// The last error, if the record is stuck.
+    pub(super) stuck: Option<Box<str>>,
+    /// Whether its last run may have ended with its process.
+    pub(super) is_suspect: bool,
+    pub(super) is_parked: bool,
+    /// Whether it only waits for other deliveries or for the cluster.
+    pub(super) is_waiting: bool,
+    /// The accounts under which it counts as blocked.
+    pub(super) blocked: Option<Blocked>,
+}
+
+impl Pending {
+    pub(super) fn new(name: Arc<str>, terms: Terms, rules: Rules, backlog: Arc<Backlog>) -> Self {
+        let mut records = Queue::new(rules);
+        // Otherwise a first receiver that does not respond would hold back all others.
+        records.skip_slow_start();
+        Self {
+            name,
+            terms,
+            records,
+            senders: Senders::default(),
+            backlog,
+            tried: BTreeMap::new(),
+            pipelines: Pipelines::default(),
+            stuck: 0,
+            finished: 0,
+            ended: Some(HashSet::new()),
+            stale_copies: Vec::new(),
+            dead_letters: 0,
+            purge_to: 0,
+            is_compaction_urgent: false,
+            inherited: Inherited::default(),
+        }
+    }
+
+    /// Removes a record, if it is still there.
+    pub(crate) fn end(&mut self, policy: &mut dyn Policy, id: u64, now: Instant) {
+        if !self.records.contains(id) {
+            return;
+        }
+        if let Some(ended) = &mut self.ended {
+            ended.insert(id);
+        }
+        if let Some((account, tag)) = policy.account(self, id) {
+            self.backlog.remove(account, tag);
+        }
+        policy.remove(self, id, now);
+        if let Some(tried) = self.tried.remove(&id) {
+            self.stuck -= usize::from(tried.stuck.is_some());
+            self.finished += 1;
+            if let Some(blocked) = tried.blocked {
+                self.backlog.unblock(blocked);
+            }
+        }
+        if self.terms.is_external {
+            self.senders.remove(self.records.tag(id));
+        }
+        let receiver = self.receiver(id).cloned();
+        self.records.done(id);
+        if let Some(receiver) = receiver.filter(|it| !self.records.has_order(it)) {
+            self.pipelines.forget(&receiver);
+        }
+    }
+
+    /// Returns whether the journal has been read once.
+    pub(crate) fn is_loaded(&self) -> bool {
+        self.ended.is_none()
+    }
+
+    pub(crate) fn is_tried(&self, id: u64) -> bool {
+        self.tried.contains_key(&id)
+    }
+
+    /// Returns the ordering key of a record that is sent in rounds.
+    pub(super) fn receiver(&self, id: u64) -> Option<&Arc<str>> {
+        self.records.order(id).filter(|_| self.terms.is_pipelined)
+    }
+
+    /// Returns the sender of an outside call, if it is known.
+    pub(crate) fn sender(&self, id: u64) -> Option<Arc<Sender>> {
+        let tag = self.terms.is_external.then(|| self.records.tag(id))?;
+        self.senders.get(tag).cloned()
+    }
+}
+
+/// An entry for each pending record of an outbox, by its tag.
+#[derive(Default)]
+pub(crate) struct Senders(BTreeMap<u64, Option<Arc<Sender>>>);
+
+impl Senders {
+    pub(crate) fn add(&mut self, tag: u64) {
+        self.0.entry(tag).or_default();
+    }
+
+    pub(crate) fn remove(&mut self, tag: u64) {
+        self.0.remove(&tag);
+    }
+
+    pub(crate) fn get(&self, tag: u64) -> Option<&Arc<Sender>> {
+        self.0.get(&tag)?.as_ref()
+    }
+
+    /// Sets the sender of a record that is about to be queued ahead of its note.
+    pub(crate) fn expect(&mut self, tag: u64, sender: Sender) {
+        self.0.insert(tag, Some(Arc::new(sender)));
+    }
+
+    /// Applies the CBOR of a note. A note of a later format must not stop the outbox.
+    pub(crate) fn apply(&mut self, note: &[u8]) {
+        for (sender, tags) in cbor::decode::<Note>(note).unwrap_or_default().0 {
+            let sender = Arc::new(sender);
+            for tag in tags {
+                self.0
+                    .entry(tag)
+                    .and_modify(|it| *it = Some(sender.clone()));
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! What an operator sees of a scheduler.
+
+use super::{Pending, Scheduler};
+use crate::protocol::inspection::Stage;
+
+impl Pending {
+    /// Returns what a record is doing. `is_running` is false if its attempt is only waiting.
+    pub(crate) fn stage(&self, id: u64, is_running: bool) -> Stage {
+        match self.tried.get(&id) {
+            Some(tried) if tried.is_parked => Stage::Paused,
+            Some(tried) if tried.stuck.is_some() => Stage::Failing,
+            Some(tried) if tried.is_in_flight && is_running => Stage::Running,
+            _ if self.records.attempts(id) > 0 => Stage::Retrying,
+            _ => Stage::Waiting,
+        }
+    }
+
+    /// Returns whether a stuck record only waits for other deliveries or for the cluster.
+    pub(crate) fn is_waiting(&self, id: u64) -> bool {
+        self.tried.get(&id).is_some_and(|tried| tried.is_waiting)
+    }
+
+    pub(crate) fn stuck_count(&self) -> usize {
+        self.stuck
+    }
+
+    /// Returns the IDs and the last errors of the stuck records, the oldest first.
+    pub(crate) fn stuck(&self) -> impl Iterator<Item = (u64, &str)> {
+        let tried = self.tried.iter();
+        tried.filter_map(|(&id, tried)| Some((id, tried.stuck.as_deref()?)))
+    }
+}
+
+impl Scheduler {
+    pub(crate) fn stage(&self, id: u64) -> Stage {
+        self.policy.stage(&self.pending, id)
+    }
+
+    pub(crate) fn last_error(&self, id: u64) -> Option<String> {
+        let stuck = || Some(self.tried.get(&id)?.stuck.as_deref()?.into());
+        self.policy.last_error(&self.pending, id).or_else(stuck)
+    }
+
+    pub(crate) fn target(&self, id: u64) -> String {
+        self.policy.target(&self.pending, id)
+    }
+
+    pub(crate) fn oldest_ms(&self) -> Option<u64> {
+        self.policy.oldest_ms(&self.pending)
+    }
+}

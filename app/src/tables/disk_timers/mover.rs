@@ -1,0 +1,381 @@
+//! [`Mover`]: evicts, sweeps and returns the timers of a range.
+//!
+//! It runs within the dispatcher of the timers, so no timer is fired or copied during a move.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::{DONE, VERSION, numbers};
+use treewarden_persistence::{AppendError, Expected, NewEvent, Transaction};
+use treewarden_runtime::Failure;
+
+use super::DiskTimers;
+use super::rows::Row;
+use crate::base::Now;
+use crate::node::Shared;
+use crate::protocol::{
+    Envelope, Lane, MOVED_MAX, Place, RETURNED, Record, TimerSet, Unreadable, envelope,
+};
+use crate::scheduler::CHECK_CLOCK_EVERY;
+use crate::tables::{Messaging, Queue, RangeState, payload_ahead};
+
+/// The most ranges of a process that evict at a time, so that a migration leaves time for calls.
+pub(crate) const EVICTIONS_MAX: usize = 8;
+/// The longest pause of a range that waits for its turn to evict.
+const TURN_PAUSE_MS: u64 = 100;
+/// Once a row is due within the first time, the rows that are due within the second one return.
+const RETURN_WITHIN: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(600));
+/// How long dead rows are collected for one sweep.
+const SWEEP_AFTER: Duration = Duration::from_secs(1);
+const CONCURRENT_LOOKUPS: usize = 16;
+/// A move takes no further timer once it has this size.
+const PAGE_BYTES: usize = 256 << 10;
+const RETRY_AFTER: Duration = Duration::from_secs(2);
+/// The pause before an unreadable row is read again, and the most such rows that a range passes.
+const UNREADABLE: (Duration, usize) = (Duration::from_secs(20), 4096);
+
+pub(crate) struct Mover<'a> {
+    shared: &'a Shared,
+    state: &'a RangeState,
+    is_loaded: bool,
+    /// Whether release 0.1.2 is known to refuse the store.
+    is_marked: bool,
+    /// Whether the format level allows evictions.
+    pub(crate) may_evict: bool,
+    evict_at: Instant,
+    sweep_at: Option<Instant>,
+    retry_at: Option<Instant>,
+    check_clock_at: Instant,
+}
+
+/// When each kind of move is due.
+struct Plan {
+    returning: Option<(Instant, (u8, Lane))>,
+    sweeping: Option<Instant>,
+    evicting: Option<Instant>,
+}
+
+impl<'a> Mover<'a> {
+    /// Returns the mover that runs with a queue. Only the timers have one.
+    pub(crate) fn of(
+        shared: &'a Shared,
+        state: &'a RangeState,
+        queue: &Arc<Queue>,
+    ) -> Option<Self> {
+        Arc::ptr_eq(queue, &state.timers).then(|| Self {
+            shared,
+            state,
+            is_loaded: false,
+            is_marked: false,
+            may_evict: false,
+            evict_at: Instant::now(),
+            sweep_at: None,
+            retry_at: None,
+            check_clock_at: Instant::now(),
+        })
+    }
+
+    /// Makes the moves that are due, and returns when to call it again at the latest.
+    ///
+    /// It fails only with the scheduler. After another error, the timers in memory keep firing.
+    pub(crate) async fn step(&mut self, random: u64) -> Result<Option<Instant>, Failure> {
+        let now = Now::read();
+        let instant = Instant::from_std(now.instant);
+        if !self.may_evict && self.shared.formats.is_upgraded() {
+            self.may_evict = true;
+            self.state
+                .timers
+                .with(|queue, read| queue.tracker().migrates_to = Some(read));
+        }
+        let next = match self.is_loaded {
+            true => self.next_at(now),
+            false => self.retry_at.or(Some(instant)),
+        };
+        if next.is_none_or(|at| at > instant) {
+            return Ok(next);
+        }
+        let moved = Box::pin(self.move_timers(random)).await;
+        self.is_loaded = moved.is_ok();
+        self.retry_at = moved.is_err().then(|| Instant::now() + RETRY_AFTER);
+        let (journal, store) = (self.state.disk_timers.journal.name(), &self.state.store);
+        match moved {
+            Ok(()) => drop(self.state.problems.locked().remove(journal)),
+            Err(error) if store.has_failed() || store.is_closed() => return Err(error),
+            // The disk reports this itself.
+            Err(error) if matches!(error.downcast_ref(), Some(AppendError::Full(_))) => {}
+            Err(error) => self.state.report(journal, &error),
+        }
+        if !self.is_loaded {
+            // A compaction must not copy timers that have left.
+            self.state.timers.catch_up().await?;
+        }
+        Ok(self.retry_at.or_else(|| self.next_at(Now::read())))
+    }
+
+    fn next_at(&mut self, now: Now) -> Option<Instant> {
+        let plan = self.plan(now);
+        if self.check_clock_at.into_std() <= now.instant {
+            self.check_clock_at = Instant::from_std(now.instant) + CHECK_CLOCK_EVERY;
+        }
+        let checking = self
+            .state
+            .disk_timers
+            .lanes
+            .locked()
+            .follows_wall_clock()
+            .then_some(self.check_clock_at);
+        [
+            plan.returning.map(|it| it.0),
+            plan.sweeping,
+            plan.evicting,
+            checking,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
+    }
+
+    /// The lanes must have been loaded.
+    fn plan(&mut self, now: Now) -> Plan {
+        let instant = Instant::from_std(now.instant);
+        let next = self.state.disk_timers.lanes.locked().next(now);
+        self.state.timers.with(|queue, read| {
+            let (purge_to, tracker) = (queue.purge_to, queue.tracker());
+            tracker.replayed.clear();
+            if next.is_none() {
+                tracker.swept(read);
+            }
+            self.sweep_at = tracker.first_unswept().map(|first| {
+                match first <= purge_to || tracker.changes.len() >= MOVED_MAX {
+                    true => instant,
+                    false => self.sweep_at.unwrap_or(instant + SWEEP_AFTER),
+                }
+            });
+            // The margin covers the rounding of equal due times.
+            let is_busy = |wait| {
+                wait <= RETURN_WITHIN.0
+                    && tracker.is_busy_until(now.instant + wait + Duration::from_millis(10))
+            };
+            Plan {
+                returning: next
+                    .filter(|it| !is_busy(it.1))
+                    .map(|(lane, wait)| (instant + wait.saturating_sub(RETURN_WITHIN.0), lane)),
+                sweeping: self.sweep_at,
+                evicting: (self.may_evict && tracker.has_batch()).then_some(self.evict_at),
+            }
+        })
+    }
+
+    async fn move_timers(&mut self, random: u64) -> Result<(), Failure> {
+        let disk_timers = &self.state.disk_timers;
+        let _moves = disk_timers.moves.lock().await;
+        drop(disk_timers.steady().await?);
+        // A backup with rows raises the level of the service that it is restored into.
+        if !self.may_evict && disk_timers.is_used() {
+            self.mark_store().await?;
+        }
+        let (plan, mut result) = (self.plan(Now::read()), Ok(()));
+        let is_due = |at: Instant| at <= Instant::now();
+        // An error must not stop the other kinds of moves.
+        if plan.sweeping.is_some_and(is_due) {
+            self.sweep_at = None;
+            result = disk_timers.sweep().await;
+        }
+        if let Some((_, (number, lane))) = plan.returning.filter(|it| is_due(it.0)) {
+            result = result.and(disk_timers.return_rows(number, lane).await);
+        }
+        if plan.evicting.is_some_and(is_due) {
+            result = result.and(self.evict(random).await);
+        }
+        result
+    }
+
+    async fn mark_store(&mut self) -> Result<(), Failure> {
+        if !self.is_marked {
+            self.shared.formats.upgrade(&self.state.store).await?;
+            self.is_marked = true;
+        }
+        Ok(())
+    }
+
+    async fn evict(&mut self, random: u64) -> Result<(), Failure> {
+        let pause = match self.shared.get::<Messaging>().evictions.try_acquire() {
+            _ if self.shared.write_gate.is_any_closed() => RETRY_AFTER,
+            Err(_) => Duration::from_millis(1 + random % TURN_PAUSE_MS),
+            Ok(_turn) => {
+                self.mark_store().await?;
+                return self.state.disk_timers.evict().await;
+            }
+        };
+        self.evict_at = Instant::now() + pause;
+        Ok(())
+    }
+}
+
+/// The caller of these functions holds `moves`.
+impl DiskTimers {
+    /// Moves the oldest distant timers from the scheduler into rows.
+    async fn evict(&self) -> Result<(), Failure> {
+        drop(self.steady().await?);
+        let candidates = self.timers.with(|queue, _| {
+            let oldest = queue.tracker().candidates.iter().take(MOVED_MAX);
+            let oldest: Vec<_> = oldest.map(|(&id, &due)| (id, due)).collect();
+            queue.tracker().leaving = oldest.iter().map(|it| it.0).collect();
+            oldest
+        });
+        let (mut transaction, mut lanes) =
+            (self.store().transaction(), self.lanes.locked().clone());
+        let (mut done, mut total) = (Vec::new(), 0);
+        for (id, deadline) in candidates {
+            let Some(queued) = payload_ahead(&self.timers, id).await? else {
+                continue;
+            };
+            let record = envelope(&queued).map_err(Failure::boxed)?;
+            let (timer, due_ms) = (
+                TimerSet::of_envelope(&record).map_err(Failure::boxed)?,
+                record.queued_ms,
+            );
+            let Some(lane) = lanes.add(&timer, due_ms, deadline, Now::read()) else {
+                self.timers.with(|queue, _| queue.tracker().remove(id));
+                continue;
+            };
+            let mut copy = Vec::new();
+            Envelope { id, ..record }.put(&mut copy);
+            let row = Row::new(
+                &timer,
+                Place {
+                    lane,
+                    due_ms,
+                    id,
+                    bytes: copy.len(),
+                },
+            );
+            transaction = self.rows.put(transaction, &row, &copy);
+            done.push(numbers(&[id]));
+            total += copy.len();
+            if total >= PAGE_BYTES {
+                break;
+            }
+        }
+        if !done.is_empty() {
+            self.commit(self.append(transaction, DONE, &done), lanes)
+                .await?;
+        }
+        self.timers.with(|queue, _| {
+            queue.tracker().leaving.clear();
+            queue.is_compaction_urgent = true;
+        });
+        Ok(())
+    }
+
+    /// Deletes the dead rows of the oldest changes.
+    async fn sweep(&self) -> Result<(), Failure> {
+        let changes: Vec<_> = self.timers.with(|queue, _| {
+            let oldest = queue.tracker().changes.iter().take(MOVED_MAX);
+            oldest
+                .map(|(&sequence, name)| (sequence, name.clone()))
+                .collect()
+        });
+        let mut dead = Vec::new();
+        for changes in changes.chunks(CONCURRENT_LOOKUPS) {
+            let mut lookups = Vec::new();
+            for (_, (entity, name)) in changes {
+                lookups.push(self.rows.of(entity, Some(name)));
+            }
+            dead.extend(try_join_all(lookups).await?.into_iter().flatten());
+        }
+        self.timers
+            .with(|queue, _| dead.retain(|row| !row.is_live(queue)));
+        self.delete(&dead).await?;
+        let last = changes.last().map_or(0, |it| it.0);
+        self.timers.with(|queue, _| queue.tracker().swept(last));
+        Ok(())
+    }
+
+    /// Moves the first rows of a lane into the scheduler.
+    async fn return_rows(&self, number: u8, lane: Lane) -> Result<(), Failure> {
+        drop(self.steady().await?);
+        let mut lanes = self.lanes.locked().clone();
+        let mut places = self
+            .rows
+            .first(
+                number,
+                lane.first_ms,
+                lanes.unreadable.len() + MOVED_MAX + 1,
+            )
+            .await?;
+        let (now, mut total) = (Now::read(), 0);
+        places.retain(|place| {
+            lanes
+                .unreadable
+                .get(&place.id)
+                .is_none_or(|it| it.retry_at <= now.instant)
+        });
+        let is_taken = |place: &&Place| {
+            let has_capacity = total < PAGE_BYTES;
+            total += place.bytes;
+            has_capacity && lane.wait(place.due_ms, now) <= RETURN_WITHIN.1
+        };
+        let (near, later) =
+            places.split_at(places.iter().take(MOVED_MAX).take_while(is_taken).count());
+        let (mut transaction, mut records) = (self.store().transaction(), Vec::new());
+        for (&place, read) in near.iter().zip(self.rows.read(near).await) {
+            let (timer, record) = match read {
+                Ok(read) => read,
+                Err(error) if lanes.unreadable.len() >= UNREADABLE.1 => return Err(error),
+                Err(error) => {
+                    let (retry_at, error) = (now.instant + UNREADABLE.0, format!("{error:#}"));
+                    lanes.unreadable.insert(
+                        place.id,
+                        Unreadable {
+                            place,
+                            retry_at,
+                            error,
+                        },
+                    );
+                    continue;
+                }
+            };
+            let (row, mut due) = (Row::new(&timer, place), lane.deadline(place.due_ms, now));
+            transaction = self.rows.delete(transaction, &row);
+            lanes.remove(place);
+            self.timers.with(|queue, _| {
+                if let Some(delay_ms) = timer
+                    .delay_ms
+                    .filter(|_| place.id <= queue.inherited.last_id)
+                {
+                    due = due.min(self.opened.instant + Duration::from_millis(delay_ms));
+                }
+                if row.is_live(queue) {
+                    queue.tracker().arriving.insert(place.id, due);
+                    records.push(record);
+                }
+            });
+        }
+        lanes.continue_at(
+            number,
+            later.first().map(|it| it.due_ms),
+            RETURN_WITHIN.0 + UNREADABLE.0,
+            now,
+        );
+        self.commit(self.append(transaction, RETURNED, &records), lanes)
+            .await?;
+        self.timers
+            .with(|queue, _| queue.tracker().arriving.clear());
+        Ok(())
+    }
+
+    fn append(&self, transaction: Transaction, name: &str, payloads: &[Vec<u8>]) -> Transaction {
+        let events: Vec<_> = payloads
+            .iter()
+            .map(|it| NewEvent::new(name, VERSION, it))
+            .collect();
+        match events.is_empty() {
+            true => transaction,
+            false => transaction.append(&self.timers.journal, Expected::Any, &events),
+        }
+    }
+}

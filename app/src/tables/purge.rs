@@ -1,0 +1,75 @@
+//! Deletes the finished records of messaging at once, because they name entities and contain their
+//! commands. Pending records are copied to the end of their journals.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use treewarden_persistence::outbox::plumbing::is_same_opening;
+use treewarden_persistence::{AppendError, Store};
+use treewarden_runtime::Failure;
+
+use super::{Messaging, maintenance};
+
+const CHECK_EVERY: Duration = Duration::from_millis(20);
+
+impl Messaging {
+    /// Deletes all records of a store's ranges that are finished now.
+    pub(crate) async fn purge(&self, store: &Store, limit: Duration) -> Result<(), Failure> {
+        let deadline = Instant::now() + limit;
+        let mut states = Vec::new();
+        loop {
+            // The workers of a store start a moment after it was opened.
+            states.extend(self.served());
+            states.retain(|state| is_same_opening(&state.store, store));
+            if !states.is_empty() {
+                break;
+            }
+            pause(store, deadline, "the messaging of the range is not running").await?;
+        }
+        let mut requested = Vec::new();
+        for state in states {
+            state.key_index.purge().await?;
+            let receipts = &state.receipts;
+            if receipts.journal.first_sequence() <= receipts.journal.last_sequence() {
+                receipts.catch_up().await?;
+                maintenance::merge(receipts).await?;
+            }
+            // A running move could still write the command of a timer that was just cancelled.
+            let _moves = state.disk_timers.moves.lock().await;
+            for queue in state.queues() {
+                // Otherwise the dispatcher could copy a record whose cancellation it has not read
+                // yet.
+                queue.catch_up().await?;
+                let last = queue.journal.last_sequence();
+                if queue.journal.first_sequence() <= last {
+                    queue.with(|queue, _| queue.purge_to = queue.purge_to.max(last));
+                    queue.wake();
+                    requested.push((queue.journal.clone(), last));
+                }
+            }
+        }
+        for (journal, last) in requested {
+            while journal.first_sequence() <= last {
+                pause(
+                    store,
+                    deadline,
+                    &format!("{journal:?} was not compacted in time"),
+                )
+                .await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Waits a moment, or fails with `problem` after the deadline.
+async fn pause(store: &Store, deadline: Instant, problem: &str) -> Result<(), Failure> {
+    if store.is_closed() {
+        return Err(AppendError::Closed.into());
+    }
+    if Instant::now() >= deadline {
+        return Err(Failure::msg(problem.to_owned()));
+    }
+    sleep(CHECK_EVERY).await;
+    Ok(())
+}

@@ -1,0 +1,318 @@
+//! [`Trial`]: a run of suspect work, which is recorded before it starts.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::time::{Instant, timeout, timeout_at};
+use treewarden_persistence::outbox::plumbing::now_ms;
+
+use super::LONG_TURN_SHARES;
+use super::turn::Turn;
+use crate::node::{TAKEN, TURN_MAX};
+use crate::protocol::{ENTITIES, Held, Subject, Suspect, VERDICT};
+use crate::scheduler::Suspicion;
+use crate::tables::{Busy, Holds, Phase, State};
+
+/// How long after a store was opened interrupted work is suspect. Later, it was interrupted by
+/// something else than the end of the previous owner.
+const PROBATION: Duration = Duration::from_secs(120);
+/// After this time, an activity can be [excused](Suspect::excuse). Otherwise it would be blamed for
+/// any failure of its node during the hours after a deploy.
+const ACTIVITY_TRIAL: Duration = Duration::from_secs(30);
+/// A suspect that has not asked again within this time no longer waits.
+const WAITING_KEPT: Duration = Duration::from_secs(45);
+
+/// The permission to run, which a request and its handler share. If all of them drop it, the work
+/// keeps its earlier crashes and gains none.
+#[derive(Default)]
+pub(crate) struct Trial(Option<mpsc::Sender<()>>);
+
+impl Trial {
+    /// Clears the work of all suspicion, because the process has survived it.
+    pub(crate) fn survived(self) {
+        // The trial may have ended.
+        let _ = self.0.map(|verdict| verdict.try_send(()));
+    }
+}
+
+/// The record of a trial, and what replaces it.
+pub(crate) type Verdict = (Suspect, Option<Suspect>);
+
+impl State {
+    pub(super) fn suspect(&self, subject: &Subject) -> Option<&Suspect> {
+        self.stored
+            .suspects
+            .iter()
+            .find(|it| it.subject == *subject)
+    }
+
+    /// Returns whether any work of the entity `type/key` is suspect.
+    pub(crate) fn suspects_entity(&self, entity: &str) -> bool {
+        let is_of = |it: &Suspect| it.subject.target.strip_prefix(ENTITIES) == Some(entity);
+        self.stored.suspects.iter().any(is_of)
+    }
+
+    /// Returns whether any work has a crash that counts, or is on trial for one.
+    pub(crate) fn has_suspects(&self) -> bool {
+        self.stored.suspects.iter().any(|it| it.crashes > 0)
+    }
+
+    /// Returns the suspects that are not running.
+    pub(crate) fn suspects(&self) -> impl Iterator<Item = &Suspect> {
+        self.stored
+            .suspects
+            .iter()
+            .filter(|it| it.crashes > 0 && !self.on_trial.contains_key(&it.subject))
+    }
+
+    /// Returns the suspects that wait for a turn, each with the reason.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = (&Subject, &str)> {
+        let recent = self
+            .waiting
+            .iter()
+            .filter(|(_, (at, _))| at.elapsed() < WAITING_KEPT);
+        recent.map(|(subject, (_, why))| (subject, &**why))
+    }
+
+    /// Allows quarantined work one more trial.
+    pub(crate) fn release(&mut self, subject: &Subject) {
+        let mut suspects = self.stored.suspects.iter_mut();
+        if let Some(suspect) = suspects.find(|it| it.subject == *subject) {
+            suspect.release(now_ms());
+        }
+    }
+
+    /// Removes the records of work.
+    pub(crate) fn forget(&mut self, is_cleared: impl Fn(&Subject) -> bool) {
+        self.stored.suspects.retain(|it| !is_cleared(&it.subject));
+        self.waiting.retain(|subject, _| !is_cleared(subject));
+    }
+
+    /// A record that has changed during the trial stays, because it has newer evidence.
+    pub(crate) fn apply(&mut self, verdict: &Verdict) {
+        let (record, after) = verdict;
+        if self.suspect(&record.subject) == Some(record) {
+            self.forget(|subject| *subject == record.subject);
+            self.stored.suspects.extend(after.clone());
+        }
+    }
+}
+
+impl Holds {
+    /// Decides whether work may run, and records it first if it is suspect. It is cancel safe.
+    pub(crate) async fn admit(
+        self: &Arc<Self>,
+        subject: impl FnOnce() -> Subject,
+        suspicion: Suspicion,
+    ) -> Result<Trial, Held> {
+        if matches!(suspicion, Suspicion::None | Suspicion::Call)
+            && self.read(|state| state.stored.suspects.is_empty())
+        {
+            return Ok(Trial::default());
+        }
+        Box::pin(self.examine(subject(), suspicion)).await
+    }
+
+    async fn examine(
+        self: &Arc<Self>,
+        subject: Subject,
+        suspicion: Suspicion,
+    ) -> Result<Trial, Held> {
+        let (before, running, has_waited) = self.read(|state| {
+            let before = state.suspect(&subject).cloned();
+            (
+                before,
+                state.on_trial.get(&subject).cloned(),
+                state.waiting.contains_key(&subject),
+            )
+        });
+        if let Some(running) = running {
+            return Ok(Trial(running.upgrade()));
+        }
+        let needs_turn = match (&before, suspicion) {
+            (Some(it), _) if it.is_quarantined() => return Err(self.quarantined(it)),
+            (Some(it), Suspicion::Call) if !it.is_last_chance() => return Ok(Trial::default()),
+            (Some(it), _) if it.crashes == 0 => self.quarantine.all_wait,
+            (Some(_), _) | (None, Suspicion::Crashed) => true,
+            (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
+                self.quarantine.all_wait
+            }
+            (None, _) => return Ok(Trial::default()),
+        };
+        match self.begin(&subject, before, needs_turn).await {
+            Err(why) if needs_turn => Err(self.wait(subject, why)),
+            // Nothing speaks against this work yet, so a full disk does not hold it.
+            begun => Ok(begun.unwrap_or_default()),
+        }
+    }
+
+    async fn begin(
+        self: &Arc<Self>,
+        subject: &Subject,
+        before: Option<Suspect>,
+        needs_turn: bool,
+    ) -> Result<Trial, String> {
+        let record = Suspect::after(subject, before.as_ref(), now_ms());
+        // The activities beside a fatal one have the same crashes, and a turn ends too early to
+        // tell them apart.
+        let shares = if record.is_quarantined() {
+            LONG_TURN_SHARES
+        } else {
+            1
+        };
+        let long_turn = (record.excused > 0).then(|| {
+            self.quarantine
+                .long_turn
+                .clone()
+                .try_acquire_many_owned(shares)
+        });
+        let long_turn = long_turn
+            .transpose()
+            .map_err(|_| "another suspect activity is running")?;
+        let mut turn = None;
+        if needs_turn && !self.is_part_of_a_turn(subject) {
+            turn = Some(Turn::take(&self.quarantine, subject).await?);
+            // The crash that quarantines work must be its own.
+            if record.is_quarantined() && self.quarantine.has_overrun_beside(subject) {
+                Turn::end(turn).await;
+                return Err(TAKEN.into());
+            }
+        }
+        let busy = self.quarantine.drain.recording();
+        if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
+            return Err("the node is stopping".into());
+        }
+        let (trial, ended) = mpsc::channel(1);
+        self.change(|state| {
+            if state.suspect(subject) != before.as_ref() {
+                return Err("another attempt has started");
+            }
+            state.forget(|other| other == subject);
+            state.stored.suspects.push(record.clone());
+            state.on_trial.insert(subject.clone(), trial.downgrade());
+            Ok(())
+        })?;
+        tokio::spawn(
+            self.clone()
+                .conclude(record, before, ended, turn, busy, long_turn),
+        );
+        let saved = self.save().await;
+        saved.map_err(|error| format!("failed to record the attempt: {error:#}"))?;
+        Ok(Trial(Some(trial)))
+    }
+
+    /// Returns whether this is the recovery of an entity whose command has the turn.
+    fn is_part_of_a_turn(&self, subject: &Subject) -> bool {
+        subject.is_recovery() && self.quarantine.has_turn(&subject.target)
+    }
+
+    /// Waits for the end of a trial, and replaces its record.
+    async fn conclude(
+        self: Arc<Self>,
+        mut record: Suspect,
+        before: Option<Suspect>,
+        mut ended: mpsc::Receiver<()>,
+        mut turn: Option<Turn>,
+        _busy: Busy,
+        _long_turn: Option<OwnedSemaphorePermit>,
+    ) {
+        let full_turn_end = Instant::now() + TURN_MAX;
+        let excuse_at = Instant::now() + ACTIVITY_TRIAL;
+        let mut ended = std::pin::pin!(async {
+            tokio::select! {
+                biased;
+                ended = ended.recv() => ended.is_some(),
+                // The abort has its culprit, and does not count against other work.
+                () = self.quarantine.aborting() => false,
+                // An orderly stop is not a crash.
+                () = self.quarantine.drain.until(|phase| phase == Phase::Cancelling) => false,
+            }
+        });
+        let alone = match record.is_quarantined() {
+            true => TURN_MAX,
+            false => self.quarantine.short_turn,
+        };
+        let has_survived = match timeout(alone, &mut ended).await {
+            Ok(has_survived) => has_survived,
+            Err(_) => {
+                let _overrun = self.quarantine.overrun(&record.subject, full_turn_end);
+                Turn::end(turn.take()).await;
+                match timeout_at(excuse_at, &mut ended).await {
+                    Ok(has_survived) => has_survived,
+                    Err(_) => {
+                        record = self.excuse(record).await;
+                        ended.await
+                    }
+                }
+            }
+        };
+        let verdict = (record, before.filter(|_| !has_survived));
+        self.change(|state| {
+            if state.on_trial.remove(&verdict.0.subject).is_some() {
+                state.apply(&verdict);
+            }
+        });
+        let saved = self.save().await;
+        // The lease of an aborting node must last until its peers have noticed its end.
+        if self.quarantine.is_aborting() {
+            return;
+        }
+        Turn::end(turn).await;
+        if saved.is_err() {
+            self.forward(&verdict).await;
+        }
+    }
+
+    /// Returns the record with which a long trial continues.
+    async fn excuse(&self, record: Suspect) -> Suspect {
+        let Some(excused) = record.excuse().filter(|it| it.subject.is_activity()) else {
+            return record;
+        };
+        let verdict = (record, Some(excused.clone()));
+        self.change(|state| state.apply(&verdict));
+        if self.save().await.is_err() {
+            self.forward(&verdict).await;
+        }
+        excused
+    }
+
+    /// Sends a verdict to a range that has moved, or whose store was opened again.
+    async fn forward(&self, verdict: &Verdict) {
+        if let Some(shared) = self.quarantine.shared.upgrade()
+            && let Err(error) = shared.notify_range(self.range, VERDICT, verdict).await
+        {
+            tracing::debug!(target: "treewarden::app", %error, "failed to clear a suspect");
+        }
+    }
+
+    fn quarantined(
+        &self,
+        Suspect {
+            subject, crashes, ..
+        }: &Suspect,
+    ) -> Held {
+        let id = subject.id(self.range);
+        Held {
+            is_quarantined: true,
+            cause: format!(
+                "the {subject} is quarantined, because its process died in {crashes} attempts; \
+                 deploy a fix, and then release {id}"
+            ),
+        }
+    }
+
+    fn wait(&self, subject: Subject, why: String) -> Held {
+        let cause = format!("the {subject} may have killed a process, and waits: {why}");
+        self.change(|state| {
+            state
+                .waiting
+                .retain(|_, (at, _)| at.elapsed() < WAITING_KEPT);
+            state.waiting.insert(subject, (Instant::now(), why));
+        });
+        Held {
+            is_quarantined: false,
+            cause,
+        }
+    }
+}

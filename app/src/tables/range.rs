@@ -1,0 +1,192 @@
+//! [`RangeState`]: the tables of one range, and the services that use them.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::{Rules, now_ms, outbox_in, rules_of};
+use treewarden_persistence::outbox::{Outbox, SenderOptions};
+use treewarden_persistence::{Journal, Store};
+use treewarden_resilience::backoff::{BackoffConfig, Jitter};
+use treewarden_runtime::Failure;
+
+use super::{DiskTimers, Followed, Holds, KeyIndex, Keys, Messaging, Queue, Receipts};
+use crate::base::{RANGES, Range};
+use crate::deployment::Wiring;
+use crate::node::Shared;
+use crate::protocol::{IDEMPOTENCY, QueueKind, RECEIPTS, dead_letters};
+use crate::scheduler::{Inherited, Scheduler};
+
+/// The first and the longest pause before a message or a timer is retried.
+const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
+
+pub(crate) struct RangeState {
+    pub(crate) range: Range,
+    pub(crate) holds: Arc<Holds>,
+    pub(crate) store: Store,
+    pub(crate) messages: Arc<Queue>,
+    pub(crate) timers: Arc<Queue>,
+    pub(crate) disk_timers: DiskTimers,
+    pub(crate) receipts: Arc<Followed<Receipts>>,
+    pub(crate) keys: Arc<Followed<Keys>>,
+    pub(crate) key_index: KeyIndex,
+    /// The queues that a program has added, by name.
+    added: Mutex<BTreeMap<Arc<str>, Arc<Queue>>>,
+    /// The number of the last entity incarnation that has used this state.
+    pub(crate) writers: AtomicU32,
+    pub(crate) workers: AtomicU32,
+    /// The errors of the journals whose work has failed.
+    pub(crate) problems: Mutex<BTreeMap<Arc<str>, String>>,
+}
+
+/// Returns the rules for messages and timers, which are retried without limit.
+pub(crate) fn entity_rules() -> Rules {
+    let backoff = BackoffConfig::default().first(RETRY.0).cap(RETRY.1);
+    let backoff = backoff.jitter(Jitter::Equal).build();
+    let options = SenderOptions::new()
+        .attempts_max(u32::MAX)
+        .backoff(backoff.expect("the constants are within their bounds"));
+    rules_for_a_range(&options)
+}
+
+/// Creates the table of a queue. It inherits the records that the journal has now.
+fn open_queue(
+    messaging: &Messaging,
+    range: Range,
+    store: &Store,
+    kind: QueueKind,
+    name: Arc<str>,
+) -> Arc<Queue> {
+    let journal = store.journal(range.journal(&name));
+    let rules = messaging.declared.queues.get(&name).cloned();
+    let (rules, policy) = (
+        rules.unwrap_or_else(entity_rules),
+        (messaging.policy_of)(kind),
+    );
+    let mut scheduler = Scheduler::new(kind, name, policy, rules, messaging.backlog.clone());
+    scheduler.inherited = Inherited {
+        last_id: journal.last_sequence(),
+        due_ms: now_ms(),
+    };
+    Followed::new(journal, scheduler)
+}
+
+impl RangeState {
+    pub(crate) fn new(messaging: &Messaging, range: Range, store: &Store) -> Self {
+        let journal = |name: &str| store.journal(range.journal(name));
+        let queue = |kind: QueueKind| open_queue(messaging, range, store, kind, kind.queue(""));
+        let timers = queue(QueueKind::Timers);
+        let keys = Followed::new(journal(IDEMPOTENCY), Keys::new(messaging.keys.clone()));
+        Self {
+            range,
+            holds: messaging.holds.get(range, store, &messaging.quarantine),
+            store: store.clone(),
+            messages: queue(QueueKind::Messages),
+            disk_timers: DiskTimers::new(range, &timers),
+            timers,
+            receipts: Followed::new(journal(RECEIPTS), Receipts::default()),
+            key_index: KeyIndex::new(range, &keys),
+            keys,
+            added: Mutex::default(),
+            writers: AtomicU32::new(0),
+            workers: AtomicU32::new(0),
+            problems: Mutex::default(),
+        }
+    }
+
+    /// Returns a queue that this release or another one has added, such as `outbox/NAME`.
+    pub(crate) fn added_queue(&self, messaging: &Messaging, name: &Arc<str>) -> Arc<Queue> {
+        let mut added = self.added.locked();
+        let queue = added.entry(name.clone()).or_insert_with(|| {
+            let kind = QueueKind::parse(name).map_or(QueueKind::Outbox, |it| it.0);
+            open_queue(messaging, self.range, &self.store, kind, name.clone())
+        });
+        queue.clone()
+    }
+
+    pub(crate) fn added_queues(&self) -> Vec<Arc<Queue>> {
+        self.added.locked().values().cloned().collect()
+    }
+
+    pub(crate) fn queues(&self) -> Vec<Arc<Queue>> {
+        let mut queues = vec![self.messages.clone(), self.timers.clone()];
+        queues.extend(self.added_queues());
+        queues
+    }
+
+    /// Returns the journals of a queue, with its dead letters. Only an outbox has any.
+    pub(crate) fn journals_of(&self, queue: &Queue) -> Outbox<()> {
+        let dead = queue.with(|queue, _| self.dead_journal(&queue.name));
+        outbox_in(queue.journal.clone(), dead)
+    }
+
+    pub(crate) fn dead_journal(&self, queue: &str) -> Journal {
+        self.store.journal(self.range.journal(&dead_letters(queue)))
+    }
+
+    /// Restarts the deliveries that are no longer paused.
+    pub(crate) fn resume(&self) {
+        for queue in self.queues() {
+            let is_used = queue.with(|queue, _| {
+                queue.resume(tokio::time::Instant::now().into_std());
+                !queue.records.is_empty()
+            });
+            if is_used {
+                queue.wake();
+            }
+        }
+    }
+
+    pub(super) fn is_served(&self) -> bool {
+        self.workers.load(Ordering::Relaxed) > 0
+    }
+
+    /// Degrades the health until the problem is removed, and logs it once.
+    pub(crate) fn report(&self, journal: &Arc<str>, error: &Failure) {
+        let error = format!("{error:#}");
+        let known = self
+            .problems
+            .locked()
+            .insert(journal.clone(), error.clone());
+        if known.is_none() {
+            tracing::error!(
+                target: "treewarden::app",
+                %journal, error, "failed to process a journal; retrying"
+            );
+        }
+    }
+}
+
+/// Returns the rules of one range's share of a queue.
+pub(crate) fn rules_for_a_range(options: &SenderOptions) -> Rules {
+    let mut rules = rules_of(options);
+    rules.memory /= usize::from(RANGES);
+    rules
+}
+
+/// Adds a service that gets the state of its range, with the holds loaded.
+pub(crate) fn serve_range<Q, R, F>(
+    wiring: &mut Wiring,
+    name: &str,
+    serve: fn(Arc<Shared>, Arc<RangeState>, Q) -> F,
+) where
+    Q: DeserializeOwned + Send + 'static,
+    R: Serialize,
+    F: Future<Output = Result<R, Failure>> + Send + 'static,
+{
+    let shared = wiring.shared.clone();
+    wiring.services.add(name, move |range, store, request| {
+        let (state, shared) = (
+            shared.get::<Messaging>().range(range, &store),
+            shared.clone(),
+        );
+        async move {
+            state.holds.load().await?;
+            serve(shared, state, request).await
+        }
+    });
+}

@@ -1,0 +1,9 @@
+//! What one command commits beside its events: its effects, and the proof that it has run.
+
+mod commit;
+mod effects;
+mod recorder;
+mod schedules;
+mod timers;
+
+pub(crate) use self::{commit::*, effects::*, recorder::*};

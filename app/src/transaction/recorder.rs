@@ -1,0 +1,332 @@
+//! [`Recorder`]: an entity's side of messaging. It recognizes repeated requests, and turns a
+//! command's effects into records that commit with its events.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use treewarden_persistence::Store;
+use treewarden_persistence::outbox::plumbing::{QUEUED, TRIED, now_ms};
+use treewarden_runtime::Failure;
+
+use super::{Effect, Handled, Writes, admit_effects};
+use crate::base::Range;
+use crate::protocol::{
+    Envelope, Message, NO_REPLY, Note, Origin, PAYLOAD_BYTES_MAX, Received, Recode, Record,
+    Refusal, Replied, Sender, Sent, Timer, declared_name, fingerprint, flow, is_repeated, name_of,
+    outline,
+};
+use crate::tables::{Followed, Messaging, RangeState, Receiving, Row, Table};
+
+pub(crate) enum Admission {
+    New,
+    /// The request has already taken effect with this reply, or must no longer take effect.
+    Repeated(Bytes),
+    /// The request has these records as its only effect, and no handler runs.
+    Recorded(Writes),
+}
+
+/// The state of one incarnation of an entity, from its first use of messaging.
+pub(crate) struct Recorder {
+    pub(crate) state: Arc<RangeState>,
+    pub(super) writer: u32,
+    /// Whether each table has the writes of earlier incarnations.
+    has_keys: bool,
+    has_receipts: bool,
+    pub(super) has_timers: bool,
+    /// The entity's timers on disk, with the revision at which they were listed.
+    pub(super) rows: Option<Box<(Option<u64>, Vec<Row>)>>,
+}
+
+pub(super) async fn load<T: Table>(
+    table: &Followed<T>,
+    is_loaded: &mut bool,
+) -> Result<(), Refusal> {
+    if !*is_loaded {
+        table.catch_up().await.map_err(unavailable)?;
+        *is_loaded = true;
+    }
+    Ok(())
+}
+
+pub(super) fn unavailable(error: Failure) -> Refusal {
+    Refusal::overload(format!("{error:#}"))
+}
+
+impl Recorder {
+    /// Creates a recorder. The entity has recovered, so its earlier writes have ended.
+    pub(crate) fn new(messaging: &Messaging, key: &String, store: &Store) -> Self {
+        let state = messaging.range(Range::of(key), store);
+        Self {
+            writer: state.writers.fetch_add(1, Ordering::Relaxed),
+            state,
+            has_keys: false,
+            has_receipts: false,
+            has_timers: false,
+            rows: None,
+        }
+    }
+
+    /// Decides whether the handler runs. `entity` is `type/key`.
+    pub(crate) async fn admit(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: &Origin,
+        command: &[u8],
+        recode: Recode,
+    ) -> Result<Admission, Refusal> {
+        let state = &*self.state;
+        // After a rollback, one of the two sides remembers what the database has lost, and IDs are
+        // used again. That side is about to reopen its store.
+        let timelines = origin.timeline().zip(state.store.timeline());
+        if timelines.is_some_and(|(theirs, own)| theirs != own) {
+            let cause = "the sender and the receiver use different timelines of the database; \
+                         if this lasts, check that all nodes reach the same server";
+            return Err(Refusal::overload(cause.into()));
+        }
+        let is_new = match origin {
+            Origin::Call { key } => {
+                return self
+                    .admit_call(messaging, entity, key, command, recode)
+                    .await;
+            }
+            Origin::Report { timer } => {
+                return Box::pin(self.admit_report(messaging, entity, timer, command)).await;
+            }
+            Origin::Message(sent) => self.is_new(messaging, entity, sent, None).await?,
+            Origin::Pipelined(sent, after) => {
+                self.is_new(messaging, entity, sent, Some(*after)).await?
+            }
+            Origin::Timer { name, id, .. } => self.is_pending(entity, name, *id).await?,
+            Origin::Tick(tick) if self.is_pending(entity, &tick.name, tick.id).await? => {
+                return Box::pin(self.admit_tick(messaging, entity, tick, command)).await;
+            }
+            Origin::Tick(_) => false,
+            Origin::Declared { timer } => {
+                return Box::pin(self.admit_declared(messaging, entity, timer)).await;
+            }
+        };
+        Ok(match is_new {
+            true => Admission::New,
+            false => Admission::Repeated(NO_REPLY),
+        })
+    }
+
+    /// Returns whether a timer has neither fired, nor been cancelled or replaced.
+    async fn is_pending(&self, entity: &str, name: &str, id: u64) -> Result<bool, Refusal> {
+        let timers = &self.state.timers;
+        // The table must have the timer before its absence means that it has ended.
+        timers.catch_up().await.map_err(unavailable)?;
+        let (is_pending, is_changing) = timers.view(self.writer, |queue, marks| {
+            let is_changing = marks.flatten().any(|(changed, _)| changed == name);
+            (queue.timers().timer(entity, name) == Some(id), is_changing)
+        });
+        // The mark may be that of this very timer. The next attempt will tell.
+        if id > timers.journal.last_sequence() || (is_pending && is_changing) {
+            return Err(Refusal::overload("the timer is being changed".into()));
+        }
+        Ok(is_pending)
+    }
+
+    /// Returns whether a message has not been handled yet, or declines one that has come too early.
+    ///
+    /// Its predecessor need not be durable: if that write fails, all later ones of this incarnation do.
+    async fn is_new(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        &Sent { from, id, .. }: &Sent,
+        after: Option<u64>,
+    ) -> Result<bool, Refusal> {
+        load(&self.state.receipts, &mut self.has_receipts).await?;
+        self.state.receipts.view(self.writer, |receipts, marks| {
+            let (mut newest, mut uncounted) = (None, 0);
+            for mark in marks {
+                newest = newest.max((mark.from == from).then_some(mark.id));
+                uncounted += mark.sent;
+            }
+            let is_finished = |id| newest >= Some(id) || receipts.has(from, entity, id);
+            let may_follow = |id| is_finished(id) && messaging.backlog.admits_ahead(uncounted);
+            match is_finished(id) {
+                true => Ok(false),
+                false if after.is_none_or(may_follow) => Ok(true),
+                false => Err(Refusal::declined()),
+            }
+        })
+    }
+
+    async fn admit_call(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        key: &str,
+        command: &[u8],
+        recode: Recode,
+    ) -> Result<Admission, Refusal> {
+        self.state.key_index.open().await.map_err(unavailable)?;
+        let keys = &self.state.keys;
+        load(keys, &mut self.has_keys).await?;
+        let mut first = keys.view(self.writer, |_, marks| {
+            marks.filter(|replied| replied.key == key).last().cloned()
+        });
+        if first.is_none() {
+            first = self
+                .state
+                .key_index
+                .find(entity, key)
+                .await
+                .map_err(unavailable)?;
+        }
+        match first {
+            Some(first) => match is_repeated(&first, command, recode) {
+                Ok(true) => Ok(Admission::Repeated(first.reply)),
+                Ok(false) => Err(Refusal::key_reused()),
+                Err(error) => Err(Refusal::unknown_command(format!(
+                    "failed to decode a command with a known idempotency key: {error}"
+                ))),
+            },
+            None if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max => {
+                Err(Refusal::overload(format!(
+                    "the node has reached idempotency_keys_max ({})",
+                    messaging.keys_max
+                )))
+            }
+            None => Ok(Admission::New),
+        }
+    }
+
+    /// Returns the records of a command that has been handled.
+    pub(crate) async fn record(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: Option<Origin>,
+        Handled {
+            command,
+            names,
+            reply,
+            trace,
+        }: Handled<'_>,
+        effects: Vec<Effect>,
+    ) -> Result<Writes, Refusal> {
+        let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
+        let mut writes = Writes::default();
+        let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
+        let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
+        match origin {
+            None | Some(Origin::Report { .. } | Origin::Declared { .. }) => {}
+            Some(Origin::Tick(tick)) => {
+                let next = tick.finish(messaging, command, now_ms, &mut writes)?;
+                timers.insert(tick.name, Some(next));
+            }
+            Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
+                return Err(Refusal::rejected(format!(
+                    "the reply has {} bytes; with an idempotency key, the limit is \
+                     {PAYLOAD_BYTES_MAX}",
+                    reply.len()
+                )));
+            }
+            Some(Origin::Call { key }) => {
+                let replied = Replied {
+                    entity: entity.into(),
+                    outline: outline(command, names, &key),
+                    key,
+                    at_ms: now_ms,
+                    command: fingerprint(command),
+                    reply: reply.clone(),
+                };
+                let record = replied.encode();
+                writes.add(&state.keys, writer, replied, Replied::NAME, record);
+            }
+            Some(Origin::Message(message) | Origin::Pipelined(message, _)) => {
+                let (from, id, progress) = (message.from, message.id, message.progress);
+                let is_sent =
+                    |it: &&Effect| matches!(it, Effect::Send { .. } | Effect::Deliver(..));
+                let sent = effects.iter().filter(is_sent).count();
+                let mark = Receiving { from, id, sent };
+                let record = Received { from, progress }.encode();
+                writes.add(&state.receipts, writer, mark, Received::NAME, record);
+            }
+            Some(Origin::Timer {
+                name,
+                due_ms,
+                period_ms,
+                ..
+            }) => {
+                let next = period_ms.map(|period_ms| Timer {
+                    delay: Duration::from_millis(until_next_tick(due_ms, period_ms, now_ms)),
+                    period: Some(Duration::from_millis(period_ms)),
+                    command: command.clone(),
+                    ..Timer::default()
+                });
+                if let Some(count) = messaging.outcome_count(&name) {
+                    writes.count(count);
+                }
+                // Only the first tick continues the trace, which would otherwise never end.
+                timers.insert(name, next);
+            }
+        }
+        let mut tags = BTreeMap::<_, Vec<u64>>::new();
+        for effect in effects {
+            match effect {
+                Effect::Send { receiver, command } => {
+                    let (from, key) = (entity.into(), lineage.key(flow(&receiver, &command)));
+                    let queued = Message {
+                        from,
+                        command,
+                        trace,
+                    }
+                    .queued_with(key, &receiver, now_ms);
+                    writes.add(&state.messages, writer, None, QUEUED, queued);
+                }
+                Effect::Deliver(outbox, queued) => {
+                    let tag = Envelope::take(&queued).map(|record| record.key as u64);
+                    tags.entry(outbox.clone()).or_default().extend(tag);
+                    let outbox = state.added_queue(messaging, &outbox);
+                    writes.add(&outbox, writer, None, QUEUED, queued);
+                }
+                Effect::Timer(name, timer) => {
+                    drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
+                }
+                Effect::CancelTimers => cancels_all = true,
+                Effect::CancelActivities(name) => {
+                    Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;
+                }
+            }
+        }
+        for (outbox, tags) in tags {
+            let from = name_of(entity);
+            // The marks of the records cover their note.
+            let journal = state.added_queue(messaging, &outbox).journal.clone();
+            let note = Note(vec![(Sender { from, trace }, tags)]).encode();
+            writes
+                .records
+                .extend(note.map(|note| (journal, TRIED, note)));
+        }
+        if cancels_all {
+            let mut names = self
+                .timer_names(entity, |names| {
+                    Vec::from_iter(names.into_iter().map(String::from))
+                })
+                .await?;
+            names.extend(timers.keys().cloned());
+            names.retain(|name| declared_name(name).is_none());
+            timers.extend(names.into_iter().map(|name| (name, None)));
+        }
+        if !timers.is_empty() {
+            self.record_timers(messaging, entity, timers, now_ms, &mut writes)
+                .await?;
+        }
+        Ok(writes)
+    }
+}
+
+/// Returns the delay that keeps a periodic timer on its schedule, and skips the ticks that were
+/// missed. It allows for the millisecond that is added to every delay.
+pub(crate) fn until_next_tick(due_ms: u64, period_ms: u64, now_ms: u64) -> u64 {
+    let period_ms = period_ms.max(1);
+    period_ms - now_ms.saturating_sub(due_ms) % period_ms - 1
+}

@@ -1,0 +1,207 @@
+//! An entity's changes to its timers, including those that stand for activities.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
+
+use super::{Admission, Recorder, Writes, load, unavailable};
+use crate::protocol::{
+    ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Record, Refusal, Report,
+    Timer, TimerEnded,
+};
+use crate::tables::{Messaging, stored_timer};
+
+const TIMERS_MAX: usize = 1000;
+/// What storing a delay adds to it on average. It must not add up when a timer is stored again.
+const ROUNDING: Duration = Duration::from_micros(1500);
+
+/// The timers that a command sets or cancels, by name.
+pub(crate) type TimerChanges = BTreeMap<String, Option<Timer>>;
+
+/// Replaces an activity's timer with one that delivers `outcome` at once.
+fn conclude(
+    changes: &mut TimerChanges,
+    name: ActivityTimer<'_>,
+    timer: Timer,
+    stage: ActivityStage,
+    outcome: &[u8],
+) {
+    let timer = Timer {
+        delay: Duration::ZERO,
+        ..timer.with_outcome(outcome)
+    };
+    changes.insert(name.to_string(), None);
+    changes.insert(ActivityTimer { stage, ..name }.to_string(), Some(timer));
+}
+
+impl Recorder {
+    /// Calls `view` with the names of the pending timers, as this entity's writes will leave them.
+    pub(crate) async fn timer_names<R>(
+        &mut self,
+        entity: &str,
+        view: impl FnOnce(BTreeSet<&str>) -> R,
+    ) -> Result<R, Refusal> {
+        load(&self.state.timers, &mut self.has_timers).await?;
+        let disk_timers = &self.state.disk_timers;
+        let steady = disk_timers.steady().await.map_err(unavailable)?;
+        if disk_timers.count() == 0 {
+            self.rows = None;
+        } else if self.rows.as_ref().is_none_or(|it| it.0 != *steady) {
+            let rows = Box::pin(disk_timers.rows_of(&steady, entity)).await;
+            self.rows = Some(Box::new((*steady, rows.map_err(unavailable)?)));
+        }
+        Ok(self.state.timers.view(self.writer, |queue, marks| {
+            let mut pending: BTreeSet<&str> = queue.timers().timers_of(entity).collect();
+            let rows = self.rows.iter().flat_map(|it| &it.1);
+            pending.extend(
+                rows.filter(|row| row.is_live(queue))
+                    .map(|row| &*row.name.1),
+            );
+            for (name, timer) in marks.flatten() {
+                match timer {
+                    Some(_) => pending.insert(name),
+                    None => pending.remove(&**name),
+                };
+            }
+            view(pending)
+        }))
+    }
+
+    /// Returns a pending timer in the same way. It must be internal or due, and thus in memory.
+    pub(crate) async fn timer(
+        &mut self,
+        entity: &str,
+        name: &str,
+    ) -> Result<Option<Timer>, Refusal> {
+        // This drops the marks that are durable, whose delays are out of date.
+        self.state.timers.catch_up().await.map_err(unavailable)?;
+        let marked = self.state.timers.view(self.writer, |_, marks| {
+            let last = marks.flatten().filter(|mark| mark.0 == name).last();
+            last.map(|mark| mark.1.as_deref().cloned())
+        });
+        match marked {
+            Some(timer) => Ok(timer),
+            None => stored_timer(&self.state.timers, entity, name)
+                .await
+                .map_err(unavailable),
+        }
+    }
+
+    pub(super) async fn cancel_activities(
+        &mut self,
+        entity: &str,
+        wanted: &str,
+        changes: &mut TimerChanges,
+    ) -> Result<(), Refusal> {
+        let is_wanted = |timer: &&str| {
+            ActivityTimer::parse(timer)
+                .is_some_and(|it| it.name == wanted && it.stage != ActivityStage::Cancelled)
+        };
+        let timers = self.timer_names(entity, |pending| {
+            let all = pending.into_iter().chain(changes.keys().map(|it| &**it));
+            BTreeSet::from_iter(all.filter(is_wanted).map(String::from))
+        });
+        for name in timers.await? {
+            let timer = match changes.get(&name) {
+                Some(changed) => changed.clone(),
+                None => self.timer(entity, &name).await?,
+            };
+            if let Some((parsed, timer)) = ActivityTimer::parse(&name).zip(timer) {
+                conclude(
+                    changes,
+                    parsed,
+                    timer,
+                    ActivityStage::Cancelled,
+                    &Outcome::Cancelled.encoded(),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the progress or the outcome of an activity, unless it has ended.
+    pub(super) async fn admit_report(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        name: &str,
+        report: &[u8],
+    ) -> Result<Admission, Refusal> {
+        let report = Report::decode(Report::NAME, 1, report);
+        let report = report.map_err(|error| Refusal::unknown_command(error.to_string()))?;
+        let Some((parsed, mut timer)) =
+            ActivityTimer::parse(name).zip(self.timer(entity, name).await?)
+        else {
+            return Ok(Admission::Repeated(NO_REPLY));
+        };
+        let (mut changes, mut writes) = (TimerChanges::new(), Writes::default());
+        match report {
+            Report::Outcome(stage, outcome) => {
+                conclude(&mut changes, parsed, timer, stage, &outcome)
+            }
+            Report::Progress(saved) => {
+                if let Some(Awaited { progress, .. }) = &mut timer.activity
+                    && progress.as_ref().is_none_or(|it| it.step <= saved.step)
+                {
+                    *progress = Some(saved);
+                    timer.delay = timer.delay.saturating_sub(ROUNDING);
+                    changes.insert(name.into(), Some(timer));
+                }
+            }
+        }
+        self.record_timers(messaging, entity, changes, now_ms(), &mut writes)
+            .await?;
+        Ok(Admission::Recorded(writes))
+    }
+
+    pub(super) async fn record_timers(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        mut changes: TimerChanges,
+        now_ms: u64,
+        writes: &mut Writes,
+    ) -> Result<(), Refusal> {
+        for (name, _) in changes.iter().filter(|(_, timer)| timer.is_none()) {
+            if let Some(activity) =
+                ActivityTimer::parse(name).filter(|it| it.stage == ActivityStage::Running)
+            {
+                let queue = self.state.added_queue(messaging, &activity.queue());
+                let ended = Ended {
+                    tag: activity.key as u64,
+                };
+                writes.add(&queue, self.writer, None, Ended::NAME, ended.encode());
+            }
+        }
+        let mut were_pending = Vec::new();
+        let count = self.timer_names(entity, |mut pending| {
+            changes.retain(|name, timer| {
+                let was_pending = pending.remove(&**name);
+                let is_change = was_pending || timer.is_some();
+                were_pending.extend(is_change.then_some(was_pending));
+                is_change
+            });
+            pending.len() + changes.values().flatten().count()
+        });
+        let count = count.await?;
+        if count > TIMERS_MAX {
+            return Err(Refusal::rejected(format!(
+                "the entity would have {count} timers; the limit is {TIMERS_MAX}, including one \
+                 for each activity"
+            )));
+        }
+        for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
+            let (mark, entity) = (
+                Some((name.clone(), timer.clone().map(Box::new))),
+                entity.into(),
+            );
+            let (event, record) = match timer {
+                None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
+                Some(timer) => (QUEUED, timer.queued(entity, name, replaces, now_ms)),
+            };
+            writes.add(&self.state.timers, self.writer, mark, event, record);
+        }
+        Ok(())
+    }
+}

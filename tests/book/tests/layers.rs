@@ -1,0 +1,286 @@
+//! Checks the imports of the crate `app` against its layers on the architecture page.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
+use crate::manual::{read, root};
+
+const CYCLE_FILES_MAX: usize = 10;
+
+/// The path of a module or an item below `crate`.
+type Path = Vec<String>;
+/// The tokens of each file, by its module.
+type Sources = BTreeMap<Path, Vec<String>>;
+
+/// Returns the layers, the lowest first.
+fn layers() -> Vec<String> {
+    let page = read(root().join("docs/internals/architecture.md"));
+    let section = page.split_once("\n## app\n").unwrap().1;
+    let rows = section.split("\n#").next().unwrap().lines();
+    let cells = rows.filter_map(|row| row.strip_prefix("| ")?.split('|').next());
+    let names = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+    names.map(|it| it.trim_end_matches('/').into()).collect()
+}
+
+fn sources() -> Sources {
+    let (mut sources, mut modules) = (Sources::new(), vec![Path::new()]);
+    while let Some(parent) = modules.pop() {
+        for entry in fs::read_dir(root().join("app/src").join(parent.join("/"))).unwrap() {
+            let (file, mut module) = (entry.unwrap().path(), parent.clone());
+            let name = file.file_stem().unwrap().to_str().unwrap();
+            module.extend((!["lib", "mod"].contains(&name)).then(|| name.into()));
+            match file.is_dir() {
+                true => modules.push(module),
+                false => drop(sources.insert(module, tokens(&read(file)))),
+            }
+        }
+    }
+    sources
+}
+
+/// Splits code into words, strings, `::` and single characters, and drops its comments.
+fn tokens(mut code: &str) -> Vec<String> {
+    let mut tokens = Vec::new();
+    while let Some(first) = code.chars().next() {
+        let is_word = |c: char| c.is_alphanumeric() || c == '_';
+        let length = match code.as_bytes() {
+            [b'/', b'/', ..] => code.find('\n').unwrap_or(code.len()),
+            [b'r', b'#', b'"', ..] => code[3..].find("\"#").unwrap() + 5,
+            [b'\'', b'\\', _, b'\'', ..] => 4,
+            [b'\'', _, b'\'', ..] => 3,
+            [b'"', rest @ ..] => {
+                let mut is_escaped = false;
+                let is_end = |&byte: &u8| {
+                    let was_escaped = std::mem::take(&mut is_escaped);
+                    is_escaped = byte == b'\\' && !was_escaped;
+                    byte == b'"' && !was_escaped
+                };
+                rest.iter().position(is_end).unwrap() + 2
+            }
+            [b':', b':', ..] => 2,
+            _ if is_word(first) => code.find(|c| !is_word(c)).unwrap_or(code.len()),
+            _ => first.len_utf8(),
+        };
+        if !first.is_whitespace() && !code.starts_with("//") {
+            tokens.push(code[..length].into());
+        }
+        code = &code[length..];
+    }
+    tokens
+}
+
+/// Reads a path or a tree of paths that continues `prefix`, and returns the remaining tokens.
+fn read_tree<'a>(
+    mut tokens: &'a [String],
+    mut prefix: Path,
+    paths: &mut Vec<Path>,
+) -> &'a [String] {
+    loop {
+        match &*tokens[0] {
+            "{" => {
+                while tokens[0] != "}" && tokens[1] != "}" {
+                    tokens = read_tree(&tokens[1..], prefix.clone(), paths);
+                    tokens = &tokens[if tokens[0] == "as" { 2 } else { 0 }..];
+                }
+                return &tokens[if tokens[0] == "}" { 1 } else { 2 }..];
+            }
+            "crate" => prefix.clear(),
+            "super" => drop(prefix.pop()),
+            "self" => {}
+            name => prefix.push(name.into()),
+        }
+        if tokens.get(1).is_none_or(|next| next != "::") {
+            paths.push(prefix);
+            return &tokens[1..];
+        }
+        tokens = &tokens[2..];
+    }
+}
+
+/// Returns the paths into the crate that a file has, in imports and elsewhere. The re-exports of
+/// its own modules are left out, because they are not uses.
+fn paths_in(sources: &Sources, module: &Path) -> Vec<Path> {
+    let (mut tokens, mut paths) = (&sources[module][..], Vec::new());
+    // The inline modules, each with the depth of its braces.
+    let (mut current, mut inline, mut depth) = (module.clone(), Vec::new(), 0);
+    let mut previous = ["", ""];
+    while let [token, rest @ ..] = tokens {
+        let is_child = || sources.contains_key(&[&module[..], &tokens[..1]].concat());
+        let is_start = previous[1] != "::" && rest.first().is_some_and(|next| next == "::");
+        if is_start && (["crate", "super", "self"].contains(&&**token) || is_child()) {
+            let is_reexport = token == "self" && matches!(previous, ["pub" | ")", "use"]);
+            let mut found = Vec::new();
+            tokens = read_tree(tokens, current.clone(), &mut found);
+            paths.extend(found.into_iter().filter(|_| !is_reexport));
+            continue;
+        }
+        match &**token {
+            "{" if previous[0] == "mod" => {
+                current.push(previous[1].into());
+                inline.push(depth);
+                depth += 1;
+            }
+            "{" => depth += 1,
+            "}" => {
+                depth -= 1;
+                if inline.pop_if(|opened| *opened == depth).is_some() {
+                    current.pop();
+                }
+            }
+            // A module uses the types that it re-exports without importing them.
+            name if name.starts_with(char::is_uppercase) && previous[1] != "::" => {
+                paths.push([&module[..], &tokens[..1]].concat());
+            }
+            _ => {}
+        }
+        (previous, tokens) = ([previous[1], token], rest);
+    }
+    paths
+}
+
+/// Returns the files that each file uses.
+fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
+    let kinds = ["struct", "enum", "trait", "type", "const", "static", "fn"];
+    let mut definitions = BTreeMap::<&str, Vec<&Path>>::new();
+    for (module, tokens) in sources {
+        let mut depth = 0;
+        for pair in tokens.windows(2) {
+            depth += i32::from(pair[0] == "{") - i32::from(pair[0] == "}");
+            if depth == 0 && kinds.contains(&&*pair[0]) {
+                definitions.entry(&pair[1]).or_default().push(module);
+            }
+        }
+    }
+    let resolve = |path: Path| {
+        let mut prefixes = (0..=path.len()).rev();
+        let named = prefixes.find_map(|end| sources.get_key_value(&path[..end]));
+        let named = named.unwrap().0;
+        let item = path.get(named.len());
+        let mut found = item
+            .and_then(|it| definitions.get(&**it).cloned())
+            .unwrap_or_default();
+        found.retain(|module| module.starts_with(named));
+        // What the root re-exports counts as the root, which is above every layer.
+        match found.is_empty() || found.contains(&named) || named.is_empty() {
+            true => vec![named],
+            false => found,
+        }
+    };
+    let of = |module| paths_in(sources, module).into_iter().flat_map(resolve);
+    let files = sources.keys().filter(|module| !module.is_empty());
+    files.map(|it| (it, of(it).collect())).collect()
+}
+
+fn upward_imports(sources: &Sources) -> Vec<String> {
+    let layers = layers();
+    let rank = |module: &Path| layers.iter().position(|it| Some(it) == module.first());
+    let mut found = Vec::new();
+    for (file, used) in imports(sources) {
+        let own = rank(file).unwrap_or_else(|| panic!("{file:?} is in no layer"));
+        // The prelude is a list of the root's public items.
+        let is_upward = |it: &&Path| file[0] != "prelude" && rank(it).is_none_or(|it| it > own);
+        let described = |it: &Path| format!("{} uses crate::{}", file.join("::"), it.join("::"));
+        found.extend(used.into_iter().filter(is_upward).map(described));
+    }
+    found
+}
+
+fn large_cycles(sources: &Sources) -> BTreeSet<Vec<String>> {
+    let imports = imports(sources);
+    let reachable = |start| {
+        let (mut seen, mut next) = (BTreeSet::new(), vec![start]);
+        while let Some(file) = next.pop() {
+            let used = imports.get(file).into_iter().flatten();
+            next.extend(used.filter(|it| seen.insert(**it)));
+        }
+        (start, seen)
+    };
+    let reachable: BTreeMap<_, _> = imports.keys().copied().map(reachable).collect();
+    let cycles = reachable.iter().map(|(file, others)| {
+        let returns = |other: &&&Path| reachable.get(**other).is_some_and(|it| it.contains(file));
+        Vec::from_iter(others.iter().filter(returns).map(|it| it.join("::")))
+    });
+    cycles.filter(|it| it.len() > CYCLE_FILES_MAX).collect()
+}
+
+/// Returns the files outside these layers that have one of these tokens.
+fn files_with(words: &[&str], outside: &[&str]) -> Vec<String> {
+    let mut sources = sources();
+    sources.retain(|module, tokens| {
+        module.first().is_some_and(|it| !outside.contains(&&**it))
+            && tokens.iter().any(|it| words.contains(&&**it))
+    });
+    sources.into_keys().map(|it| it.join("::")).collect()
+}
+
+#[test]
+fn each_layer_imports_only_the_layers_before_it() {
+    let found = upward_imports(&sources());
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn no_import_cycle_has_more_than_ten_files() {
+    let found = large_cycles(&sources());
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn higher_layers_do_not_know_the_cluster() {
+    let crates =
+        ["cluster", "consensus", "sharding", "volumes"].map(|it| format!("treewarden_{it}"));
+    let words = Vec::from_iter(
+        crates
+            .iter()
+            .map(|it| &**it)
+            .chain(["\"cluster\"", "Deployment"]),
+    );
+    let found = files_with(
+        &words,
+        &["base", "protocol", "deployment", "app", "testkit"],
+    );
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn stored_and_transmitted_types_are_in_the_protocol() {
+    // `PageRequest` is read from a URL.
+    let found = files_with(&["Deserialize"], &["base", "protocol"]);
+    assert_eq!(found, ["features::read_models::view::query"]);
+}
+
+#[test]
+fn every_form_of_an_upward_import_is_found() {
+    let planted = [
+        "use crate::host::Blueprint;",
+        "use crate::{base::Range as R, delivery::{self, Program}};",
+        "use crate::App;",
+        "use crate::*;",
+        "pub(crate) use super::super::entity::*;",
+        "fn planted() { crate::client::ask_once(); }",
+        "mod inline { fn planted(_: super::super::super::Admin) {} }",
+    ];
+    let mut sources = sources();
+    for (index, code) in planted.iter().enumerate() {
+        sources.insert(
+            vec!["tables".into(), format!("planted{index}")],
+            tokens(code),
+        );
+    }
+    let found = upward_imports(&sources).join("\n");
+    for (index, code) in planted.iter().enumerate() {
+        assert!(found.contains(&format!("planted{index} uses")), "{code}");
+    }
+}
+
+#[test]
+fn cycle_of_eleven_files_is_found() {
+    let ring = |files: usize| {
+        let file = |at: usize| {
+            let code = format!("use super::f{}::X;", (at + 1) % files);
+            (vec!["base".into(), format!("f{at}")], tokens(&code))
+        };
+        large_cycles(&(0..files).map(file).collect()).len()
+    };
+    assert_eq!([10, 11].map(ring), [0, 1]);
+}
