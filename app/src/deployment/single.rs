@@ -222,7 +222,14 @@ impl SingleStore {
             self.dir.record().await?;
             return Ok(store);
         };
-        let store = match options.open(database.single()).await {
+        let opened = match options.clone().open(database.single()).await {
+            // An opening fails if the previous process switches the store to rows at that moment.
+            Err(OpenError::Storage(error)) if error.kind != StorageErrorKind::Fenced => {
+                options.open(database.single()).await
+            }
+            opened => opened,
+        };
+        let store = match opened {
             Err(OpenError::Storage(error)) if error.kind == StorageErrorKind::Fenced => {
                 return Err(self.taken_over());
             }
