@@ -182,11 +182,12 @@ async fn a_store_moves_only_after_all_its_types_and_work_have_stopped() {
     });
     // Only the range with the running handler is left, and its other type has stopped.
     until(async || {
-        let opened = b.sharding.report().kinds["writers"].ranges;
-        (opened == RANGES - 1 && a.sharding.report().kinds["ledgers"].ranges == 0).then_some(())
+        let report = b.sharding.report();
+        let opened = ["writers", "ledgers"].map(|name| report.kinds[name].ranges);
+        (opened == [RANGES - 1; 2] && a.sharding.report().kinds["ledgers"].ranges == 0)
+            .then_some(())
     })
     .await;
-    assert_eq!(b.sharding.report().kinds["ledgers"].ranges, RANGES - 1);
     gate[1].notify_one();
     assert_eq!(soon(appending).await.unwrap(), Ok(Ok(1)));
     soon(draining).await.unwrap();
