@@ -92,7 +92,7 @@ async fn check(program: &Path, file: &str, start: fn(&Path, &TempDir, &str) -> R
     let config = deployed(file, &net, &front).replace(" 60s", " 2s");
     let _proxy = start(program, &folder, &config);
 
-    let mut streams = vec![
+    let mut streams = [
         open(&front, SOCKET, "101").await,
         open(&front, EVENT_SOURCE, "200").await,
     ];

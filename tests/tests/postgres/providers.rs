@@ -47,6 +47,9 @@ async fn append_that_was_sent_to_a_frozen_primary_completes_on_the_promoted_stan
     let store = open(Postgres::at(url_of_both(&primary, &standby))).await;
     write(&store, b"").await.unwrap();
     server.take_copy();
+    // The crash would wait a minute for the connections that the frozen proxy holds open.
+    server.sql("ALTER SYSTEM SET authentication_timeout = 2");
+    server.sql("SELECT pg_reload_conf()");
     primary.is_paused.store(true, Relaxed);
     let requests = primary.requests.load(Relaxed);
     let failover = async {
