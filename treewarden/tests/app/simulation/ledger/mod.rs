@@ -134,6 +134,11 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             episodes::overload(&mut cluster).await;
         }
         episodes::survive_a_lasting_fault(&mut cluster).await;
+        // The faults may have kept a single process down for the whole time.
+        eventually("a transfer succeeds", async || {
+            same(clients.history.borrow().acknowledged.is_empty(), false)
+        })
+        .await;
         clients.is_done.set(true);
     };
     tokio::join!(clients.run(), subscribing, upgrading, faults);
