@@ -1,4 +1,4 @@
-//! Every promise in docs/internals/guarantees names a test, and every test that it names exists.
+//! Every promise in tests/guarantees names a test, and every test that it names exists.
 
 use std::{fs, path::Path};
 
@@ -52,7 +52,7 @@ fn read_all(folder: &Path, into: &mut String) {
 
 #[test]
 fn every_promise_names_a_test_that_exists() {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/internals/guarantees");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/guarantees");
     let mut pages = String::new();
     read_all(&dir, &mut pages);
     let promised = promised_tests(&pages);
