@@ -17,10 +17,8 @@ pages! {
     chaos: "operations/chaos.md",
     choosing_storage: "guides/choosing-storage.md",
     cluster: "guides/cluster.md",
-    configuration: "reference/configuration.md",
     consensus: "concepts/consensus.md",
     deleting: "operations/deleting.md",
-    deployment: "operations/deployment.md",
     durable_entities: "guides/durable-entities.md",
     durable_messages: "concepts/durable-messages.md",
     embedding: "guides/embedding.md",
@@ -48,7 +46,6 @@ pages! {
     subscriptions: "guides/subscriptions.md",
     supervision: "concepts/supervision.md",
     testing: "guides/testing.md",
-    upgrades: "operations/upgrades.md",
     volumes: "concepts/volumes.md",
 }
 
@@ -64,6 +61,11 @@ pages! {
     readme_runtime: "../runtime/core/README.md",
     readme_supervisor: "../supervisor/README.md",
     readme_treewarden: "../treewarden/README.md",
+}
+
+// Other pages outside the book.
+pages! {
+    upgrading_stores: "../state/persistence/UPGRADING.md",
 }
 
 // The macro crate does not run its own doctests by default.

@@ -90,19 +90,24 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
     let mut pages = vec![
         root().join("README.md"),
         root().join("CONTRIBUTING.md"),
+        root().join("CHANGELOG.md"),
         root().join("benches/README.md"),
+        root().join("tests/released/README.md"),
     ];
-    pages.extend(
-        crates()
-            .iter()
-            .map(|folder| root().join(folder).join("README.md")),
-    );
+    for folder in crates() {
+        let folder = root().join(folder);
+        // The links of a template resolve only in a generated project.
+        let files = markdown_files(&folder).into_iter();
+        pages.extend(files.filter(|file| !file.starts_with(folder.join("template"))));
+    }
+    pages.extend(markdown_files(&root().join("tests/guarantees")));
     pages.extend(markdown_files(&root().join("docs")));
     let mut dead = Vec::new();
     for page in &pages {
         for link in prose(&read(page)).split("](").skip(1) {
             let link = link.split(')').next().unwrap();
-            if link.contains("://") {
+            // Pages that rustdoc includes can also link to items.
+            if link.contains("://") || !link.contains(['.', '/', '#']) || link.contains("::") {
                 continue;
             }
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -194,12 +199,16 @@ fn every_page_is_in_the_table_of_contents() {
 
 #[test]
 fn the_map_has_every_module_of_every_crate() {
-    let map = read(root().join("docs/internals/architecture.md"));
     let mut wrong = Vec::new();
     for folder in crates() {
-        let heading = format!("\n## {folder}\n");
-        let Some((_, section)) = map.split_once(&heading) else {
-            wrong.push(format!("there is no section `{}`", heading.trim()));
+        // The modules of `app` are its layers, which the book lists.
+        let (page, heading) = match folder.as_str() {
+            "app" => ("docs/internals/architecture.md".into(), "\n## app\n"),
+            _ => (format!("{folder}/ARCHITECTURE.md"), "\n## Modules\n"),
+        };
+        let map = read(root().join(&page));
+        let Some((_, section)) = map.split_once(heading) else {
+            wrong.push(format!("{page}: there is no section `{}`", heading.trim()));
             continue;
         };
         let section = section.split("\n## ").next().unwrap();
@@ -209,7 +218,7 @@ fn the_map_has_every_module_of_every_crate() {
         {
             let module = root().join(&folder).join("src").join(named);
             if !module.is_dir() && !module.with_extension("rs").is_file() {
-                wrong.push(format!("{folder}: there is no {named}"));
+                wrong.push(format!("{page}: there is no {named}"));
             }
         }
         for entry in fs::read_dir(root().join(&folder).join("src")).unwrap() {
@@ -220,16 +229,13 @@ fn the_map_has_every_module_of_every_crate() {
                 || section.contains(&format!("`{module}`"))
                 || section.contains(&format!("`{module}/`"));
             if !is_named {
-                wrong.push(format!("{folder}: {module} is not in it"));
+                wrong.push(format!("{page}: {module} is not in it"));
             }
         }
     }
     wrong.sort();
     wrong.dedup();
-    assert!(
-        wrong.is_empty(),
-        "docs/internals/architecture.md: {wrong:#?}"
-    );
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
