@@ -6,6 +6,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
+/// The start of a link from rustdoc to a file of the repository.
+const REPOSITORY: &str = "https://github.com/treewarden/treewarden/blob/main/";
+
 pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
@@ -69,7 +72,7 @@ fn prose(page: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// What a heading is called in links, as on GitHub.
+/// Returns the anchors of a page's headings, as GitHub derives them.
 fn anchors(page: &str) -> BTreeSet<String> {
     let titles = prose(page);
     let titles = titles
@@ -104,8 +107,13 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
     pages.extend(markdown_files(&root().join("docs")));
     let mut dead = Vec::new();
     for page in &pages {
-        for link in prose(&read(page)).split("](").skip(1) {
-            let link = link.split(')').next().unwrap();
+        let text = prose(&read(page));
+        for link in text.split("](").skip(1).chain(text.split("]: ").skip(1)) {
+            let link = link.split([')', '\n']).next().unwrap();
+            let (base, link) = match link.strip_prefix(REPOSITORY) {
+                Some(path) => (root(), path),
+                None => (page.parent().unwrap().to_owned(), link),
+            };
             // Pages that rustdoc includes can also link to items.
             if link.contains("://") || !link.contains(['.', '/', '#']) || link.contains("::") {
                 continue;
@@ -113,7 +121,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = match file {
                 "" => page.clone(),
-                file => page.parent().unwrap().join(file),
+                file => base.join(file),
             };
             let is_there =
                 target.exists() && (anchor.is_empty() || anchors(&read(&target)).contains(anchor));

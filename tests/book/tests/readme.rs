@@ -19,15 +19,14 @@ fn examples_of_app_stay_short() {
 }
 
 #[test]
-fn the_example_of_the_readme_is_the_first_example() {
+fn programs_of_the_readme_match_their_examples() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let readme = fs::read_to_string(root.join("README.md")).unwrap();
-    let example = fs::read_to_string(root.join("examples/examples/01_hello.rs")).unwrap();
-    let code = example.split_once('\n').map(|(_title, code)| code.trim());
-    assert!(
-        readme.contains(code.unwrap()),
-        "README.md shows another program than 01_hello.rs"
-    );
+    for file in ["01_hello.rs", "10_counter.rs"] {
+        let example = fs::read_to_string(root.join("examples/examples").join(file)).unwrap();
+        let code = &example[example.find("\nuse ").unwrap()..];
+        assert!(readme.contains(code), "README.md differs from {file}");
+    }
 }
 
 #[test]
