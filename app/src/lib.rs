@@ -57,6 +57,7 @@ pub use self::app::App;
 pub use self::base::{
     AppConfig, AppError, CallError, ReadModelError, StdError, StdErrorExt, SubscriptionError,
 };
+pub use self::client::Repeatable;
 #[doc(hidden)]
 pub use self::entity::Returned;
 pub use self::entity::{

@@ -7,15 +7,34 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
-use super::retrying::with_retries;
-use crate::base::{CallError, deadline};
+use super::retrying::{Retries, Safeguard, with_retries};
+use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
-use crate::protocol::{DELETE, Origin, Request, Response, Trace, encode_headers};
+use crate::protocol::{
+    CallAttempt, CallId, DELETE, Origin, Request, Response, Trace, encode_headers,
+};
 use crate::supervision::{EntityType, Supervision, is_in_handler};
 
 /// An entity sheds a request this soon after its start, or before its deadline. A refusal in
 /// between means that the route to its owner was blocked, and a retry may find another owner.
 const SHED_WITHIN: Duration = Duration::from_secs(4);
+
+/// Whether a cluster may run a command's handler again, after the entity's node was lost during a
+/// call. At most one run commits.
+///
+/// A call with an [idempotency key](crate::Call::idempotency_key), a message and a timer are always
+/// repeated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Repeatable {
+    /// The handler may have effects in other systems. A call that may have started fails.
+    #[default]
+    No,
+    /// The handler's effects are requested through its context, or are harmless to repeat.
+    Yes,
+    /// The handler can be repeated, and stores nothing.
+    ReadOnly,
+}
 
 /// What a caller can set.
 #[derive(Default)]
@@ -23,6 +42,16 @@ pub(crate) struct CallOptions {
     pub(crate) timeout: Option<Duration>,
     pub(crate) criticality: Option<Criticality>,
     pub(crate) idempotency_key: Option<String>,
+    pub(crate) repeatable: Repeatable,
+}
+
+impl CallOptions {
+    pub(crate) fn new(repeatable: Repeatable) -> Self {
+        Self {
+            repeatable,
+            ..Self::default()
+        }
+    }
 }
 
 fn find<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a EntityType, CallError> {
@@ -69,26 +98,32 @@ pub(crate) fn call<'a>(
                     .await
             }
         };
+        let send = |headers| ask(shared, to, key, command.clone(), headers, context.clone());
+        let retries = Retries {
+            calls: &to.calls,
+            deadline,
+            failover: &|| shared.agreement.failover(Range::of(key)),
+            is_stopping: &|| supervision.stopping.has_begun(),
+        };
         let result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
-            (Ok(_), None) => match ask(shared, to, key, command, Bytes::new(), context).await {
+            (Ok(_), Some(key)) => {
+                let headers = encode_headers(&Origin::Call { key });
+                with_retries(&retries, Safeguard::Key, |_| send(headers.clone())).await
+            }
+            (Ok(_), None) if shared.profile.repeats_calls => {
+                call_with_id(
+                    &retries,
+                    supervision.call_ids.issue(),
+                    options.repeatable,
+                    send,
+                )
+                .await
+            }
+            (Ok(_), None) => match send(Bytes::new()).await {
                 Ok(response) => response.map_err(CallError::from),
                 Err(error) => Err(error.into()),
             },
-            (Ok(_), Some(once)) => {
-                let headers = encode_headers(&Origin::Call { key: once });
-                let attempt = || {
-                    ask(
-                        shared,
-                        to,
-                        key,
-                        command.clone(),
-                        headers.clone(),
-                        context.clone(),
-                    )
-                };
-                with_retries(&to.calls, deadline, attempt).await
-            }
         };
         if let Err(CallError::Ask(error)) = result {
             supervision.stopping.note_error(error);
@@ -97,6 +132,27 @@ pub(crate) fn call<'a>(
         supervision.note_activity();
         result
     })
+}
+
+/// Makes a call that outlives the owner of its entity, as far as its handler allows.
+async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
+    retries: &Retries<'_>,
+    id: CallId,
+    repeatable: Repeatable,
+    send: impl Fn(Bytes) -> F,
+) -> Result<Bytes, CallError> {
+    if repeatable != Repeatable::No {
+        let attempt = |is_in_doubt| {
+            let supersedes = is_in_doubt && repeatable != Repeatable::ReadOnly;
+            send(CallAttempt { id, supersedes }.headers())
+        };
+        match with_retries(retries, Safeguard::Id, attempt).await {
+            // No attempt has had an effect. The owner may run a release that knows no IDs.
+            Err(CallError::UnknownCommand(_)) => {}
+            result => return result,
+        }
+    }
+    with_retries(retries, Safeguard::None, |_| send(Bytes::new())).await
 }
 
 /// Makes one attempt.
@@ -140,7 +196,7 @@ pub(crate) async fn delete(
     // An operator must get through to an overloaded entity.
     let options = CallOptions {
         criticality: Some(Criticality::Critical),
-        ..CallOptions::default()
+        ..CallOptions::new(Repeatable::Yes)
     };
     call(shared, entity_type, key, DELETE, options)
         .await

@@ -3,4 +3,4 @@
 mod asking;
 mod retrying;
 
-pub(crate) use self::asking::*;
+pub use self::asking::*;

@@ -1,18 +1,17 @@
-//! Repeats a call that has an idempotency key.
+//! Repeats a call until its deadline.
 //!
-//! An attempt without a response may be slow, or lost with its node. The call therefore keeps
-//! waiting for it, and adds another, which joins the first if they reach the same entity. Each
-//! further attempt needs the retry budget, and is postponed while that is spent. A call that was
-//! shed is not repeated.
+//! A failover of the entity's range starts the next attempt at once. Any other further attempt needs
+//! the retry budget, and is postponed while that is spent. A call that was shed is not repeated.
 
 use std::future::ready;
 use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until};
 use treewarden_base::backoff::grown;
 use treewarden_runtime::AskError;
 
@@ -29,42 +28,103 @@ const CRASHES_MAX: u32 = 2;
 /// After a refusal by the entity, the attempts that have joined get this long to confirm it.
 const CONFIRM_WITHIN: Duration = Duration::from_secs(1);
 
-/// Makes attempts until one has a response. Each attempt must end by `deadline`.
-pub(crate) async fn with_retries<F>(
-    calls: &Calls,
-    deadline: Instant,
-    attempt: impl Fn() -> F,
+/// What keeps a repeated call from taking effect twice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Safeguard {
+    /// An idempotency key. All attempts get the same reply, so a silent attempt is kept beside the
+    /// next one.
+    Key,
+    /// A call ID. An attempt that changes nothing is not recorded, so only the latest one counts.
+    Id,
+    /// The call is repeated only while it has certainly not started.
+    None,
+}
+
+/// The surroundings of a call.
+pub(super) struct Retries<'a> {
+    pub(super) calls: &'a Calls,
+    pub(super) deadline: Instant,
+    /// Waits for the next failover of the entity's range.
+    pub(super) failover: &'a (dyn Fn() -> BoxFuture<'static, ()> + Sync),
+    pub(super) is_stopping: &'a (dyn Fn() -> bool + Sync),
+}
+
+/// Makes attempts until one has a response. Each must end by the deadline, and is told whether an
+/// earlier one may take effect.
+pub(super) async fn with_retries<F>(
+    retries: &Retries<'_>,
+    safeguard: Safeguard,
+    attempt: impl Fn(bool) -> F,
 ) -> Result<Bytes, CallError>
 where
     F: Future<Output = Result<Response, AskError>>,
 {
-    let begun = Instant::now();
+    let (
+        &Retries {
+            calls, deadline, ..
+        },
+        begun,
+    ) = (retries, Instant::now());
+    let has_key = safeguard == Safeguard::Key;
     calls.earn_retry(begun);
-    let silence = ((deadline - begun) / ATTEMPTS).max(BACKOFF.0);
+    let silence = ((deadline - begun) / if has_key { ATTEMPTS } else { 1 }).max(BACKOFF.0);
+    let mut failover = (retries.failover)();
     // Nearly all calls end here, without the allocations and extra polls of a set of attempts.
-    let mut first = pin!(attempt());
-    let first = match timeout_at(begun + silence, &mut first).await {
-        Ok(Ok(Ok(reply))) => return Ok(reply),
-        Ok(ended) => ready(ended).left_future(),
-        Err(_) => first.right_future(),
+    let mut first = pin!(Some(attempt(false)));
+    let ended = tokio::select! {
+        biased;
+        ended = first.as_mut().as_pin_mut().expect("it was just set") => Some(ended),
+        () = sleep_until(begun + silence), if has_key => None,
+        () = &mut failover, if safeguard != Safeguard::None => {
+            failover = Box::pin(ready(()));
+            None
+        }
     };
-    let mut pending = FuturesUnordered::from_iter([first.left_future()]);
+    let mut pending = FuturesUnordered::new();
+    let (mut is_in_doubt, mut is_refused) = (false, false);
+    match ended {
+        Some(Ok(Ok(reply))) => return Ok(reply),
+        Some(ended) => pending.push(ready(ended).left_future().left_future()),
+        None if has_key => {
+            pending.extend(first.as_pin_mut().map(|it| it.right_future().left_future()))
+        }
+        // An attempt that is no longer polled could keep the route of its range locked.
+        None => {
+            first.set(None);
+            pending.push(
+                ready(Err(AskError::Disconnected))
+                    .left_future()
+                    .left_future(),
+            );
+        }
+    }
     let (mut next_at, mut pauses, mut crashes) = (begun + silence, 0, 0);
     let mut error = CallError::Ask(AskError::Timeout);
-    let (mut is_in_doubt, mut is_refused) = (false, false);
     let mut after_pause = || {
         pauses += 1;
         Instant::now() + grown(BACKOFF.0, BACKOFF.1, 2.0, pauses)
     };
     while !pending.is_empty() || (!is_refused && next_at < deadline) {
+        let may_repeat = !is_refused && (safeguard != Safeguard::None || pending.is_empty());
         let ended = tokio::select! {
             biased;
             Some(ended) = pending.next() => ended,
+            () = &mut failover, if may_repeat => {
+                failover = (retries.failover)();
+                if !has_key {
+                    is_in_doubt |= !pending.is_empty();
+                    pending.clear();
+                }
+                calls.note_retry();
+                pending.push(attempt(is_in_doubt).right_future());
+                next_at = Instant::now() + silence;
+                continue;
+            }
             () = sleep_until(next_at), if next_at < deadline => {
                 if is_refused {
                     break;
                 } else if calls.spend_retry(Instant::now()) {
-                    pending.push(attempt().right_future());
+                    pending.push(attempt(is_in_doubt).right_future());
                     next_at = Instant::now() + silence;
                 } else {
                     next_at = after_pause();
@@ -85,8 +145,12 @@ where
         crashes += u32::from(failure == AskError::CrashedWhileHandling);
         let may_pass = match failure {
             _ if is_refused => continue,
+            _ if is_in_doubt && safeguard == Safeguard::None => false,
+            AskError::Dead if !has_key && (retries.is_stopping)() => false,
             AskError::CrashedWhileHandling => crashes <= CRASHES_MAX,
-            AskError::Timeout | AskError::Disconnected | AskError::NoReply => true,
+            // Before the deadline, it has broken a deadlock.
+            AskError::Timeout => has_key,
+            AskError::Disconnected | AskError::NoReply => true,
             AskError::Shed | AskError::SelfAsk | AskError::Incompatible => false,
             _ => failure.is_safe_to_retry(),
         };
@@ -113,16 +177,49 @@ mod tests {
 
     /// Makes a call of 20 seconds whose attempts end after these seconds, and counts its attempts.
     async fn call(calls: &Calls, script: &[(u64, Option<AskError>)]) -> (Option<CallError>, usize) {
+        call_with(calls, Safeguard::Key, 100, script).await
+    }
+
+    /// Like [`call`], with a failover after each `period` of seconds.
+    async fn call_with(
+        calls: &Calls,
+        safeguard: Safeguard,
+        period: u64,
+        script: &[(u64, Option<AskError>)],
+    ) -> (Option<CallError>, usize) {
         let count = Cell::new(0);
-        let attempt = || {
+        let attempt = |_| {
             let (seconds, error) = script[count.replace(count.get() + 1).min(script.len() - 1)];
             async move {
                 sleep(Duration::from_secs(seconds)).await;
                 error.map_or(Ok(Ok(NO_REPLY)), Err)
             }
         };
-        let result = with_retries(calls, deadline(Duration::from_secs(20)), attempt).await;
+        let retries = Retries {
+            calls,
+            deadline: deadline(Duration::from_secs(20)),
+            failover: &|| sleep(Duration::from_secs(period)).boxed(),
+            is_stopping: &|| false,
+        };
+        let result = with_retries(&retries, safeguard, attempt).await;
         (result.err(), count.get())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn each_failover_repeats_a_safeguarded_call_at_once() {
+        let (calls, lost) = (Calls::new(), (20, Some(AskError::Timeout)));
+        for safeguard in [Safeguard::Key, Safeguard::Id] {
+            let begun = Instant::now();
+            let ended = call_with(&calls, safeguard, 3, &[lost, lost, (0, None)]).await;
+            assert_eq!((ended, begun.elapsed().as_secs()), ((None, 3), 6));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn call_without_a_safeguard_is_repeated_only_before_its_start() {
+        let script = [(0, Some(AskError::Dead)), (8, Some(AskError::Disconnected))];
+        let ended = call_with(&Calls::new(), Safeguard::None, 3, &script).await;
+        assert_eq!(ended, (Some(AskError::Disconnected.into()), 2));
     }
 
     #[tokio::test(start_paused = true)]

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, try_join_all, try_join4};
+use futures_util::future::{BoxFuture, try_join_all, try_join5};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use treewarden_base::backoff::grown;
@@ -98,13 +98,21 @@ impl Worker {
                 .boxed()
         };
         let compact = || maintenance::compact(&state.receipts).map(Err).boxed();
+        let forget = || {
+            state
+                .calls
+                .maintain(shared.call_timeout)
+                .map(|it| it.map(drop))
+                .boxed()
+        };
         let outboxes: Vec<_> = outboxes.iter().map(dispatch).collect();
         let others = async {
-            let others = try_join4(
+            let others = try_join5(
                 dispatch(&state.messages),
                 dispatch(&state.timers),
                 supervise(state, &state.keys, departure, expire),
                 supervise(state, &state.receipts, departure, compact),
+                supervise(state, &state.calls, departure, forget),
             );
             tokio::select! {
                 biased;

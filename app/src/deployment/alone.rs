@@ -19,6 +19,7 @@ pub(crate) const PROFILE: Profile = Profile {
     short_turn: Duration::from_secs(1),
     limits_admission: false,
     drains_commands: true,
+    repeats_calls: false,
 };
 
 pub(crate) struct Alone;

@@ -13,7 +13,7 @@ use treewarden_runtime::Criticality;
 
 use super::{DurableEntity, StoredCall};
 use crate::base::CallError;
-use crate::client::{CallOptions, call};
+use crate::client::{CallOptions, Repeatable, call};
 use crate::node::Shared;
 use crate::protocol::{DELETE, IdempotencyKey, WriteToken, encode_command};
 
@@ -46,7 +46,7 @@ impl<E: DurableEntity> Entities<E> {
             to: EntityRef::new(self.shared.clone(), key.into_text()),
             command: Ok(DELETE),
             is_known: true,
-            options: CallOptions::default(),
+            options: CallOptions::new(Repeatable::Yes),
             reply: PhantomData,
         }
     }
@@ -120,13 +120,16 @@ impl<E: DurableEntity> EntityRef<E> {
             to: self.clone(),
             is_known: matches!(encoded, Ok(true)),
             command: encoded.map(|_| bytes.into()),
-            options: CallOptions::default(),
+            options: CallOptions::new(E::repeatable(&command)),
             reply: PhantomData,
         }
     }
 }
 
 /// A command for an entity. Await it to get the reply, once the command's effects are durable.
+///
+/// In a cluster, a call that is [repeatable](DurableEntity::repeatable) outlives the node of its
+/// entity: it waits for the next owner until its deadline, and takes effect once.
 ///
 /// # Cancel safety
 ///

@@ -9,6 +9,7 @@ use treewarden_persistence::actor::{Model, Snapshots, Stored};
 use treewarden_runtime::Failure;
 
 use super::{Context, EntityRef};
+use crate::client::Repeatable;
 
 /// A value that is addressed by a key, changed by commands, and stored durably.
 ///
@@ -63,6 +64,15 @@ pub trait DurableEntity: Default + Send + Sync + 'static {
         command: Self::Command,
         cx: &mut Context<Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
+
+    /// Returns whether a call with this command is repeated after a failover. The default is
+    /// [`Repeatable::No`].
+    ///
+    /// `#[treewarden::entity]` allows it for each method that is not `async`, and with the argument
+    /// `repeatable` for all methods.
+    fn repeatable(_command: &Self::Command) -> Repeatable {
+        Repeatable::No
+    }
 
     /// Returns when an event-sourced entity saves a snapshot. The default is never.
     fn snapshots() -> Snapshots<Self> {

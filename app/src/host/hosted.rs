@@ -163,9 +163,10 @@ impl<E: DurableEntity> Hosted<E> {
             Ok(trace) => trace,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };
-        let writes = origin.is_some() || !cx.events.is_empty();
+        let writes =
+            origin.as_ref().is_some_and(Origin::is_always_recorded) || !cx.events.is_empty();
         let reply = steps.finish(entity, &mut cx.draft, writes)?;
-        if origin.is_some() || !cx.draft.effects.is_empty() {
+        if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
             let handled = Handled {
                 command,
                 names: &names,

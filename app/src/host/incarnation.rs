@@ -51,7 +51,7 @@ fn abort(recorder: &Recorder, refusal: Refusal) -> Abort {
 /// The state of an entity from its recovery until it stops.
 #[derive(Default)]
 pub(super) struct Incarnation {
-    /// It starts with the first message, timer, delivery or idempotency key.
+    /// It starts with the first message, timer, delivery, call ID or idempotency key.
     recorder: Option<Recorder>,
     pub(super) failure: Option<Box<LastFailure>>,
     transients: Option<Box<Transients>>,
@@ -113,7 +113,7 @@ impl Incarnation {
     }
 
     /// Checks the effects of a handler that has returned, and returns its reply. `writes` is
-    /// whether the command has an origin or events.
+    /// whether the command has events, or an origin that must be recorded.
     pub(super) fn finish(
         &mut self,
         entity: &dyn AnyEntity,

@@ -15,6 +15,11 @@ pub(crate) trait Agreement: Send + Sync {
     /// Names the owner of a range for an operator.
     fn owner(&self, range: Range) -> String;
 
+    /// Waits until a node that owns the range now or later is lost, and has been replaced.
+    fn failover(&self, _range: Range) -> BoxFuture<'static, ()> {
+        Box::pin(std::future::pending())
+    }
+
     /// Raises the format level, or describes the nodes that prevent that, apart from `ignored`.
     fn upgrade_formats<'a>(
         &'a self,
@@ -63,4 +68,6 @@ pub(crate) struct Profile {
     pub(crate) limits_admission: bool,
     /// Whether a stop handles all accepted commands, because no other process takes them over.
     pub(crate) drains_commands: bool,
+    /// Whether calls without an idempotency key are repeated, because a caller can outlive an owner.
+    pub(crate) repeats_calls: bool,
 }

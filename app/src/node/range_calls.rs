@@ -1,11 +1,12 @@
 //! Calls to the owner of a range, and the services that handle them.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, Either, select};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
@@ -17,11 +18,12 @@ use treewarden_persistence::actor::cbor;
 use treewarden_runtime::{AskError, Failure};
 
 use super::Shared;
-use crate::base::Range;
 use crate::base::backups::STORES;
+use crate::base::{Range, deadline};
 use crate::protocol::{RangeCall, RangeError, RangeErrorKind};
 
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const QUERY_PAUSE: Duration = Duration::from_millis(200);
 /// The timeout of one attempt to notify an owner, and of all attempts.
 const NOTIFY_TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
 
@@ -139,8 +141,39 @@ impl Shared {
         let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
         let failed = |cause: String| Failure::from(RangeError::new(range, cause));
         let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
-        let reply = reply.map_err(|error| failed(error.to_string()))?;
+        let reply = reply.map_err(|error| RangeError::unanswered(range, error))?;
         cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
+    }
+
+    /// Calls a service that only reads, and repeats that if the range moves or loses its owner,
+    /// until the timeout of the app's calls.
+    pub(crate) async fn query_range<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+    ) -> Result<R, Failure> {
+        let deadline = deadline(self.call_timeout);
+        let may_pass = |error: &Failure| {
+            let kinds = [RangeErrorKind::Interrupted, RangeErrorKind::StoreClosed];
+            let is_in_time = Instant::now() + QUERY_PAUSE < deadline;
+            self.profile.repeats_calls && is_in_time && kinds.iter().any(|it| it.matches(error))
+        };
+        loop {
+            let failover = self.agreement.failover(range);
+            let left = deadline.saturating_duration_since(Instant::now());
+            match select(
+                pin!(self.call_range_within(range, service, request, left)),
+                failover,
+            )
+            .await
+            {
+                Either::Left((Err(error), _)) if may_pass(&error) => {}
+                Either::Left((result, _)) => return result,
+                Either::Right(_) => continue,
+            }
+            sleep(QUERY_PAUSE).await;
+        }
     }
 
     /// Calls an idempotent service, and retries across a move or a failover.

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | [`Request`] and [`names_in`] read CBOR by its prefixes | Decoding each one would be too slow. |
 //! | [`Origin::Pipelined`] is a variant, not a field | Release 0.1.2 must refuse it, not ignore it. |
+//! | A [`CallAttempt`] looks like a malformed call | Release 0.1.3 must refuse it, not ignore its ID. |
 //! | [`Refusal::interrupted`] is a failure with a fixed text | Earlier releases retry only known codes. |
 //! | [`RangeError`] finds its kind in the text of the reply | Releases up to 0.1.3 send only text. |
 //! | [`QueueKind`] is a prefix of a journal's name | Journals, pauses and suspects store that name. |
@@ -17,6 +18,7 @@
 //! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. |
 
 mod activity;
+mod call_id;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
@@ -49,7 +51,7 @@ mod write_token;
 
 pub use self::{activity::*, idempotency_key::*, position::*, view::*, write_token::*};
 pub(crate) use self::{
-    encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*, progress::*,
-    queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*, suspect::*,
-    timer::*, timer_names::*, trace::*,
+    call_id::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*,
+    progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*,
+    suspect::*, timer::*, timer_names::*, trace::*,
 };

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Cron, Lineage, Progress, Trace};
+use super::{CallAttempt, Cron, Lineage, Progress, Trace};
 
 /// Why a command must take effect only once. It travels with the request as CBOR. A later version
 /// can add fields, and a node refuses a variant that it does not know.
@@ -36,6 +36,9 @@ pub(crate) enum Origin {
     Report {
         timer: String,
     },
+    /// A call with an ID. It has its own encoding.
+    #[serde(skip)]
+    Attempt(CallAttempt),
 }
 
 /// The message `id` of the range `from`.
@@ -67,9 +70,16 @@ pub(crate) struct Tick {
 }
 
 impl Origin {
+    /// Returns whether the request is recorded even if its handler has no effects.
+    pub(crate) fn is_always_recorded(&self) -> bool {
+        !matches!(self, Self::Attempt(attempt) if !attempt.supersedes)
+    }
+
     pub(crate) fn trace(&self) -> Option<Trace> {
         match self {
-            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Call { .. } | Self::Attempt(_) | Self::Report { .. } | Self::Declared { .. } => {
+                None
+            }
             Self::Tick(tick) => tick.trace,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
             Self::Timer { trace, .. } => *trace,
@@ -86,7 +96,9 @@ impl Origin {
 
     pub(crate) fn timeline(&self) -> Option<u64> {
         match self {
-            Self::Call { .. } | Self::Report { .. } | Self::Declared { .. } => None,
+            Self::Call { .. } | Self::Attempt(_) | Self::Report { .. } | Self::Declared { .. } => {
+                None
+            }
             Self::Tick(tick) => tick.timeline,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.timeline,
             Self::Timer { timeline, .. } => *timeline,

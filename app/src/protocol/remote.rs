@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::AppendError;
-use treewarden_runtime::{Failure, Reply};
+use treewarden_runtime::{AskError, Failure, Reply};
 
 use crate::base::Range;
 
@@ -48,6 +48,8 @@ pub(crate) enum RangeErrorKind {
     UnknownService,
     /// The store was closed during the call, usually because the range has moved.
     StoreClosed,
+    /// The call or its reply was lost with a link or a node.
+    Interrupted,
     Other,
 }
 
@@ -59,6 +61,16 @@ impl RangeError {
             it if it.contains(&AppendError::Closed.to_string()) => RangeErrorKind::StoreClosed,
             _ => RangeErrorKind::Other,
         };
+        Self { range, cause, kind }
+    }
+
+    /// Describes a call without a reply.
+    pub(crate) fn unanswered(range: Range, error: AskError) -> Self {
+        let kind = match error {
+            AskError::Disconnected | AskError::NoReply => RangeErrorKind::Interrupted,
+            _ => RangeErrorKind::Other,
+        };
+        let cause = error.to_string();
         Self { range, cause, kind }
     }
 

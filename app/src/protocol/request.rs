@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_runtime::Reply;
 
-use super::{Origin, RemoteMessage, Response};
+use super::{CallAttempt, Origin, RemoteMessage, Response};
 
 /// The encoding of `()`.
 pub(crate) const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
@@ -58,7 +58,8 @@ impl Request {
 
     /// Returns a number that all attempts of this request share. It only affects their order.
     pub(crate) fn id(&self) -> Option<u64> {
-        (!self.headers.is_empty() && !self.has_joined).then(|| {
+        let is_plain = self.headers.is_empty() || CallAttempt::of_headers(&self.headers).is_some();
+        (!is_plain && !self.has_joined).then(|| {
             let mut hasher = DefaultHasher::new();
             hasher.write(identity(&self.headers));
             hasher.finish()
@@ -104,6 +105,9 @@ pub(crate) fn encode_headers(origin: &Origin) -> Bytes {
 }
 
 pub(crate) fn decode_origin(headers: &[u8]) -> Result<Option<Origin>, CodecError> {
+    if let Some(attempt) = CallAttempt::of_headers(headers) {
+        return Ok(Some(Origin::Attempt(attempt)));
+    }
     match headers {
         [] => Ok(None),
         _ => Ok(cbor::decode::<Headers<Origin>>(headers)?.origin),

@@ -7,10 +7,10 @@ use treewarden_persistence::actor::cbor;
 use treewarden_runtime::Reply;
 
 use super::{
-    Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note, Origin, QueueKind, RangeError,
-    RangeErrorKind, Received, Record, Refusal, Replied, Request, Sender, Sent, Timer, TimerEnded,
-    TimerSet, dead_letters, declared_name, declared_timer, encode_headers, envelope, fingerprint,
-    name_of, names_in,
+    CallAttempt, CallId, Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note, Origin,
+    QueueKind, RangeError, RangeErrorKind, Received, Record, Refusal, Replied, Request, Sender,
+    Sent, Timer, TimerEnded, TimerSet, dead_letters, declared_name, declared_timer, encode_headers,
+    envelope, fingerprint, name_of, names_in,
 };
 use crate::base::Range;
 
@@ -38,6 +38,27 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
     assert!(message(1, 1).0 && message(1, 1) == message(1, 2));
     assert_ne!(message(1, 1), message(2, 1));
     assert_eq!(terms(Some(Origin::Pipelined(sent(2, 1), 1))), message(2, 1));
+}
+
+#[test]
+fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
+    let (id, supersedes) = (
+        CallId {
+            caller: 7,
+            number: 9,
+        },
+        true,
+    );
+    let attempt = CallAttempt { id, supersedes };
+    let request = Request {
+        command: DELETE,
+        headers: attempt.headers(),
+        reply: Reply::from_fn(drop),
+        has_joined: false,
+    };
+    assert_eq!(CallAttempt::of_headers(&request.headers), Some(attempt));
+    assert!(!request.is_delivery());
+    assert!(cbor::decode::<Headers<Origin>>(&request.headers).is_err());
 }
 
 #[test]

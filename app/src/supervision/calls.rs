@@ -6,11 +6,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_resilience::budget::{Budget, BudgetConfig};
 use treewarden_runtime::AskError;
 
 use crate::base::CallError;
+use crate::protocol::CallId;
 
 /// The retries per second that need no calls to earn them. A failover interrupts all calls at once.
 const RETRY_RESERVE: f64 = 100.0;
@@ -68,6 +70,11 @@ impl Calls {
     /// Records the first attempt of a call that can be retried.
     pub(crate) fn earn_retry(&self, now: Instant) {
         self.budget.deposit(now.into_std());
+    }
+
+    /// Counts a retry that needs no budget.
+    pub(crate) fn note_retry(&self) {
+        self.retries.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Returns whether the budget allows a retry now, and if so spends it.
@@ -160,6 +167,30 @@ impl Drop for Pending<'_> {
             self.calls.counts[Outcome::Abandoned as usize].fetch_add(1, Ordering::Relaxed);
             let mut last = self.calls.abandoned.locked();
             *last = [last[1].take(), Some((Instant::now(), self.key.into()))];
+        }
+    }
+}
+
+/// Issues the IDs of this app's calls.
+pub(crate) struct CallIds {
+    caller: u64,
+    next: AtomicU64,
+}
+
+impl Default for CallIds {
+    fn default() -> Self {
+        Self {
+            caller: fresh_seed(),
+            next: AtomicU64::new(0),
+        }
+    }
+}
+
+impl CallIds {
+    pub(crate) fn issue(&self) -> CallId {
+        CallId {
+            caller: self.caller,
+            number: self.next.fetch_add(1, Ordering::Relaxed),
         }
     }
 }

@@ -33,7 +33,7 @@ pub(crate) enum Source {
 impl Source {
     pub(crate) fn of(origin: Option<&Origin>) -> Self {
         match origin {
-            None | Some(Origin::Call { .. }) => Self::Call,
+            None | Some(Origin::Call { .. } | Origin::Attempt(_)) => Self::Call,
             Some(Origin::Message(_) | Origin::Pipelined(..)) => Self::Message,
             Some(
                 Origin::Timer { .. }

@@ -24,7 +24,7 @@ use treewarden_entities::internal::Protection;
 use treewarden_runtime::{HandlerBudget, System};
 
 use self::admission::Admission;
-pub(crate) use self::calls::Calls;
+pub(crate) use self::calls::{CallIds, Calls};
 use self::handlers::Handlers;
 pub(crate) use self::handlers::{Command, Running, Source};
 use self::stopping::Stopping;
@@ -46,6 +46,7 @@ const UNREADABLE_MAX: usize = 1000;
 pub(crate) struct Supervision {
     pub(crate) types: BTreeMap<&'static str, EntityType>,
     pub(crate) admission: Admission,
+    pub(crate) call_ids: CallIds,
     pub(crate) stopping: Stopping,
     /// Whether there was a call or a command since the last check. An idle app is not checked.
     is_active: AtomicBool,

@@ -71,6 +71,10 @@ impl Stopping {
         self.0.load(Ordering::SeqCst) >= phase as u8
     }
 
+    pub(crate) fn has_begun(&self) -> bool {
+        self.has_reached(Phase::Leaving)
+    }
+
     pub(super) fn is_closed(&self) -> bool {
         self.has_reached(Phase::Closed)
     }

@@ -15,7 +15,9 @@ use treewarden_runtime::Failure;
 use super::{Messaging, Queue, RangeState, append, maintenance};
 use crate::base::{Range, read_failure};
 use crate::node::Shared;
-use crate::protocol::{IDEMPOTENCY, KeyAges, QueueKind, RECEIPTS, Record, outbox_of_dead_letters};
+use crate::protocol::{
+    CALLS, IDEMPOTENCY, KeyAges, QueueKind, RECEIPTS, Record, outbox_of_dead_letters,
+};
 
 /// The pause between two attempts to repair the journals of a store.
 const REPAIR_EVERY: Duration = Duration::from_secs(30);
@@ -113,6 +115,7 @@ pub(crate) async fn repair(
         }
         (_, Some(queue)) => compact(&queue, &damaged, may_lose).await?,
         (IDEMPOTENCY, _) => state.key_index.discard_keys_to(last).await?,
+        (CALLS, _) => state.calls.expire_all().await?,
         (RECEIPTS, _) => {
             state
                 .receipts

@@ -114,6 +114,15 @@ impl<T: Table> Followed<T> {
 
     /// Reads one event from the storage. Returns `None` if it has been deleted.
     pub(crate) async fn record<R: Record>(&self, sequence: u64) -> Result<Option<R>, Failure> {
+        self.read(sequence, R::of_event).await
+    }
+
+    /// Like [`record`](Self::record), with any decoder.
+    pub(super) async fn read<R>(
+        &self,
+        sequence: u64,
+        decode: fn(&Event<'_>) -> Result<R, CodecError>,
+    ) -> Result<Option<R>, Failure> {
         if sequence < self.journal.first_sequence() {
             return Ok(None);
         }
@@ -125,7 +134,7 @@ impl<T: Table> Followed<T> {
         };
         let record = event
             .ok_or_else(|| "it is missing".into())
-            .and_then(|event| R::of_event(&event));
+            .and_then(|event| decode(&event));
         record
             .map(Some)
             .map_err(|cause| self.unreadable(sequence, &cause))
@@ -264,6 +273,11 @@ impl<T: Table> Followed<T> {
         }
         self.is_in_doubt.store(true, Ordering::Release);
     }
+}
+
+/// Returns whether a read has failed for another reason than its data.
+pub(crate) fn is_outage(error: &Failure) -> bool {
+    matches!(error.downcast_ref(), Some(ReadError::Storage(_)))
 }
 
 /// A write in progress. Dropping it abandons the write.

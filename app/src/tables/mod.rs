@@ -10,8 +10,10 @@
 //! | `timer/...`, `timer-lanes@2` | none: the [`disk_timers`] |
 //! | `received` | [`receipts`] |
 //! | `idempotency`, `key-digests`, `key-ages` | [`keys`] |
+//! | `calls` | [`calls`] |
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and handovers |
 
+mod calls;
 pub(crate) mod damage;
 mod disk_timers;
 mod drain;
@@ -33,8 +35,8 @@ use std::sync::Arc;
 use treewarden_persistence::Store;
 
 pub(crate) use self::{
-    disk_timers::*, drain::*, followed::*, holds::*, keys::*, messaging::*, quarantine::*,
-    queue::*, range::*, receipts::*, schedules::*, watchers::*,
+    calls::*, disk_timers::*, drain::*, followed::*, holds::*, keys::*, messaging::*,
+    quarantine::*, queue::*, range::*, receipts::*, schedules::*, watchers::*,
 };
 use crate::base::DELAY_MAX;
 use crate::deployment::{StartOrder, Wiring};

@@ -29,6 +29,7 @@ impl Messaging {
         let mut requested = Vec::new();
         for state in states {
             state.key_index.purge().await?;
+            state.calls.expire_all().await?;
             let receipts = &state.receipts;
             if receipts.journal.first_sequence() <= receipts.journal.last_sequence() {
                 receipts.catch_up().await?;

@@ -14,11 +14,11 @@ use treewarden_persistence::{Journal, Store};
 use treewarden_resilience::backoff::{BackoffConfig, Jitter};
 use treewarden_runtime::Failure;
 
-use super::{DiskTimers, Followed, Holds, KeyIndex, Keys, Messaging, Queue, Receipts};
+use super::{DiskTimers, Followed, Holds, KeyIndex, Keys, Messaging, Queue, Receipts, RecentCalls};
 use crate::base::{RANGES, Range};
 use crate::deployment::Wiring;
 use crate::node::Shared;
-use crate::protocol::{IDEMPOTENCY, QueueKind, RECEIPTS, dead_letters};
+use crate::protocol::{CALLS, IDEMPOTENCY, QueueKind, RECEIPTS, dead_letters};
 use crate::scheduler::{Inherited, Scheduler};
 
 /// The first and the longest pause before a message or a timer is retried.
@@ -32,6 +32,7 @@ pub(crate) struct RangeState {
     pub(crate) timers: Arc<Queue>,
     pub(crate) disk_timers: DiskTimers,
     pub(crate) receipts: Arc<Followed<Receipts>>,
+    pub(crate) calls: Arc<Followed<RecentCalls>>,
     pub(crate) keys: Arc<Followed<Keys>>,
     pub(crate) key_index: KeyIndex,
     /// The queues that a program has added, by name.
@@ -89,6 +90,7 @@ impl RangeState {
             disk_timers: DiskTimers::new(range, &timers),
             timers,
             receipts: Followed::new(journal(RECEIPTS), Receipts::default()),
+            calls: Followed::new(journal(CALLS), RecentCalls::default()),
             key_index: KeyIndex::new(range, &keys),
             keys,
             added: Mutex::default(),

@@ -14,9 +14,9 @@ use treewarden_runtime::Failure;
 use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
-    Envelope, Message, NO_REPLY, Note, Origin, PAYLOAD_BYTES_MAX, Received, Recode, Record,
-    Refusal, Replied, Sender, Sent, Timer, declared_name, fingerprint, flow, is_repeated, name_of,
-    outline,
+    CALLED, CallAttempt, Envelope, Message, NO_REPLY, Note, Origin, PAYLOAD_BYTES_MAX, Received,
+    Recode, Record, Refusal, Replied, Sender, Sent, Timer, declared_name, fingerprint, flow,
+    is_repeated, name_of, outline,
 };
 use crate::tables::{Followed, Messaging, RangeState, Receiving, Row, Table};
 
@@ -33,6 +33,7 @@ pub(crate) struct Recorder {
     pub(crate) state: Arc<RangeState>,
     pub(super) writer: u32,
     /// Whether each table has the writes of earlier incarnations.
+    has_calls: bool,
     has_keys: bool,
     has_receipts: bool,
     pub(super) has_timers: bool,
@@ -62,6 +63,7 @@ impl Recorder {
         Self {
             writer: state.writers.fetch_add(1, Ordering::Relaxed),
             state,
+            has_calls: false,
             has_keys: false,
             has_receipts: false,
             has_timers: false,
@@ -92,6 +94,12 @@ impl Recorder {
                 return self
                     .admit_call(messaging, entity, key, command, recode)
                     .await;
+            }
+            Origin::Attempt(attempt) => {
+                let earlier = state
+                    .calls
+                    .reply_of(attempt.id, self.writer, &mut self.has_calls);
+                return Ok(earlier.await?.map_or(Admission::New, Admission::Repeated));
             }
             Origin::Report { timer } => {
                 return Box::pin(self.admit_report(messaging, entity, timer, command)).await;
@@ -221,6 +229,16 @@ impl Recorder {
             Some(Origin::Tick(tick)) => {
                 let next = tick.finish(messaging, command, now_ms, &mut writes)?;
                 timers.insert(tick.name, Some(next));
+            }
+            Some(Origin::Attempt(CallAttempt { id, .. })) => {
+                // Without its reply, a repeated attempt ends with `CallError::BadReply`.
+                let stored = if reply.len() > PAYLOAD_BYTES_MAX {
+                    &[]
+                } else {
+                    &**reply
+                };
+                let record = [&id.to_bytes()[..], stored].concat();
+                writes.add(&state.calls, writer, (id, reply.clone()), CALLED, record);
             }
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
                 return Err(Refusal::rejected(format!(

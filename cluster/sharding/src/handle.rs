@@ -1,6 +1,8 @@
 //! [`Sharding`]: the public handle.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -19,6 +21,7 @@ use crate::report::{self, EntityLocation, Report};
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::stores::Stores;
+use crate::table::Range;
 use crate::{actions, admin, backups, cycles, health, metrics, service};
 
 /// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
@@ -192,6 +195,27 @@ impl Sharding {
     /// Returns the owner of a key, according to the latest assignment that this node knows.
     pub fn locate(&self, key: &impl Key) -> EntityLocation {
         report::locate(&self.shared.state, ShardId::of(key))
+    }
+
+    /// Waits until a node is lost that has held this range at any time since this call. Not part of
+    /// the public API.
+    #[doc(hidden)]
+    pub fn failover(&self, range: u16) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        let (state, range) = (self.shared.state.clone(), Range(range));
+        let mut tables = state.tables();
+        let mut known = tables.borrow_and_update().clone();
+        Box::pin(async move {
+            let mut holders = BTreeSet::new();
+            while tables.changed().await.is_ok() {
+                let older = std::mem::replace(&mut known, tables.borrow_and_update().clone());
+                let (old, new) = (older.place(range), known.place(range));
+                holders.extend(old.owner.iter().chain(&old.from).cloned());
+                let is_replaced = old.owner.is_some() && new.token != old.token && new.was_lost();
+                if is_replaced || holders.iter().any(|it| state.is_lost(it)) {
+                    return;
+                }
+            }
+        })
     }
 
     /// Returns the assignment and the state of this node.

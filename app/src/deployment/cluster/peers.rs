@@ -63,6 +63,7 @@ pub(super) const PROFILE: Profile = Profile {
     short_turn: TURN_MAX,
     limits_admission: true,
     drains_commands: false,
+    repeats_calls: true,
 };
 
 /// Agrees through the Raft store. Only the app's children keep the node alive.
@@ -73,6 +74,13 @@ impl Agreement for RaftAgreement {
         let peers = self.0.upgrade();
         let owner = peers.and_then(|it| it.sharding.locate(&range.key()).owner);
         owner.map_or_else(|| "no node".into(), |node| format!("node {node}"))
+    }
+
+    fn failover(&self, range: Range) -> BoxFuture<'static, ()> {
+        match self.0.upgrade() {
+            Some(peers) => peers.sharding.failover(range.0),
+            None => Box::pin(std::future::pending()),
+        }
     }
 
     fn upgrade_formats<'a>(

@@ -67,7 +67,7 @@ pub(super) async fn keys(
 type KeysRequest = (String, Option<String>, usize);
 
 async fn keys_in(shared: &Shared, range: Range, ask: KeysRequest) -> Result<Vec<String>, Failure> {
-    shared.call_range(range, KEYS, &ask).await
+    shared.query_range(range, KEYS, &ask).await
 }
 
 pub(super) async fn events(
@@ -79,7 +79,7 @@ pub(super) async fn events(
 ) -> Result<EventPage, AdminError> {
     check_limit(limit)?;
     let request = (format!("{entity_type}/{key}"), from, limit);
-    let page = shared.call_range(Range::of(&key), EVENTS, &request).await;
+    let page = shared.query_range(Range::of(&key), EVENTS, &request).await;
     page.map_err(|cause| unavailable(&format!("read an entity of {entity_type}"), &cause))
 }
 

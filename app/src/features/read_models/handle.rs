@@ -112,7 +112,8 @@ impl ReadModel {
     /// If the future is dropped, only some of the ranges may be rebuilt.
     pub async fn rebuild(&self) -> Result<(), ReadModelError> {
         let id = fresh_seed().cast_signed();
-        let ask = |home| self.call::<()>(home, "rebuild", &id);
+        let service = self.service("rebuild");
+        let ask = |home| self.shared.call_range::<()>(home, &service, &id);
         let results = join_all(self.layout.homes().map(ask)).await;
         let stores = results.len();
         let mut errors = results.into_iter().filter_map(Result::err);
@@ -130,7 +131,7 @@ impl ReadModel {
         request: &impl Serialize,
     ) -> Result<R, Failure> {
         let service = self.service(operation);
-        self.shared.call_range(range, &service, request).await
+        self.shared.query_range(range, &service, request).await
     }
 
     pub(super) fn unavailable(&self, operation: &str, cause: &Failure) -> ReadModelError {

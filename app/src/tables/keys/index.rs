@@ -18,15 +18,15 @@ use std::sync::{Arc, Mutex};
 use futures_util::future::try_join_all;
 use tokio::sync::OnceCell;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::{AppendError, Expected, NewEvent, ReadError};
+use treewarden_persistence::{AppendError, Expected, NewEvent};
 use treewarden_runtime::Failure;
 
 use super::Keys;
 use super::filter::Filter;
 use crate::base::Range;
 use crate::protocol::{BLOCK_KEYS, Block, Record, Replied, digest, names_in, short};
-use crate::tables::Followed;
 use crate::tables::maintenance::delete_to;
+use crate::tables::{Followed, is_outage};
 
 /// The most blocks in one append.
 const APPENDED_MAX: usize = 32;
@@ -44,11 +44,6 @@ pub(crate) struct KeyIndex {
     has_unreadable_block: AtomicBool,
     /// The last block of the last rewrite, which the filter must have.
     rewritten: AtomicU64,
-}
-
-/// Returns whether a read has failed for another reason than its data.
-fn is_outage(error: &Failure) -> bool {
-    matches!(error.downcast_ref(), Some(ReadError::Storage(_)))
 }
 
 impl KeyIndex {

@@ -17,7 +17,7 @@ pub enum Order {
 }
 
 // With `rollback_on_err`, a method that returns `Err` stores no change and sends no message.
-#[treewarden::entity(name = "orders", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "orders", key = u64, rollback_on_err, repeatable)]
 impl Order {
     /// Places the order, unless it has been placed before.
     ///

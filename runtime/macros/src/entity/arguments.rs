@@ -16,7 +16,7 @@ use crate::{
 
 const OF_ENTITY: &str = "the arguments of `entity` are `name = \"orders\"`, `key = Type`, \
     `event = Type`, `rollback_on_err`, `snapshot_every = 100`, `snapshots = expression`, \
-    `command = Name`, `client = Name` and `crate = path`";
+    `repeatable`, `command = Name`, `client = Name` and `crate = path`";
 
 const OF_COMMAND: &str = "the arguments of `command` are `name = \"..\"`, `alias = \"..\"` and, on \
     a parameter, `default` or `default = expression`";
@@ -28,6 +28,7 @@ pub(super) struct Arguments {
     pub(super) key: Option<Type>,
     pub(super) event: Option<Type>,
     pub(super) rollback_on_err: Option<()>,
+    pub(super) repeatable: Option<()>,
     pub(super) snapshots: Option<(Span, Snapshots)>,
     pub(super) command: Option<Ident>,
     pub(super) client: Option<Ident>,
@@ -77,10 +78,11 @@ impl Arguments {
             "name" => set(&mut self.name, span, text(OF_ENTITY, span, input)?),
             "key" => set(&mut self.key, span, ty()?),
             "event" => set(&mut self.event, span, ty()?),
-            "rollback_on_err" if input.peek(Token![=]) => {
-                Err(Error::new(span, "`rollback_on_err` takes no value"))
+            "rollback_on_err" | "repeatable" if input.peek(Token![=]) => {
+                Err(Error::new(span, format!("`{key}` takes no value")))
             }
             "rollback_on_err" => set(&mut self.rollback_on_err, span, ()),
+            "repeatable" => set(&mut self.repeatable, span, ()),
             "command" => set(&mut self.command, span, ident()?),
             "client" => set(&mut self.client, span, ident()?),
             "snapshot_every" => {

@@ -160,6 +160,18 @@ impl Entity {
             });
         let (command, cx) = (local("command", at), local("cx", at));
         let arms = self.commands.iter().map(|command| self.arm(command));
+        let repeatable = self.commands.iter().map(|command| {
+            let (cfgs, variant) = (selected(&command.attributes, &["cfg"]), &command.variant);
+            let has_context = command.parameters.iter().any(|it| it.field.is_none());
+            let value = if command.is_async && self.arguments.repeatable.is_none() {
+                quote!(No)
+            } else if command.is_mutating || has_context {
+                quote!(Yes)
+            } else {
+                quote!(ReadOnly)
+            };
+            quote!(#cfgs #command_name::#variant { .. } => #app::Repeatable::#value,)
+        });
         quote! {
             #[allow(deprecated, unreachable_code, unused_variables, clippy::all)]
             impl #app::DurableEntity for #entity {
@@ -185,6 +197,12 @@ impl Entity {
                         #(#arms)*
                     }
                     ::core::result::Result::Ok(())
+                }
+
+                fn repeatable(#command: &#command_name) -> #app::Repeatable {
+                    match *#command {
+                        #(#repeatable)*
+                    }
                 }
 
                 #(fn snapshots() -> #app::Snapshots<Self> {

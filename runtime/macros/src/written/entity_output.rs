@@ -59,6 +59,13 @@ impl DurableEntity for Counter {
         }
         Ok(())
     }
+
+    fn repeatable(command: &CounterCommand) -> Repeatable {
+        match *command {
+            CounterCommand::Add { .. } => Repeatable::Yes,
+            CounterCommand::Total { .. } => Repeatable::ReadOnly,
+        }
+    }
 }
 
 /// A reference to one `Counter`, with a method for each command.

@@ -1,5 +1,6 @@
 //! `TestCluster` in a simulation.
 
+mod availability;
 mod faults;
 mod ledger;
 mod recovery;

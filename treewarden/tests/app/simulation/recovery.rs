@@ -11,7 +11,7 @@ use crate::app::simulate_small;
 const SECOND: Duration = Duration::from_secs(1);
 const KEYS: u64 = 16;
 
-fn raft_leader<T: Send + 'static>(cluster: &TestCluster<T>) -> Option<usize> {
+pub(super) fn raft_leader<T: Send + 'static>(cluster: &TestCluster<T>) -> Option<usize> {
     cluster.running().into_iter().find(|&node| {
         let mut families = cluster.system(node).metrics().read().into_iter();
         families.any(|it| it.name == "consensus_leading" && it.samples[0].value == 1.0)

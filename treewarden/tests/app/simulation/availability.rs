@@ -1,0 +1,250 @@
+//! Calls through a surviving node outlive the owner of their entity, and take effect once.
+//!
+//! With `TREEWARDEN_SOAK=1` and `--nocapture`, the tests of single faults print the table in
+//! `benches/README.md`.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use treewarden::app::prelude::*;
+use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
+use treewarden_test_support::soak;
+
+use super::recovery::raft_leader;
+use crate::app::simulate_small;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// The number of calls to an outside system.
+type Charges = Arc<AtomicU64>;
+
+async fn charge(charges: &Charges) {
+    charges.fetch_add(1, Relaxed);
+    sleep(SECOND).await;
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "counter", version = 1)]
+struct Counter(u64);
+
+#[treewarden::entity(name = "counters", key = u64, rollback_on_err)]
+impl Counter {
+    pub(crate) fn add(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+
+    pub(crate) fn take(&mut self) -> Result<(), ()> {
+        self.0 = self.0.checked_sub(1).ok_or(())?;
+        Ok(())
+    }
+
+    pub(crate) fn total(&self) -> u64 {
+        self.0
+    }
+
+    pub(crate) async fn pay(&self, cx: &mut Context<Self>) {
+        charge(cx.resource()).await;
+    }
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "order", version = 1)]
+struct Order(u64);
+
+#[treewarden::entity(name = "orders", key = u64, repeatable)]
+impl Order {
+    pub(crate) async fn pay(&mut self, cx: &mut Context<Self>) -> u64 {
+        charge(cx.resource()).await;
+        self.0 += 1;
+        self.0
+    }
+}
+
+type Cluster = TestCluster<Entities<Counter>>;
+
+async fn start(has_database: bool) -> Cluster {
+    let builder = TestClusterBuilder::new(3).configure(move |config| match has_database {
+        true => config.database_url("postgres://db"),
+        false => config,
+    });
+    builder.start(|app| Ok(app.entities()?)).await.unwrap()
+}
+
+/// Returns the node that fails and its fault, given the leader of the Raft store.
+type Fault = fn(usize) -> (usize, NodeFault);
+
+/// Adds to each key twice a second, with and without an idempotency key, while a fault starts.
+/// Returns the duration of the slowest call.
+async fn slowest_call(has_database: bool, keys: u64, fault: Fault) -> Duration {
+    const ROUNDS: u64 = 20;
+    let mut cluster = start(has_database).await;
+    let (victim, fault) = fault(raft_leader(&cluster).unwrap());
+    let survives = |node: &usize| *node != victim || matches!(fault, NodeFault::CannotSendTo(_));
+    let nodes = Vec::from_iter((0..3).filter(survives).map(|it| cluster.node(it).clone()));
+    let call = |round: u64, key: u64| {
+        let counter = nodes[(round / 2 + key) as usize % nodes.len()].of(key);
+        let id = round.is_multiple_of(2).then(|| round.to_string());
+        tokio::spawn(async move {
+            sleep(Duration::from_millis(500 * round + 500 * key / keys)).await;
+            let begun = Instant::now();
+            (counter.add().idempotency_key(id).await, begun.elapsed())
+        })
+    };
+    let calls = Vec::from_iter((0..keys).map(|key| join_all((0..ROUNDS).map(|it| call(it, key)))));
+    sleep(Duration::from_millis(Simulation::random(1000..2000))).await;
+    cluster.inject(victim, fault);
+    let mut slowest = Duration::ZERO;
+    for (key, calls) in (0..keys).zip(calls) {
+        let (replies, times): (Vec<_>, Vec<_>) =
+            calls.await.into_iter().map(Result::unwrap).unzip();
+        let mut totals = Vec::from_iter(replies.into_iter().map(Result::unwrap));
+        totals.sort_unstable();
+        assert_eq!(totals, Vec::from_iter(1..=ROUNDS));
+        assert_eq!(nodes[0].of(key).total().await, Ok(ROUNDS));
+        slowest = times.into_iter().fold(slowest, Duration::max);
+    }
+    slowest
+}
+
+fn no_call_fails(name: &str, fault: Fault) {
+    let (ranges, keys) = soak((8, 12), (256, 60));
+    for (storage, has_database) in [("volumes", false), ("database", true)] {
+        let times = Mutex::new(Vec::new());
+        Simulation::new().ranges(&[ranges]).run(async || {
+            let slowest = slowest_call(has_database, keys, fault).await;
+            assert!(
+                slowest <= 6 * SECOND,
+                "a call took {slowest:?} on {storage}"
+            );
+            times.lock().unwrap().push(slowest);
+        });
+        let slowest = times.into_inner().unwrap().into_iter().max().unwrap();
+        println!("{name}, {storage}: the slowest call took {slowest:.1?}");
+    }
+}
+
+#[test]
+fn no_call_fails_after_a_kill() {
+    no_call_fails("kill", |leader| ((leader + 1) % 3, NodeFault::Kill));
+}
+
+#[test]
+fn no_call_fails_after_a_power_loss() {
+    no_call_fails("power loss", |leader| {
+        ((leader + 1) % 3, NodeFault::PowerLoss)
+    });
+}
+
+#[test]
+fn no_call_fails_during_a_pause() {
+    no_call_fails("pause", |leader| ((leader + 1) % 3, NodeFault::Pause));
+}
+
+#[test]
+fn no_call_fails_during_an_isolation() {
+    no_call_fails("isolation", |leader| {
+        ((leader + 1) % 3, NodeFault::Isolated)
+    });
+}
+
+#[test]
+fn no_call_fails_after_the_loss_of_the_raft_leader() {
+    no_call_fails("loss of the Raft leader", |leader| {
+        (leader, NodeFault::PowerLoss)
+    });
+}
+
+#[test]
+fn call_whose_reply_was_lost_gets_that_reply_from_the_next_owner() {
+    simulate_small(async || {
+        let mut cluster = start(true).await;
+        let owner = cluster.owner(1).unwrap();
+        let counter = cluster.node((owner + 1) % 3).of(1);
+        assert_eq!(counter.add().await, Ok(1));
+        cluster.inject(owner, NodeFault::CannotSendTo((owner + 1) % 3));
+        let adding = tokio::spawn(counter.add().into_future());
+        sleep(SECOND / 5).await;
+        assert_eq!(cluster.node(owner).of(1).total().await, Ok(2));
+        cluster.inject(owner, NodeFault::PowerLoss);
+        assert_eq!(
+            (adding.await.unwrap(), counter.total().await),
+            (Ok(2), Ok(2))
+        );
+    });
+}
+
+#[test]
+fn attempts_that_a_paused_node_delivers_late_have_no_effect() {
+    for pause in [SECOND, 70 * SECOND] {
+        simulate_small(async || {
+            let mut cluster = start(true).await;
+            let owner = cluster.owner(1).unwrap();
+            let counter = cluster.node((owner + 1) % 3).of(1);
+            assert_eq!(counter.total().await, Ok(0));
+            cluster.inject(owner, NodeFault::Pause);
+            assert_eq!(counter.take().await, Ok(Err(())));
+            assert_eq!(counter.add().await, Ok(1));
+            sleep(pause).await;
+            cluster.repair(owner).await.unwrap();
+            sleep(10 * SECOND).await;
+            assert_eq!(counter.total().await, Ok(1));
+        });
+    }
+}
+
+#[test]
+fn async_handler_runs_again_only_if_its_type_is_repeatable() {
+    simulate_small(async || {
+        let charges = Charges::default();
+        let provided = charges.clone();
+        let starting = TestCluster::start(3, move |app| {
+            app.provide(provided.clone());
+            Ok((app.entities::<Counter>()?, app.entities::<Order>()?))
+        });
+        let mut cluster = starting.await.unwrap();
+        let owner = cluster.owner(1).unwrap();
+        let (counters, orders) = cluster.node((owner + 1) % 3).clone();
+        let killing = async {
+            sleep(SECOND / 2).await;
+            cluster.kill(owner);
+            sleep(5 * SECOND).await;
+            counters.of(1).pay().await
+        };
+        let (started, repeatable, later) =
+            tokio::join!(counters.of(1).pay(), orders.of(1).pay(), killing);
+        assert!(!started.unwrap_err().is_safe_to_retry());
+        assert_eq!(
+            (repeatable, later, charges.load(Relaxed)),
+            (Ok(1), Ok(()), 4)
+        );
+    });
+}
+
+#[test]
+fn queries_outlive_the_owner_of_a_range() {
+    simulate_small(async || {
+        let starting = TestCluster::start(3, |app| {
+            let counters = app.entities::<Counter>()?;
+            let copies = app.view(&counters, "copies", |row, _, it: &Counter| {
+                *row = Some(it.clone())
+            })?;
+            Ok((counters, copies))
+        });
+        let mut cluster = starting.await.unwrap();
+        let owner = cluster.owner(1).unwrap();
+        let (counters, copies) = cluster.node((owner + 1) % 3).clone();
+        let (token, _) = counters.of(1).add().with_token().await.unwrap();
+        copies.wait_for(&token).await.unwrap();
+        cluster.inject(owner, NodeFault::PowerLoss);
+        let (row, page) = tokio::join!(copies.get(1), counters.keys(None, 10));
+        assert_eq!(
+            (row.unwrap().unwrap().0, page.unwrap().keys),
+            (1, vec!["1".to_owned()])
+        );
+    });
+}
