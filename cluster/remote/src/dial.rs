@@ -8,7 +8,6 @@ use super::{
     alarm::Alarm,
     config::LinkConfig,
     counters::{LinkCount, LinkCounters, Refused},
-    directory::Location,
     error::LinkError,
     frame::{Decoder, FRAME_BYTES_MAX},
     handshake::{self, Call, Greeted},
@@ -16,16 +15,25 @@ use super::{
     patience::Patience,
     peer::Peer,
     pipe::{self, stopped},
+    relay::{
+        route::{Route, Via},
+        tunnel,
+    },
     ticket::Unsent,
 };
 use crate::transport::Reader;
 
 /// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
-pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) {
+pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
     let mut stop = peer.stop_receiver();
-    let dialed = tokio::select! {
-        dialed = dial(&peer, &links, pause) => dialed,
-        why = stopped(&mut stop) => Err(why),
+    let mut route = Route::to(&links, &peer.id);
+    let dialed = loop {
+        let via = route.via.clone();
+        tokio::select! {
+            dialed = dial(&peer, &links, via, pause) => break dialed,
+            why = stopped(&mut stop) => break Err(why),
+            () = route.found() => pause = Duration::ZERO,
+        }
     };
     let opened = dialed.and_then(|greeted| {
         peer.opened(greeted.message_bytes_max)?;
@@ -41,8 +49,11 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) 
             let room_for = peer.clone();
             let has_room = move || room_for.has_room();
             let reading = async {
-                match receive(&peer, &mut greeted.reader, greeted.decoder, &links.config).await {
-                    Err(why) => why,
+                let receiving = receive(&peer, &mut greeted.reader, greeted.decoder, &links.config);
+                tokio::select! {
+                    biased;
+                    () = route.replaced() => LinkError::Replaced,
+                    Err(why) = receiving => why,
                 }
             };
             let why = pipe::run(
@@ -74,15 +85,15 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, pause: Duration) 
     peer.lost(&why);
 }
 
-async fn dial(peer: &Peer, links: &Shared, pause: Duration) -> Result<Greeted, LinkError> {
+async fn dial(
+    peer: &Peer,
+    links: &Shared,
+    via: Via,
+    pause: Duration,
+) -> Result<Greeted, LinkError> {
     sleep(pause).await;
-    let addr = match links.directory.locate(&peer.id) {
-        Location::At(addr) => addr,
-        Location::Unknown => return Err(LinkError::Unlocated),
-        Location::Down => return Err(LinkError::NodeDown),
-    };
-    let transport = links.transport().ok_or(LinkError::ShutDown)?;
-    let connection = timeout(links.config.connect_timeout, transport.dial(addr))
+    let connecting = tunnel::connect(links, &peer.id, via.as_ref());
+    let connection = timeout(links.config.connect_timeout, connecting)
         .await
         .map_err(|_| LinkError::Silent)??;
     let call = Call {

@@ -24,6 +24,18 @@ pub enum Location {
 pub trait Directory: Send + Sync + 'static {
     /// Returns the location of `node`. It is called with no lock held, and must not block.
     fn locate(&self, node: &NodeId) -> Location;
+
+    /// Returns whether this node uses relays around broken connections, and acts as one.
+    #[doc(hidden)]
+    fn has_relays(&self) -> bool {
+        false
+    }
+
+    /// Returns the other nodes that may have a connection to `node`.
+    #[doc(hidden)]
+    fn relays_to(&self, _node: &NodeId) -> Vec<NodeId> {
+        Vec::new()
+    }
 }
 
 impl<F> Directory for F

@@ -289,14 +289,14 @@ pub(crate) async fn refuse(mut writer: Writer, reason: Refusal) -> LinkError {
     LinkError::Refused(reason)
 }
 
-async fn send(writer: &mut Writer, frame: &Frame<'_>) -> Result<(), LinkError> {
+pub(crate) async fn send(writer: &mut Writer, frame: &Frame<'_>) -> Result<(), LinkError> {
     let mut bytes = Vec::new();
     frame::encode(&mut bytes, frame);
     writer.write_all(&bytes).await?;
     Ok(writer.flush().await?)
 }
 
-async fn receive<'d>(
+pub(crate) async fn receive<'d>(
     reader: &mut Reader,
     decoder: &'d mut Decoder,
 ) -> Result<Frame<'d>, LinkError> {

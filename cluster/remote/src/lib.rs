@@ -58,6 +58,7 @@ mod peer;
 mod pipe;
 mod queue;
 mod reference;
+mod relay;
 mod shared_bytes;
 mod ticket;
 pub mod transport;

@@ -45,6 +45,7 @@ use super::{
     peer::{Peer, TargetKey},
     pipe::{StopSender, stopped},
     reference::RemoteRef,
+    relay::{route::Via, tunnel},
     ticket::Unsent,
 };
 use treewarden_base::{drivers::MissingDriver, sync::MutexExt};
@@ -87,6 +88,8 @@ pub struct Shared {
     exposures: Exposures,
     peers: Mutex<HashMap<(NodeId, Lane), Arc<Peer>>>,
     callers: Mutex<HashMap<(NodeId, Lane), Served>>,
+    pub(crate) routes: Mutex<HashMap<NodeId, watch::Sender<Via>>>,
+    tunnels: Semaphore,
     next_link: AtomicU64,
     next_delivery: AtomicU64,
     deliveries: Arc<Mutex<Deliveries<Awaited>>>,
@@ -150,6 +153,8 @@ impl Links {
             exposures: Exposures::default(),
             peers: Mutex::default(),
             callers: Mutex::default(),
+            routes: Mutex::default(),
+            tunnels: Semaphore::new(tunnel::TUNNELS_MAX),
             next_link: AtomicU64::new(1),
             next_delivery: AtomicU64::new(1),
             deliveries: Arc::default(),
@@ -253,6 +258,16 @@ impl Links {
     #[doc(hidden)]
     pub fn weak(&self) -> Weak<Shared> {
         Arc::downgrade(&self.shared)
+    }
+
+    /// Returns the nodes whose links go through a relay, each with its relay.
+    #[doc(hidden)]
+    pub fn relayed(&self) -> std::collections::BTreeMap<NodeId, NodeId> {
+        let routes = self.shared.routes.locked();
+        let routes = routes.iter();
+        routes
+            .filter_map(|(node, via)| Some((node.clone(), via.borrow().clone()?)))
+            .collect()
     }
 
     /// Returns the counters of all links since the start.
@@ -412,7 +427,7 @@ impl Shared {
     }
 
     /// Returns the node's peers on all lanes that have been used.
-    fn peers_of(&self, node: &NodeId) -> Vec<Arc<Peer>> {
+    pub(crate) fn peers_of(&self, node: &NodeId) -> Vec<Arc<Peer>> {
         let peers = self.peers.locked();
         let of_lane = |lane| peers.get(&(node.clone(), lane)).cloned();
         Lane::ALL.into_iter().filter_map(of_lane).collect()
@@ -474,6 +489,16 @@ impl Shared {
         self.spawn(drive(peer, self.clone(), pause));
     }
 
+    pub(crate) fn spawn_until_closed(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let mut stop = self.stop.subscribe();
+        self.spawn(async move {
+            tokio::select! {
+                () = task => {}
+                _ = stopped(&mut stop) => {}
+            }
+        });
+    }
+
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.tasks.locked();
         while tasks.try_join_next().is_some() {}
@@ -500,6 +525,10 @@ impl Shared {
         self.exposures.clear();
     }
 
+    fn is_tunnel(&self, caller: &Caller) -> bool {
+        caller.call.link == tunnel::NOT_A_LINK && self.directory.has_relays()
+    }
+
     /// Decides whether to admit a dialer that has proven the key.
     fn judge(&self, caller: &Caller) -> Result<(), Refusal> {
         if self.closed.load(Ordering::SeqCst) {
@@ -509,6 +538,7 @@ impl Shared {
             return Err(Refusal::DialerDown);
         }
         match self.callers.locked().get(&caller.key()) {
+            _ if self.is_tunnel(caller) => Ok(()),
             Some(served) if served.link >= caller.call.link => Err(Refusal::Outdated),
             _ => Ok(()),
         }
@@ -571,6 +601,9 @@ async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
             let greeted = greet(&links, arriving, &local).await;
             drop(permit);
             match greeted {
+                Ok((greeted, caller)) if links.is_tunnel(&caller) => {
+                    links.spawn_until_closed(relay(links.clone(), greeted));
+                }
                 Ok((greeted, caller)) => serve(&links, greeted, caller).await,
                 Err(LinkError::Refused(why)) => {
                     tracing::debug!(%why, "a link was refused");
@@ -609,6 +642,16 @@ fn turn_away(shared: &Shared, arriving: Box<dyn Arriving>) {
         },
     );
     arriving.turn_away(&bytes);
+}
+
+/// Serves an incoming tunnel after its handshake.
+async fn relay(shared: Arc<Shared>, greeted: Greeted) {
+    let Ok(_permit) = shared.tunnels.try_acquire() else {
+        return shared.counters.note_refused(Refusal::Busy);
+    };
+    if let Err(why) = tunnel::serve(&shared, greeted).await {
+        tracing::debug!(%why, "a tunnel or a probe ended");
+    }
 }
 
 /// Serves an incoming link after its handshake.

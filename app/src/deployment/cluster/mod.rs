@@ -3,6 +3,7 @@
 mod clocks;
 mod disks;
 mod formats;
+mod gossip;
 mod peers;
 mod reports;
 mod suspects;
@@ -107,7 +108,8 @@ impl Cluster {
             has_data = !database.store_names().await?.is_empty();
         }
         let restore = restore_source(config)?;
-        let node = Arc::new(Node::start(system, node).await?);
+        let gossip = gossip::Gossip::default();
+        let node = Arc::new(Node::start(system, gossip.configure(node)).await?);
         dir.record().await?;
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
@@ -150,6 +152,7 @@ impl Cluster {
             has_data,
             announced: Arc::default(),
         });
+        gossip.attach(&peers);
         Ok(Self {
             format_level: Box::new(peers.clone().format_level_child()),
             peers,

@@ -32,6 +32,7 @@
 //! then counts all members that it knows. Otherwise members that joined through a side that then
 //! went down would have no votes for each other, and would go down and rejoin in turns forever.
 
+mod advisory;
 mod down_after;
 mod down_all;
 mod keep_majority;
@@ -48,6 +49,8 @@ mod view;
 use std::fmt::Debug;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use advisory::{Advisory, Dispensable};
 pub use down_after::DownAfter;
 pub use down_all::DownAll;
 pub use keep_majority::{KeepMajority, OfTwo};
@@ -104,6 +107,13 @@ pub trait PartitionPolicy: Debug + Send {
     /// Returns whether the policy can return [`Verdict::AskLease`]. If so, an agent does not start
     /// without a lease.
     fn needs_lease(&self) -> bool {
+        false
+    }
+
+    /// Returns whether another authority decides which members serve. A member that was declared
+    /// down then rejoins without a quorum, and lost members are contacted more often.
+    #[doc(hidden)]
+    fn is_advisory(&self) -> bool {
         false
     }
 }

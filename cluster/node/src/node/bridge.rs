@@ -22,6 +22,7 @@ use crate::{
 pub(super) struct Members {
     pub(super) agent: AgentHandle,
     pub(super) local_addr: SocketAddr,
+    pub(super) has_relays: bool,
 }
 
 impl Directory for Members {
@@ -47,6 +48,21 @@ impl Directory for Members {
                 None => Location::Unknown,
             },
         }
+    }
+
+    fn has_relays(&self) -> bool {
+        self.has_relays
+    }
+
+    fn relays_to(&self, node: &NodeId) -> Vec<NodeId> {
+        // SWIM probes through third nodes too, so none of them reaches an unreachable member.
+        let target = self.agent.member(node.name.as_str());
+        if !target.is_some_and(|it| it.state.is_reachable()) {
+            return Vec::new();
+        }
+        let members = self.agent.members().into_iter();
+        let relays = members.filter(|it| it.state.is_reachable() && it.id.name != node.name);
+        relays.map(|it| it.id).collect()
     }
 }
 

@@ -10,8 +10,8 @@ use super::secrets::KeyFile;
 use crate::{
     agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
     datagram::{Key, KeyFileError, Keyring},
-    membership::{Config, Metadata, canonical},
-    partition::{Lease, LeaseMajority, PartitionPolicy, SideLease},
+    membership::{Config, Metadata, NodeName, canonical},
+    partition::{Advisory, Dispensable, Lease, LeaseMajority, PartitionPolicy, SideLease},
     remote::{LinkConfig, LinkConfigError},
     transport::{Credentials, Gate, Identity},
 };
@@ -40,6 +40,8 @@ pub struct NodeConfig {
     pub(super) policy: Option<Box<dyn PartitionPolicy>>,
     pub(super) lease: Option<Arc<dyn Lease>>,
     partition_lease: Option<Arc<dyn lease::Lease>>,
+    dispensable: Option<Dispensable>,
+    pub(super) has_relays: bool,
     pub(super) rejoin: Option<Rejoin>,
     pub(super) metadata: Metadata,
     pub(super) links: LinkConfig,
@@ -78,6 +80,8 @@ impl NodeConfig {
             policy: None,
             lease: None,
             partition_lease: None,
+            dispensable: None,
+            has_relays: false,
             rejoin: None,
             metadata: Metadata::default(),
             links: LinkConfig::default(),
@@ -179,6 +183,25 @@ impl NodeConfig {
     /// [`partition_by_lease`](Self::partition_by_lease).
     pub fn lease(mut self, lease: impl Lease + 'static) -> Self {
         self.lease = Some(Arc::new(lease));
+        self
+    }
+
+    /// Makes the partition policy [`Advisory`]. Not part of the public API.
+    #[doc(hidden)]
+    pub fn advisory_policy(
+        mut self,
+        is_dispensable: impl Fn(&NodeName) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.dispensable = Some(Dispensable(Box::new(is_dispensable)));
+        self
+    }
+
+    /// Routes links through a third node while the direct connection is broken, and relays the
+    /// links of other nodes. TLS still runs between the two ends. An `App` always does this.
+    ///
+    /// When a route changes, the asks in flight to that node fail as on any lost link.
+    pub fn relay_links(mut self) -> Self {
+        self.has_relays = true;
         self
     }
 
@@ -360,12 +383,16 @@ impl NodeConfig {
             self.lease = Some(Arc::new(lease));
         }
         let preset = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
+        let inner = self.policy.unwrap_or(preset.policy);
         AgentConfig {
             advertise: self.advertise,
             seeds: self.seeds,
             security: Security::Keyring(keyring),
             membership: self.membership.unwrap_or(preset.membership),
-            policy: self.policy.unwrap_or(preset.policy),
+            policy: match self.dispensable {
+                Some(dispensable) => Box::new(Advisory { inner, dispensable }),
+                None => inner,
+            },
             lease: self.lease,
             rejoin: self.rejoin.unwrap_or(preset.rejoin),
             metadata,

@@ -174,6 +174,7 @@ impl Node {
 
         let metadata = config.metadata_at(local_addr);
         let is_secondary = config.is_secondary;
+        let has_relays = config.has_relays;
         let founds = config.seeds.is_empty();
         let seeds = setup::Seeds::of(&config.seeds);
         let cluster = config.cluster.clone();
@@ -196,6 +197,7 @@ impl Node {
         let members = Arc::new(Members {
             agent: agent.clone(),
             local_addr,
+            has_relays,
         });
         let credentials = match &security {
             LinkSecurity::Tls(credentials) => Some(credentials.clone()),

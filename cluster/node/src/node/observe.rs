@@ -67,7 +67,8 @@ pub(super) fn show_figures(node: Weak<Inner>) {
     });
 }
 
-/// Registers a health check that fails while the node knows that it was declared down.
+/// Registers a health check that fails while the node knows that it was declared down, and
+/// reports relayed links.
 pub(super) fn check_health(node: &Arc<Inner>) {
     const REASON: &str = "this node was declared down and has not rejoined the cluster";
     let weak = Arc::downgrade(node);
@@ -82,9 +83,22 @@ pub(super) fn check_health(node: &Arc<Inner>) {
                 vec![HealthProblem::degraded(component, REASON)]
             }
             State::Down(_) => vec![HealthProblem::not_ready("membership", REASON)],
-            _ => Vec::new(),
+            _ => Vec::from_iter(relayed(&node)),
         })
     });
+}
+
+fn relayed(node: &Inner) -> Option<HealthProblem> {
+    let routes = node.links.relayed().into_iter();
+    let routes =
+        Vec::from_iter(routes.map(|(to, via)| format!("{} through {}", to.name, via.name)));
+    routes.first()?;
+    let reason = format!(
+        "members that this node reaches only through a relay: {}",
+        routes.len()
+    );
+    let detail = format!("{}; check the network between the nodes", routes.join(", "));
+    Some(HealthProblem::degraded("links", reason).with_detail(detail))
 }
 
 fn members(node: &Inner) -> MetricFamily {

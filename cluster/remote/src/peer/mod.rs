@@ -31,7 +31,10 @@ use std::{
     time::Duration,
 };
 
-use tokio::{sync::watch, time::Instant};
+use tokio::{
+    sync::{Notify, watch},
+    time::Instant,
+};
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::AskError;
 
@@ -60,6 +63,9 @@ pub(crate) use target::{Target, TargetKey};
 /// The shortest time between two warnings about messages that one node could not decode.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
+/// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
+const ECHO: u64 = 0;
+
 pub(crate) struct Peer {
     pub(crate) id: NodeId,
     pub(crate) lane: Lane,
@@ -69,6 +75,7 @@ pub(crate) struct Peer {
     links: Weak<Shared>,
     stop: StopSender,
     signals: Signals,
+    echoed: Notify,
     state: Mutex<State>,
     /// When unsent messages were last logged as a warning.
     warned_at: Mutex<Option<Instant>>,
@@ -90,6 +97,7 @@ impl Peer {
             links,
             stop: watch::Sender::new(None),
             signals: Signals::default(),
+            echoed: Notify::new(),
             state: Mutex::new(State::new()),
             warned_at: Mutex::default(),
         })
@@ -215,8 +223,34 @@ impl Peer {
             return;
         };
         state.phase = Phase::Dialing;
+        state.silence.get_or_insert(0);
         let pause = self.config.backoff(state.failures);
         links.spawn_dial(self.clone(), pause);
+    }
+
+    // Methods for the route.
+
+    /// Returns whether a reply has been outstanding since the previous check, and none has arrived.
+    pub(crate) fn check_silence(&self) -> bool {
+        let mut state = self.locked();
+        state.silence = state.silence.map(|checks| checks.saturating_add(1));
+        state.silence > Some(1)
+    }
+
+    pub(crate) fn end_silence(&self) {
+        self.locked().silence = None;
+    }
+
+    /// Waits for a round trip that involves no actor. It stays pending if the link is lost.
+    pub(crate) async fn echo(self: &Arc<Self>) {
+        let echoed = self.echoed.notified();
+        {
+            // Every release replies at once that nothing is exposed under the empty name.
+            let (mut state, number, target) = (self.locked(), ECHO, "");
+            state.queue.push(&Frame::Monitor { number, target });
+            self.want_link(&mut state);
+        }
+        echoed.await;
     }
 
     // Methods for the link.
@@ -456,6 +490,7 @@ impl Peer {
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 aftermath.settle();
             }
+            Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
             Frame::Down { number, exit } => {
                 let mut state = self.locked();
                 let inbox = if exit.incarnation.is_some() {
@@ -527,7 +562,10 @@ impl Peer {
 
     /// Removes and returns a pending ask. If the ask has ended, its reply is counted as late.
     fn take_ask(&self, number: u64) -> Option<AskInFlight> {
-        let ask = self.locked().asks.remove(&number);
+        let mut state = self.locked();
+        state.silence = None;
+        let ask = state.asks.remove(&number);
+        drop(state);
         if ask.is_none() {
             self.counters.add(LinkCount::RepliesLate, 1);
         }

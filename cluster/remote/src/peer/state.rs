@@ -53,6 +53,8 @@ pub(super) struct State {
     /// Fragmented replies that are being reassembled.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
+    /// The number of checks since the first ask or dial that no reply has followed.
+    pub(super) silence: Option<u8>,
     /// When an undecodable message was last logged.
     pub(super) warned_at: Option<Instant>,
 }
@@ -121,6 +123,7 @@ impl State {
             asks: Numbered::default(),
             answers: LargeIn::new(),
             monitors: HashMap::default(),
+            silence: None,
             warned_at: None,
         }
     }
@@ -352,6 +355,7 @@ impl State {
                 sequence,
             };
             self.asks.insert(ask, in_flight);
+            self.silence.get_or_insert(0);
         }
     }
 

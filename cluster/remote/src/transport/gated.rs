@@ -37,21 +37,23 @@ impl<T> GatedLinks<T> {
     pub fn new(inner: T, gate: Gate) -> Self {
         Self { inner, gate }
     }
-}
 
-impl<T: Transport> Transport for GatedLinks<T> {
-    fn dial(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
+    fn gated<'t>(
+        &self,
+        addr: SocketAddr,
+        dialing: Boxed<'t, io::Result<Connection>>,
+    ) -> Boxed<'t, io::Result<Connection>> {
+        let gate = self.gate.clone();
         Box::pin(async move {
             for direction in [Direction::In, Direction::Out] {
-                poll_fn(|cx| self.gate.poll_open(addr, direction, cx)).await;
+                poll_fn(|cx| gate.poll_open(addr, direction, cx)).await;
             }
             let Connection {
                 reader,
                 writer,
                 identity,
                 binding,
-            } = self.inner.dial(addr).await?;
-            let gate = self.gate.clone();
+            } = dialing.await?;
             Ok(Connection {
                 reader: Box::new(GatedReader {
                     addr,
@@ -68,6 +70,20 @@ impl<T: Transport> Transport for GatedLinks<T> {
                 binding,
             })
         })
+    }
+}
+
+impl<T: Transport> Transport for GatedLinks<T> {
+    fn dial(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
+        self.gated(addr, self.inner.dial(addr))
+    }
+
+    fn dial_for_relay(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
+        self.gated(addr, self.inner.dial_for_relay(addr))
+    }
+
+    fn dial_through(&self, tunnel: Connection) -> Boxed<'_, io::Result<Connection>> {
+        self.inner.dial_through(tunnel)
     }
 
     fn accept(&self) -> Boxed<'_, io::Result<Box<dyn Arriving>>> {

@@ -59,6 +59,18 @@ pub trait Transport: fmt::Debug + Send + Sync {
     /// Open connections are not affected. The default does nothing, and the address is then
     /// released a moment later, when the transport is dropped.
     fn close(&self) {}
+
+    /// Connects without encryption, for a relay that passes on the bytes of another node.
+    #[doc(hidden)]
+    fn dial_for_relay(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
+        self.dial(addr)
+    }
+
+    /// Adds what [`dial_for_relay`](Self::dial_for_relay) has left out, at the start of a tunnel.
+    #[doc(hidden)]
+    fn dial_through(&self, tunnel: Connection) -> Boxed<'_, io::Result<Connection>> {
+        Box::pin(async { Ok(tunnel) })
+    }
 }
 
 /// An incoming connection that has not been established yet.

@@ -93,7 +93,7 @@ impl Arriving for Plain {
     }
 }
 
-fn connection(stream: TcpStream) -> io::Result<Connection> {
+pub(super) fn connection(stream: TcpStream) -> io::Result<Connection> {
     // Frames are batched already; waiting for more to send would only delay them.
     stream.set_nodelay(true)?;
     let (reader, writer) = stream.into_split();

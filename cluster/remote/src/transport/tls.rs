@@ -14,7 +14,7 @@ use std::{
 };
 
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
-use tokio::io::{AsyncRead, BufReader, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, BufReader, ReadBuf};
 use tokio_rustls::{
     TlsAcceptor, TlsConnector, TlsStream,
     rustls::{
@@ -76,6 +76,16 @@ impl Tls {
             ..self
         }
     }
+
+    async fn connect(
+        &self,
+        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    ) -> io::Result<Connection> {
+        let name = ServerName::try_from(SERVER_NAME).map_err(io::Error::other)?;
+        let connector = TlsConnector::from(self.credentials.current().client);
+        let stream = connector.connect(name, stream).await?;
+        connection(TlsStream::Client(stream), &self.credentials.current().ends)
+    }
 }
 
 impl Transport for Tls {
@@ -83,11 +93,16 @@ impl Transport for Tls {
         Box::pin(async move {
             let stream = TcpStream::connect(addr).await?;
             stream.set_nodelay(true)?;
-            let name = ServerName::try_from(SERVER_NAME).map_err(io::Error::other)?;
-            let connector = TlsConnector::from(self.credentials.current().client);
-            let stream = connector.connect(name, read_ahead(stream)).await?;
-            connection(TlsStream::Client(stream), &self.credentials.current().ends)
+            self.connect(read_ahead(stream)).await
         })
+    }
+
+    fn dial_for_relay(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
+        Box::pin(async move { super::tcp::connection(TcpStream::connect(addr).await?) })
+    }
+
+    fn dial_through(&self, tunnel: Connection) -> Boxed<'_, io::Result<Connection>> {
+        Box::pin(self.connect(tokio::io::join(tunnel.reader, tunnel.writer)))
     }
 
     fn accept(&self) -> Boxed<'_, io::Result<Box<dyn Arriving>>> {
@@ -174,7 +189,10 @@ impl<R: AsyncRead + Unpin> AsyncRead for Records<R> {
     }
 }
 
-fn connection(stream: TlsStream<ReadAhead>, ends: &Ends) -> io::Result<Connection> {
+fn connection(
+    stream: TlsStream<impl AsyncRead + AsyncWrite + Send + Unpin + 'static>,
+    ends: &Ends,
+) -> io::Result<Connection> {
     let (_, session) = stream.get_ref();
     let chain = session.peer_certificates().unwrap_or_default();
     let certificate = chain

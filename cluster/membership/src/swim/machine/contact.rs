@@ -83,8 +83,16 @@ impl Machine {
                 self.try_some(BURST_ALONE);
                 self.config.probe_interval.min(self.config.contact_interval)
             }
+            // No side of a partition goes down, and the cluster may not serve until they meet.
+            (_, live) if self.policy.is_advisory() => {
+                for _ in 0..BURST_ALONE {
+                    self.try_one_by_chance(live, &[Group::Unreachable]);
+                }
+                self.try_one_by_chance(live, &[Group::Down]);
+                self.config.probe_interval.min(self.config.contact_interval)
+            }
             (_, live) => {
-                self.try_one_by_chance(live);
+                self.try_one_by_chance(live, &[Group::Unreachable, Group::Down]);
                 self.config.contact_interval
             }
         };
@@ -106,8 +114,8 @@ impl Machine {
     ///
     /// If few of many members are lost, only the drawn address is compared with the live members.
     /// That keeps this method cheap in large clusters.
-    fn try_one_by_chance(&mut self, live: usize) {
-        let mut candidates = self.addresses(&[Group::Unreachable, Group::Down]);
+    fn try_one_by_chance(&mut self, live: usize, groups: &[Group]) {
+        let mut candidates = self.addresses(groups);
         let probability = |count: usize| ATTEMPTS_TOGETHER * count as f64 / live as f64;
         let many = probability(candidates.len()) >= 1.0;
         if many {

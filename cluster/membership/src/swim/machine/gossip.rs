@@ -53,7 +53,7 @@ impl Machine {
             Life::Leaving | Life::Left => Phase::Leaving,
             Life::Downed(_) => Phase::Downed,
         };
-        let quorate = self.live_count() > self.unreachable_count();
+        let quorate = self.policy.is_advisory() || self.live_count() > self.unreachable_count();
         Header {
             version,
             versions: self.config.versions(),

@@ -425,5 +425,8 @@ impl Machine {
             self.now + self.rng.duration_below(self.config.contact_interval),
         );
         self.events.push_back(Event::SelfDown { reason, decider });
+        if reason == DownReason::Policy && self.policy.is_advisory() {
+            self.events.push_back(Event::RejoinPossible);
+        }
     }
 }

@@ -9,6 +9,9 @@
 //! nothing about the prober. The request carries the deadline for the nack, and reserves a fifth of
 //! the window for the round trip. A real failure of the target therefore does not look like
 //! unresponsive relays.
+//!
+//! The target is suspected even if no relay has replied. Otherwise a member that has lost all its
+//! peers would never find one unreachable. If the prober itself is at fault, the target refutes.
 
 use std::net::SocketAddr;
 use std::time::Duration;

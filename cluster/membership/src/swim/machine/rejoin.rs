@@ -8,6 +8,9 @@
 //! would cause cluster-wide gossip each time, and do no useful work. Contact must therefore last
 //! for two probe intervals. That period doubles with each consecutive short-lived boot, as in route
 //! flap damping (RFC 2439).
+//!
+//! Under an [advisory](crate::partition::Advisory) policy, the member rejoins at once instead. It
+//! may be the voter that the others need for a majority.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
