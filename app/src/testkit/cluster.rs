@@ -56,7 +56,7 @@ pub struct TestCluster<T> {
     voters: Vec<String>,
     key: [u8; 32],
     /// The nodes that are cut off from the others.
-    isolated: Vec<usize>,
+    pub(super) isolated: Vec<usize>,
     /// Declared last, so that it is deleted after the nodes have stopped.
     dir: TempDir,
 }

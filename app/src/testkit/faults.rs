@@ -56,25 +56,25 @@ pub enum NodeFault {
 }
 
 /// Draws a number in a non-empty range from the stream that only the faults use.
-fn random(range: Range<u64>) -> u64 {
+pub(super) fn random(range: Range<u64>) -> u64 {
     let world = World::expect();
     range.start + world.faults.locked().up_to(range.end - range.start - 1)
 }
 
-fn below(end: usize) -> usize {
+pub(super) fn below(end: usize) -> usize {
     random(0..end as u64) as usize
 }
 
-fn pick<T: Copy>(items: &[T]) -> T {
+pub(super) fn pick<T: Copy>(items: &[T]) -> T {
     items[below(items.len())]
 }
 
 /// Returns a duration that is about as often too short to be noticed as long enough for a failover.
-fn random_span() -> Duration {
+pub(super) fn random_span() -> Duration {
     Duration::from_millis(random(1..pick(&[500, 4_000, 10_000, 25_000])))
 }
 
-fn random_fault(peers: &[usize]) -> NodeFault {
+pub(super) fn random_fault(peers: &[usize]) -> NodeFault {
     let millis = |range| Duration::from_millis(random(range));
     let mut faults = vec![
         NodeFault::Kill,

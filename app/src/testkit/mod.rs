@@ -5,6 +5,7 @@ mod client;
 mod cluster;
 mod database;
 mod faults;
+mod harsh;
 mod node;
 mod simulation;
 

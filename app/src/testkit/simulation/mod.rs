@@ -8,6 +8,7 @@
 //! | `network`, `socket` | packets in flight, and the sockets at their ends |
 //! | `disk`, `content` | file systems, and what a power loss leaves of a file |
 //! | `database`, `database_storage` | the stand-in for PostgreSQL, and one store in it |
+//! | `panics` | the detection of panics on the nodes |
 //! | `trace` | the fingerprint, the timeline and the log |
 //!
 //! Everything runs on one real thread, so no lock here is ever contended. The locks exist because
@@ -18,6 +19,7 @@ mod database;
 mod database_storage;
 mod disk;
 mod network;
+mod panics;
 mod process;
 mod socket;
 mod thread;
@@ -213,6 +215,20 @@ impl Simulation {
         assert!(!range.is_empty(), "the range {range:?} is empty");
         let world = World::expect();
         range.start + world.random.locked().up_to(range.end - range.start - 1)
+    }
+
+    /// Makes every later panic on a node fail this run, even if tokio or a supervisor catches it.
+    ///
+    /// It installs a panic hook in front of the existing one. A hook that is installed later must
+    /// call its predecessor.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a simulation.
+    #[track_caller]
+    pub fn forbid_panics() {
+        World::expect();
+        panics::forbid();
     }
 
     /// Adds a line to the timeline that a failure prints. It does nothing outside a simulation.

@@ -31,7 +31,7 @@ use super::world::World;
 /// The wall-clock time at which every run starts: 2030-01-01 00:00 UTC.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
 /// The name of the machine that runs the test.
-const TEST: &str = "test";
+pub(super) const TEST: &str = "test";
 /// The test's clock is this far ahead, so that a deadline that it passes to a node has not expired.
 const TEST_AHEAD: Duration = Duration::from_secs(7 * 24 * 3600);
 

@@ -138,7 +138,7 @@ impl World {
             let length = traffic.next_in.min(now - active_at);
             let round = self.run_test(test, &woken, length.clamp(self.tick, longest));
             let Some(was_active) = driver.block_on(round) else {
-                return;
+                return super::panics::check();
             };
             let end = driver.elapsed();
             // The test has called tokio's `advance`.
@@ -151,6 +151,7 @@ impl World {
             for node in nodes {
                 node.run_round(start, end);
             }
+            super::panics::check();
             (now, spent) = (end, spent + (end - start));
             assert!(
                 spent <= limit,

@@ -3,6 +3,7 @@
 mod availability;
 mod faults;
 mod ledger;
+mod majority;
 mod recovery;
 mod replay;
 mod saga;

@@ -1,0 +1,170 @@
+//! Random faults that last, overlap and are repaired one at a time, with checks of liveness.
+
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_runtime::Failure;
+
+use super::cluster::{TestCluster, VOTERS};
+use super::faults::{NodeFault, below, pick, random, random_fault, random_span};
+use super::simulation::Simulation;
+
+/// The time within which a connected majority must serve.
+const SERVES_WITHIN: Duration = Duration::from_secs(15);
+/// The timeout of one check. A call that started during a failover must not use up the whole time.
+const ATTEMPT: Duration = Duration::from_secs(2);
+/// The factor for both while a slow node, which keeps its ranges, is in the cluster.
+const SLOW_FACTOR: u32 = 8;
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+impl<T: Send + 'static> TestCluster<T> {
+    /// Like [`random_faults`](Self::random_faults), with faults that overlap, last for up to
+    /// minutes, and are repaired one node at a time. It also breaks links, splits the network, and
+    /// stops all nodes that do not vote. At the end it repairs all nodes.
+    ///
+    /// While faults persist, it checks that a connected majority serves. If most voters are healthy
+    /// and reach each other, at least through a third node, then each healthy node on their side
+    /// must be ready and pass `serves` within 15 seconds. Without a database, this is checked only
+    /// while at most one node is missing, because any two may hold most replicas of a volume. While
+    /// a disk or a network is slow, the limit is two minutes.
+    ///
+    /// `serves` should make a few calls through the given node. It is repeated if it fails, and
+    /// cancelled if it takes two seconds on a cluster that is not slow.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a [`Simulation`], if a check fails, or if the cluster does not recover. From
+    /// this call on, [a panic on any node](Simulation::forbid_panics) also fails the run.
+    pub async fn harsh_faults(
+        &mut self,
+        duration: Duration,
+        serves: impl AsyncFn(&T) -> Result<(), Failure>,
+    ) {
+        Simulation::forbid_panics();
+        let (started, nodes) = (Instant::now(), self.running());
+        while started.elapsed() < duration {
+            self.harsh_step(&nodes).await;
+            // Some faults hit a cluster that is still reacting to the previous one.
+            if below(4) > 0 {
+                self.check_liveness(&nodes, &serves).await;
+            }
+            if below(8) > 0 {
+                sleep(random_span()).await;
+            } else {
+                // Replicas are rebuilt on other nodes after a minute.
+                sleep(Duration::from_secs(random(30..130))).await;
+                self.check_liveness(&nodes, &serves).await;
+            }
+        }
+        while self.repair_one(&nodes).await {
+            self.check_liveness(&nodes, &serves).await;
+        }
+        self.ready().await;
+    }
+
+    async fn harsh_step(&mut self, nodes: &[usize]) {
+        let repairs_in_four = match self.majority(nodes) {
+            Some(_) => 1,
+            None => 3,
+        };
+        let mut peers = self.running();
+        if (below(4) < repairs_in_four || peers.is_empty()) && self.repair_one(nodes).await {
+            return;
+        }
+        let node = peers.remove(below(peers.len()));
+        match below(12) {
+            0 if self.nodes[node].faults.is_empty() => self.stop(node).await,
+            1 if !peers.is_empty() => {
+                let peer = pick(&peers);
+                self.inject(node, NodeFault::CannotSendTo(peer));
+                self.inject(peer, NodeFault::CannotSendTo(node));
+            }
+            2 if !peers.is_empty() => {
+                peers.retain(|_| below(2) == 0);
+                self.partition(&peers);
+            }
+            3 if nodes.len() > VOTERS => {
+                let fault = pick(&[NodeFault::Kill, NodeFault::PowerLoss]);
+                for node in self.running().into_iter().filter(|&it| it >= VOTERS) {
+                    self.inject(node, fault);
+                }
+            }
+            _ => self.inject(node, random_fault(&peers)),
+        }
+    }
+
+    /// Repairs one node or ends the partition. Returns `false` if there is no fault.
+    async fn repair_one(&mut self, nodes: &[usize]) -> bool {
+        let mut faulty = nodes.to_vec();
+        faulty.retain(|&it| self.nodes[it].running.is_none() || !self.nodes[it].faults.is_empty());
+        let choices = faulty.len() + usize::from(!self.isolated.is_empty());
+        if choices == 0 {
+            return false;
+        }
+        match faulty.get(below(choices)) {
+            Some(&node) => {
+                let repaired = self.repair(node).await;
+                repaired.unwrap_or_else(|error| panic!("failed to start node {node}: {error:#}"));
+            }
+            None => self.heal(),
+        }
+        true
+    }
+
+    /// Returns the nodes that must serve, or `None` if the faults exceed what an app tolerates.
+    fn majority(&self, nodes: &[usize]) -> Option<Vec<usize>> {
+        let faults = |node: usize| self.nodes[node].faults.iter();
+        let sends = |from, to| !faults(from).any(|it| it.blocks_sending_to(to));
+        let is_linked = |a, b| sends(a, b) && sends(b, a);
+        [false, true].into_iter().find_map(|is_isolated| {
+            let mut side = self.running();
+            side.retain(|node| self.isolated.contains(node) == is_isolated);
+            side.retain(|&node| !faults(node).any(|it| it.disables() || is_slow(it)));
+            let reaches = |a, b| side.iter().any(|&it| is_linked(a, it) && is_linked(it, b));
+            let voters = side.iter().filter(|&&node| node < VOTERS).count();
+            let must_serve = 2 * voters > VOTERS.min(nodes.len())
+                && (self.database().is_some() || side.len() + 1 >= nodes.len())
+                && side.iter().all(|&a| side.iter().all(|&b| reaches(a, b)));
+            must_serve.then_some(side)
+        })
+    }
+
+    async fn check_liveness(
+        &self,
+        nodes: &[usize],
+        serves: &impl AsyncFn(&T) -> Result<(), Failure>,
+    ) {
+        let Some(majority) = self.majority(nodes) else {
+            return;
+        };
+        let mut faults = self.nodes.iter().flat_map(|slot| &slot.faults);
+        let factor = if faults.any(is_slow) { SLOW_FACTOR } else { 1 };
+        let check = async |node: usize| {
+            let served = timeout(ATTEMPT * factor, serves(self.node(node))).await;
+            let problems = self.system(node).health().read();
+            let why = match served {
+                Ok(Ok(())) if !problems.iter().any(|it| it.blocks_readiness) => return Ok(()),
+                Ok(Ok(())) => "is not ready".to_owned(),
+                Ok(Err(error)) => format!("fails: {error:#}"),
+                Err(_) => "does not reply".to_owned(),
+            };
+            let problems = Vec::from_iter(problems.iter().map(ToString::to_string));
+            Err(format!("node {node} {why}; it reports {problems:#?}"))
+        };
+        let (started, limit) = (Instant::now(), SERVES_WITHIN * factor);
+        while let Err(why) = try_join_all(majority.iter().map(|&node| check(node))).await {
+            assert!(
+                started.elapsed() < limit,
+                "the nodes {majority:?} are a connected majority, but after {limit:?} {why}"
+            );
+            sleep(RETRY_PAUSE).await;
+        }
+        let took = started.elapsed();
+        Simulation::note(format_args!("nodes {majority:?} serve after {took:?}"));
+    }
+}
+
+fn is_slow(fault: &NodeFault) -> bool {
+    matches!(fault, NodeFault::DiskSlow(_) | NodeFault::BadNetwork { .. })
+}

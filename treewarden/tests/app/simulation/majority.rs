@@ -1,0 +1,249 @@
+//! A connected majority of the voters serves, whatever has happened before.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden::app::Entities;
+use treewarden::cluster::Node;
+use treewarden::runtime::Failure;
+use treewarden::sharding::{range_count, range_of};
+use treewarden::testkit::NodeFault::{CannotSendTo, Isolated, Kill, Pause, PowerLoss};
+use treewarden::testkit::{Simulation, TestCluster, TestClusterBuilder};
+use treewarden_test_support::soak;
+
+use super::ledger::Storage::{self, Database, Disks};
+use crate::app::fixtures::counter::{self, Counter};
+use crate::app::simulate_small;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+struct Handles {
+    counters: Entities<Counter>,
+    node: Arc<Node>,
+}
+
+type Cluster = TestCluster<Handles>;
+
+async fn start(nodes: usize, storage: Storage) -> Cluster {
+    Simulation::forbid_panics();
+    let cluster = TestClusterBuilder::new(nodes).configure(move |config| match storage {
+        Disks => config,
+        Database => config.database_url("postgres://simulated"),
+    });
+    let starting = cluster.start(|app| {
+        let (counters, node) = (counter::build(app)?, app.node().unwrap().clone());
+        Ok(Handles { counters, node })
+    });
+    starting.await.unwrap()
+}
+
+/// Increments one counter in each range, and returns the keys with their totals.
+async fn write(through: &Handles) -> Result<Vec<(u64, u64)>, Failure> {
+    let mut ranges = BTreeSet::new();
+    let keys = (0u64..).filter(|key| ranges.insert(range_of(&key.to_string())));
+    let add = async |key| Ok((key, counter::add(&through.counters, key, 1).await?));
+    try_join_all(keys.take(range_count() as usize).map(add)).await
+}
+
+/// Checks that these nodes are ready and serve every range within this many seconds.
+async fn serve_within(cluster: &Cluster, nodes: &[usize], seconds: u32) {
+    let (started, health) = (Instant::now(), |&node: &usize| {
+        cluster.system(node).health()
+    });
+    loop {
+        let writes = try_join_all(nodes.iter().map(|&node| write(cluster.node(node))));
+        let written = timeout(SECOND, writes).await;
+        assert!(
+            started.elapsed() <= seconds * SECOND,
+            "{written:?}, {:?}",
+            Vec::from_iter(nodes.iter().map(|node| health(node).read()))
+        );
+        if matches!(written, Ok(Ok(_))) && nodes.iter().all(|node| health(node).is_ready()) {
+            return;
+        }
+        sleep(SECOND / 10).await;
+    }
+}
+
+async fn keep_serving(cluster: &Cluster, nodes: &[usize], seconds: u32) {
+    for _ in 0..seconds / 2 {
+        sleep(2 * SECOND).await;
+        serve_within(cluster, nodes, 1).await;
+    }
+}
+
+fn uses_relay(cluster: &Cluster, node: usize) -> bool {
+    let problems = cluster.system(node).health().read();
+    problems.iter().any(|it| it.component == "links")
+}
+
+#[test]
+fn voter_that_was_declared_down_completes_a_majority() {
+    simulate_small(async || {
+        let mut cluster = start(3, Disks).await;
+        cluster.inject(0, Isolated);
+        sleep(15 * SECOND).await;
+        assert!(cluster.node(1).node.member("n0").unwrap().state.is_down());
+        cluster.inject(2, PowerLoss);
+        sleep(5 * SECOND).await;
+        cluster.repair(0).await.unwrap();
+        serve_within(&cluster, &[0, 1], 15).await;
+    });
+}
+
+#[test]
+fn two_voters_serve_after_the_loss_of_most_nodes() {
+    simulate_small(async || {
+        let mut cluster = start(5, Database).await;
+        (1..5).for_each(|node| cluster.inject(node, PowerLoss));
+        sleep(30 * SECOND).await;
+        cluster.repair(1).await.unwrap();
+        serve_within(&cluster, &[0, 1], 15).await;
+        keep_serving(&cluster, &[0, 1], 60).await;
+    });
+}
+
+#[test]
+fn voters_stay_ready_and_forget_the_killed_nodes() {
+    simulate_small(async || {
+        let mut cluster = start(7, Database).await;
+        (3..7).for_each(|node| cluster.inject(node, Kill));
+        serve_within(&cluster, &[0, 1, 2], 15).await;
+        keep_serving(&cluster, &[0, 1, 2], 30).await;
+        let members = cluster.node(0).node.members();
+        assert_eq!(members.iter().filter(|it| it.state.is_down()).count(), 4);
+    });
+}
+
+#[test]
+fn larger_side_without_the_voters_never_interrupts_them() {
+    simulate_small(async || {
+        let mut cluster = start(5, Database).await;
+        let boot = cluster.node(0).node.id();
+        cluster.partition(&[2, 3, 4]);
+        serve_within(&cluster, &[0, 1], 15).await;
+        keep_serving(&cluster, &[0, 1], 40).await;
+        cluster.heal();
+        keep_serving(&cluster, &[0, 1], 10).await;
+        serve_within(&cluster, &[2, 3, 4], 5).await;
+        assert_eq!(cluster.node(0).node.id(), boot);
+    });
+}
+
+#[test]
+fn every_node_serves_every_key_around_a_broken_link() {
+    simulate_small(async || {
+        for storage in [Disks, Database] {
+            let mut cluster = start(3, storage).await;
+            for (a, b) in [(0, 1), (1, 2), (2, 0)] {
+                cluster.inject(a, CannotSendTo(b));
+                if Simulation::random(0..2) == 0 {
+                    cluster.inject(b, CannotSendTo(a));
+                }
+                serve_within(&cluster, &[0, 1, 2], 3).await;
+                keep_serving(&cluster, &[0, 1, 2], 6).await;
+                assert!(uses_relay(&cluster, a) && uses_relay(&cluster, b));
+                cluster.repair(a).await.unwrap();
+                cluster.repair(b).await.unwrap();
+                keep_serving(&cluster, &[0, 1, 2], 14).await;
+                assert!(!uses_relay(&cluster, a) && !uses_relay(&cluster, b));
+            }
+        }
+    });
+}
+
+#[test]
+fn node_restarts_behind_a_broken_link() {
+    simulate_small(async || {
+        let mut cluster = start(3, Disks).await;
+        for other in [0, 1] {
+            cluster.inject(2, Kill);
+            sleep(10 * SECOND).await;
+            cluster.inject(other, CannotSendTo(2));
+            cluster.repair(2).await.unwrap();
+            serve_within(&cluster, &[0, 1, 2], 6).await;
+            cluster.ready().await;
+            serve_within(&cluster, &[0, 1, 2], 1).await;
+            cluster.repair(other).await.unwrap();
+        }
+    });
+}
+
+#[test]
+fn lost_relay_is_replaced() {
+    simulate_small(async || {
+        let mut cluster = start(5, Database).await;
+        cluster.inject(3, CannotSendTo(4));
+        serve_within(&cluster, &[3, 4], 3).await;
+        let (_, relay) = cluster.node(3).node.links().relayed().pop_first().unwrap();
+        let relay = (0..3).find(|&node| cluster.node(node).node.id() == relay);
+        cluster.inject(relay.unwrap(), PowerLoss);
+        serve_within(&cluster, &[3, 4], 8).await;
+    });
+}
+
+#[test]
+fn paused_node_is_not_taken_for_a_broken_link() {
+    simulate_small(async || {
+        let mut cluster = start(3, Database).await;
+        for tenths in 3..20 {
+            cluster.inject(1, Pause);
+            sleep(SECOND * tenths / 10).await;
+            cluster.repair(1).await.unwrap();
+            sleep(SECOND).await;
+            assert!((0..3).all(|node| !uses_relay(&cluster, node)));
+        }
+    });
+}
+
+/// No increment that was acknowledged may be lost, or share its total with another.
+async fn survive_harsh_faults(storage: Storage) {
+    let mut cluster = start(Simulation::random(3..8) as usize, storage).await;
+    let totals = RefCell::new(BTreeMap::<u64, BTreeSet<u64>>::new());
+    let serves = async |through: &Handles| {
+        let before = totals.borrow().clone();
+        for (key, total) in write(through).await? {
+            assert!(before.get(&key).and_then(BTreeSet::last) < Some(&total));
+            assert!(totals.borrow_mut().entry(key).or_default().insert(total));
+        }
+        Ok(())
+    };
+    cluster.harsh_faults(60 * SECOND, serves).await;
+}
+
+#[test]
+fn majority_on_volumes_serves_under_harsh_faults() {
+    let seeds = Simulation::new().seeds(soak(1, 16)).ranges(&[8]);
+    seeds.run(async || survive_harsh_faults(Disks).await);
+}
+
+#[test]
+fn majority_on_a_database_serves_under_harsh_faults() {
+    let seeds = Simulation::new().seeds(soak(1, 16)).ranges(&[8]);
+    seeds.run(async || survive_harsh_faults(Database).await);
+}
+
+#[test]
+#[should_panic(expected = "are a connected majority, but after")]
+fn harsh_faults_report_a_majority_that_does_not_serve() {
+    simulate_small(async || {
+        let mut cluster = start(3, Database).await;
+        let never = async |_: &Handles| Err(Failure::msg("as the test asked"));
+        cluster.harsh_faults(10 * SECOND, never).await;
+    });
+}
+
+#[test]
+#[should_panic(expected = "a task of n0 panicked at")]
+fn forbidden_panic_in_a_task_fails_the_run() {
+    simulate_small(async || {
+        let cluster = TestCluster::start(1, counter::build).await.unwrap();
+        Simulation::forbid_panics();
+        let task = cluster.spawn(0, async { panic!("as the test asked") });
+        assert!(task.await.is_err());
+    });
+}
