@@ -279,7 +279,7 @@ async fn follow(
     let mut stopped = std::pin::pin!(until_stopped(local, restart_delay));
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
-    let mut is_current = false;
+    let (mut is_current, mut has_news) = (false, false);
     loop {
         let has_unopened = !local.unopened.locked().is_empty();
         let change = tokio::select! {
@@ -291,11 +291,26 @@ async fn follow(
             }
             change = watch.next() => change,
             () = sleep(REOPEN_PAUSE), if has_unopened => Change::Current,
+            () = async {}, if has_news => Change::Current,
         };
         is_current |= matches!(change, Change::Current);
         update_table(shared, change).map_err(Stopped::Failed)?;
         if is_current {
-            adjust(shared, local).await?;
+            has_news = false;
+            // The planner and the stores need the table even while this node's disk hangs.
+            let following = async {
+                loop {
+                    match update_table(shared, watch.next().await) {
+                        Ok(()) => has_news = true,
+                        Err(failure) => break failure,
+                    }
+                }
+            };
+            let mut adjusting = std::pin::pin!(adjust(shared, local));
+            tokio::select! {
+                adjusted = &mut adjusting => adjusted?,
+                failure = following => return adjusting.await.and(Err(Stopped::Failed(failure))),
+            }
             local.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
@@ -399,7 +414,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
         gone.collect()
     };
     for (_, hosted) in open {
-        hosted.replica.close().await;
+        hosted.replica.close_and_drain().await;
     }
     for (volume, group) in removed {
         if let Err(error) = remove(shared, local, volume, group).await {
@@ -453,6 +468,13 @@ async fn remove(
     volume: u16,
     group: u64,
 ) -> Result<(), Failure> {
+    // After a partition, the local table can be so old that the replica is in use again.
+    let key = table::key(&shared.config.name, volume);
+    let latest = shared.config.consensus.get(&key).await?;
+    let latest = latest.map(|it| Assignment::decode(&it.value)).transpose()?;
+    if table::fate(latest.as_ref(), group, local.id) != Fate::Removed {
+        return Ok(());
+    }
     let folder = folder(&shared.config.dir, volume, group);
     let removed = spawn_blocking(move || fs::remove_dir_all(folder)).await?;
     match removed {

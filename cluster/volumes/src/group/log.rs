@@ -118,6 +118,11 @@ impl Log {
         self.lock().last_event
     }
 
+    #[cfg(test)]
+    pub(crate) fn last_stored(&self) -> u64 {
+        self.lock().journal.last_sequence()
+    }
+
     /// Returns the error that has stopped the writer.
     pub(crate) fn failed(&self) -> Option<&AppendError> {
         self.failed.get()
@@ -130,6 +135,16 @@ impl Log {
         // If the writer has stopped, `done` is dropped.
         let _ = self.lock().jobs.send(Job::Flush(done));
         written.await.unwrap_or(Err(AppendError::Closed))
+    }
+
+    /// Rejects further events, and waits until the store has written or refused the queued ones.
+    pub(crate) async fn close(&self) {
+        let (done, drained) = oneshot::channel();
+        let flush = Job::Flush(Box::new(move |result| drop(done.send(result))));
+        let (closed, _) = mpsc::unbounded_channel();
+        // A writer that has failed or stopped writes nothing either.
+        let _ = std::mem::replace(&mut self.lock().jobs, closed).send(flush);
+        let _ = drained.await;
     }
 
     /// Returns whether the entries up to `index` have been purged.
@@ -226,6 +241,9 @@ impl Inner {
     }
 
     fn write_encoded(&mut self, payload: Vec<u8>, done: Done) {
+        if self.jobs.is_closed() {
+            return;
+        }
         let event = Event::submit(&self.journal, self.last_event, payload);
         self.last_event += 1;
         // If the writer has stopped, `done` is dropped, which wakes the caller.
@@ -291,7 +309,7 @@ impl Writer {
         }
     }
 
-    /// Waits for the oldest event, and retries it while the disk is full.
+    /// Waits for the oldest event, and retries it while the disk is full and the log is open.
     async fn until_durable<R: AsyncRuntime>(
         &mut self,
         mut event: Event,
@@ -300,7 +318,7 @@ impl Writer {
         loop {
             match (&mut event.appending).await {
                 Ok(_) => return Ok(()),
-                Err(AppendError::Full(error)) => {
+                Err(AppendError::Full(error)) if !self.queue.is_closed() => {
                     if !std::mem::replace(&mut is_logged, true) {
                         tracing::warn!(%error, "the disk is full; the Raft log of a volume replica waits for free space");
                     }

@@ -520,6 +520,14 @@ impl<R: AsyncRuntime> Replica<R> {
         let _ = R::timeout(CLOSE_MAX, self.0.group.raft.shutdown()).await;
         let _ = R::timeout(CLOSE_MAX, self.0.machine.close()).await;
     }
+
+    /// Stops a replica whose store stays open. It waits for as long as the disk hangs, because a
+    /// late write would corrupt the journal after it has been deleted or opened again.
+    pub(crate) async fn close_and_drain(&self) {
+        self.close().await;
+        self.0.log.close().await;
+        self.0.machine.close().await;
+    }
 }
 
 fn member(node: &str) -> Member {

@@ -126,3 +126,20 @@ fn a_reopened_replica_rewrites_the_bytes_of_a_failed_sync() {
         });
     }
 }
+
+#[test]
+fn a_drained_replica_writes_nothing_when_its_disk_returns() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(LENGTH).await;
+        let [full, _] = case.followers();
+        let (replica, disk) = (case.replica(full), case.log_of(full));
+        disk.set_capacity(0);
+        case.keep_writing(LENGTH, 3).await;
+        replica.close_and_drain().await;
+        let stored = replica.0.log.last_stored();
+        assert!(stored < replica.0.log.last_event());
+        disk.set_capacity(u64::MAX);
+        SimRuntime::sleep(OUTAGE_MAX).await;
+        assert_eq!(replica.0.log.last_stored(), stored);
+    });
+}
