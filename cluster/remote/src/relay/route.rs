@@ -77,7 +77,7 @@ impl Route {
     }
 }
 
-/// Runs for as long as the node has an address.
+/// Runs for as long as the node has an address, or a link uses the route.
 async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
     loop {
         let before = route.borrow().clone();
@@ -86,7 +86,11 @@ async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
             () = until_direct_works(&links, &node), if before.is_some() => Some(None),
         };
         let Some(via) = found else {
-            links.routes.locked().remove(&node);
+            let mut routes = links.routes.locked();
+            if route.receiver_count() > 0 {
+                continue;
+            }
+            routes.remove(&node);
             return;
         };
         match &via {

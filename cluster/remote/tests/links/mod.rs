@@ -11,6 +11,7 @@ mod large;
 mod loss;
 mod monitoring;
 mod nesting;
+mod relay;
 mod shared;
 mod spans;
 mod support;
