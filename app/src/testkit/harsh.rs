@@ -19,8 +19,8 @@ const SLOW_FACTOR: u32 = 8;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl<T: Send + 'static> TestCluster<T> {
-    /// Like [`random_faults`](Self::random_faults), with faults that overlap, last for up to
-    /// minutes, and are repaired one node at a time. It also breaks links, splits the network, and
+    /// Like [`random_faults`](Self::random_faults), with faults that overlap, last for minutes in
+    /// a long run, and are repaired one node at a time. It also breaks links, splits the network, and
     /// stops all nodes that do not vote. At the end it repairs all nodes.
     ///
     /// While faults persist, it checks that a connected majority serves. If most voters are healthy
@@ -53,7 +53,7 @@ impl<T: Send + 'static> TestCluster<T> {
                 sleep(random_span()).await;
             } else {
                 // Replicas are rebuilt on other nodes after a minute.
-                sleep(Duration::from_secs(random(30..130))).await;
+                sleep(Duration::from_secs(random(30..130)).min(duration)).await;
                 self.check_liveness(&nodes, &serves).await;
             }
         }

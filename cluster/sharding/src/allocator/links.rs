@@ -1,8 +1,8 @@
 //! Keeps ranges off the nodes at the ends of a broken link. Sans-I/O.
 //!
 //! If two nodes cannot reach each other, neither can serve the other's requests, and either may be
-//! unable to reach storage on the other. Moving their ranges to third nodes solves both problems,
-//! which relaying messages would not. The moves are ordinary drains, so every release takes part.
+//! unable to reach storage on the other. Moving their ranges to third nodes solves both problems
+//! if links are not relayed. The moves are ordinary drains, so every release takes part.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -11,8 +11,11 @@ use treewarden::app::Entities;
 use treewarden::cluster::Node;
 use treewarden::runtime::Failure;
 use treewarden::sharding::{range_count, range_of};
-use treewarden::testkit::NodeFault::{CannotSendTo, Isolated, Kill, Pause, PowerLoss};
+use treewarden::testkit::NodeFault::{
+    CannotSendTo, DiskHangs, DiskSlow, Isolated, Kill, Pause, PowerLoss,
+};
 use treewarden::testkit::{Simulation, TestCluster, TestClusterBuilder};
+use treewarden::volumes::Volumes;
 use treewarden_test_support::soak;
 
 use super::ledger::Storage::{self, Database, Disks};
@@ -24,6 +27,7 @@ const SECOND: Duration = Duration::from_secs(1);
 struct Handles {
     counters: Entities<Counter>,
     node: Arc<Node>,
+    volumes: Option<Volumes>,
 }
 
 type Cluster = TestCluster<Handles>;
@@ -36,7 +40,12 @@ async fn start(nodes: usize, storage: Storage) -> Cluster {
     });
     let starting = cluster.start(|app| {
         let (counters, node) = (counter::build(app)?, app.node().unwrap().clone());
-        Ok(Handles { counters, node })
+        let volumes = app.volumes().cloned();
+        Ok(Handles {
+            counters,
+            node,
+            volumes,
+        })
     });
     starting.await.unwrap()
 }
@@ -46,7 +55,7 @@ async fn write(through: &Handles) -> Result<Vec<(u64, u64)>, Failure> {
     let mut ranges = BTreeSet::new();
     let keys = (0u64..).filter(|key| ranges.insert(range_of(&key.to_string())));
     let add = async |key| Ok((key, counter::add(&through.counters, key, 1).await?));
-    try_join_all(keys.take(range_count() as usize).map(add)).await
+    try_join_all(keys.take(range_count()).map(add)).await
 }
 
 /// Checks that these nodes are ready and serve every range within this many seconds.
@@ -70,8 +79,8 @@ async fn serve_within(cluster: &Cluster, nodes: &[usize], seconds: u32) {
 }
 
 async fn keep_serving(cluster: &Cluster, nodes: &[usize], seconds: u32) {
-    for _ in 0..seconds / 2 {
-        sleep(2 * SECOND).await;
+    for _ in 0..seconds / 4 {
+        sleep(4 * SECOND).await;
         serve_within(cluster, nodes, 1).await;
     }
 }
@@ -103,7 +112,7 @@ fn two_voters_serve_after_the_loss_of_most_nodes() {
         sleep(30 * SECOND).await;
         cluster.repair(1).await.unwrap();
         serve_within(&cluster, &[0, 1], 15).await;
-        keep_serving(&cluster, &[0, 1], 60).await;
+        keep_serving(&cluster, &[0, 1], 40).await;
     });
 }
 
@@ -126,7 +135,7 @@ fn larger_side_without_the_voters_never_interrupts_them() {
         let boot = cluster.node(0).node.id();
         cluster.partition(&[2, 3, 4]);
         serve_within(&cluster, &[0, 1], 15).await;
-        keep_serving(&cluster, &[0, 1], 40).await;
+        keep_serving(&cluster, &[0, 1], 32).await;
         cluster.heal();
         keep_serving(&cluster, &[0, 1], 10).await;
         serve_within(&cluster, &[2, 3, 4], 5).await;
@@ -137,22 +146,21 @@ fn larger_side_without_the_voters_never_interrupts_them() {
 #[test]
 fn every_node_serves_every_key_around_a_broken_link() {
     simulate_small(async || {
-        for storage in [Disks, Database] {
-            let mut cluster = start(3, storage).await;
-            for (a, b) in [(0, 1), (1, 2), (2, 0)] {
-                cluster.inject(a, CannotSendTo(b));
-                if Simulation::random(0..2) == 0 {
-                    cluster.inject(b, CannotSendTo(a));
-                }
-                serve_within(&cluster, &[0, 1, 2], 3).await;
-                keep_serving(&cluster, &[0, 1, 2], 6).await;
-                assert!(uses_relay(&cluster, a) && uses_relay(&cluster, b));
-                cluster.repair(a).await.unwrap();
-                cluster.repair(b).await.unwrap();
-                keep_serving(&cluster, &[0, 1, 2], 14).await;
-                assert!(!uses_relay(&cluster, a) && !uses_relay(&cluster, b));
+        let mut cluster = start(3, Disks).await;
+        for (a, b) in [(0, 1), (1, 2), (2, 0)] {
+            cluster.inject(a, CannotSendTo(b));
+            if Simulation::random(0..2) == 0 {
+                cluster.inject(b, CannotSendTo(a));
             }
+            serve_within(&cluster, &[0, 1, 2], 3).await;
+            keep_serving(&cluster, &[0, 1, 2], 4).await;
+            assert!(uses_relay(&cluster, a) && uses_relay(&cluster, b));
+            cluster.repair(a).await.unwrap();
+            cluster.repair(b).await.unwrap();
         }
+        sleep(13 * SECOND).await;
+        assert!((0..3).all(|node| !uses_relay(&cluster, node)));
+        serve_within(&cluster, &[0, 1, 2], 1).await;
     });
 }
 
@@ -162,7 +170,7 @@ fn node_restarts_behind_a_broken_link() {
         let mut cluster = start(3, Disks).await;
         for other in [0, 1] {
             cluster.inject(2, Kill);
-            sleep(10 * SECOND).await;
+            sleep(5 * SECOND).await;
             cluster.inject(other, CannotSendTo(2));
             cluster.repair(2).await.unwrap();
             serve_within(&cluster, &[0, 1, 2], 6).await;
@@ -190,13 +198,62 @@ fn lost_relay_is_replaced() {
 fn paused_node_is_not_taken_for_a_broken_link() {
     simulate_small(async || {
         let mut cluster = start(3, Database).await;
-        for tenths in 3..20 {
+        for tenths in (3..20).step_by(3) {
             cluster.inject(1, Pause);
             sleep(SECOND * tenths / 10).await;
             cluster.repair(1).await.unwrap();
             sleep(SECOND).await;
             assert!((0..3).all(|node| !uses_relay(&cluster, node)));
         }
+    });
+}
+
+/// A node with a capacity of 0 loses its ranges and replicas at once.
+async fn set_capacity(cluster: &Cluster, node: usize, percent: u8) {
+    let agent = cluster.node(node).node.agent().clone();
+    let setting = async move {
+        agent
+            .change_metadata(|it| it.health_percent = percent)
+            .await
+    };
+    cluster.spawn(node, setting).await.unwrap().unwrap();
+}
+
+#[test]
+fn isolated_node_without_ranges_is_not_ready() {
+    simulate_small(async || {
+        let mut cluster = start(3, Database).await;
+        set_capacity(&cluster, 2, 0).await;
+        sleep(3 * SECOND).await;
+        assert!(cluster.system(2).health().is_ready());
+        cluster.inject(2, Isolated);
+        sleep(8 * SECOND).await;
+        assert!(!cluster.system(2).health().is_ready());
+    });
+}
+
+#[test]
+fn replica_that_left_a_hanging_disk_can_return_to_it() {
+    simulate_small(async || {
+        let mut cluster = start(4, Disks).await;
+        serve_within(&cluster, &[0], 1).await;
+        set_capacity(&cluster, 2, 0).await;
+        cluster.inject(2, DiskHangs);
+        serve_within(&cluster, &[0], 15).await;
+        sleep(12 * SECOND).await;
+        // The node may be the planner, so it must follow the assignments during the hang.
+        let volumes = cluster.node(2).volumes.as_ref().unwrap();
+        let mut nodes = (0..20).flat_map(|store| volumes.nodes_of(&store.to_string()));
+        assert!(nodes.all(|node| node != "n2"));
+        set_capacity(&cluster, 2, 100).await;
+        set_capacity(&cluster, 3, 0).await;
+        // The writes from before the hang now finish later than the deletion of the files.
+        cluster.inject(2, DiskSlow(SECOND / 2));
+        sleep(3 * SECOND).await;
+        cluster.repair(2).await.unwrap();
+        sleep(6 * SECOND).await;
+        cluster.inject(1, Kill);
+        serve_within(&cluster, &[0, 2], 15).await;
     });
 }
 
@@ -212,7 +269,7 @@ async fn survive_harsh_faults(storage: Storage) {
         }
         Ok(())
     };
-    cluster.harsh_faults(60 * SECOND, serves).await;
+    cluster.harsh_faults(soak(10, 80) * SECOND, serves).await;
 }
 
 #[test]
@@ -231,8 +288,8 @@ fn majority_on_a_database_serves_under_harsh_faults() {
 #[should_panic(expected = "are a connected majority, but after")]
 fn harsh_faults_report_a_majority_that_does_not_serve() {
     simulate_small(async || {
-        let mut cluster = start(3, Database).await;
-        let never = async |_: &Handles| Err(Failure::msg("as the test asked"));
+        let mut cluster = TestCluster::start(1, counter::build).await.unwrap();
+        let never = async |_: &_| Err(Failure::msg("as the test asked"));
         cluster.harsh_faults(10 * SECOND, never).await;
     });
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use tokio::time::{sleep, timeout};
 use treewarden::runtime::Failure;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
@@ -66,6 +66,12 @@ pub(super) async fn overload(cluster: &mut TestCluster<Bank>) {
         2 * served >= capacity,
         "an overloaded entity has served {served} calls, and has the capacity for {capacity}"
     );
+}
+
+pub(super) async fn touch_all(bank: &Bank) -> Result<(), Failure> {
+    let touch = async |key| bank.accounts.of(key).touch().await;
+    try_join_all((0..ACCOUNTS as u32).map(touch)).await?;
+    Ok(())
 }
 
 pub(super) async fn survive_a_lasting_fault(cluster: &mut TestCluster<Bank>) {

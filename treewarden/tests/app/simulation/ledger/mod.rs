@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep};
 use treewarden::app::Outcome;
 use treewarden::persistence::backup::service::Archive;
 use treewarden::runtime::Failure;
+use treewarden::sharding::range_count;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
 use treewarden_test_support::{soak, temp_dir};
 
@@ -33,6 +34,9 @@ use self::subscribers::Subscriber;
 
 /// The bound for a failover, for pending effects, and for a health report to clear.
 const RECOVERY: Duration = Duration::from_secs(90);
+
+/// The [`seeds`] with this many ranges have harsh faults.
+const HARSH_RANGES: usize = 16;
 
 #[derive(Clone, Copy)]
 pub(super) enum Storage {
@@ -128,7 +132,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         }
     };
     let faults = async {
-        cluster.random_faults(faults()).await;
+        match range_count() {
+            HARSH_RANGES => cluster.harsh_faults(faults(), episodes::touch_all).await,
+            _ => cluster.random_faults(faults()).await,
+        }
         episodes::lose_commits(&mut cluster, &clients).await;
         if Simulation::random(0..4) == 0 {
             episodes::overload(&mut cluster).await;
