@@ -9,12 +9,13 @@
 //! |---|---|---|
 //! | none | one | a directory |
 //! | `database_url` | one | PostgreSQL |
+//! | `database_url` and `cluster` | any number of identical replicas | PostgreSQL |
 //! | `node_file` | three or more | Raft volumes on the nodes' own disks |
-//! | both | three or more | PostgreSQL |
+//! | `node_file` and `database_url` | three or more | PostgreSQL |
 //!
 //! See `docs/concepts/app.md` for an example, and for the guarantees.
 //!
-//! `database_url` needs the feature `postgres`, and `node_file` needs `cluster`. In the crate
+//! `database_url` needs the feature `postgres`, and clusters need `cluster`. In the crate
 //! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.
 //! Cron schedules need `cron`, which is `app-cron` there, and also part of `app`.
 //! The feature `testkit` adds a test cluster and its simulation.

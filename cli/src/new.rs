@@ -48,7 +48,7 @@ const FILES: [(&str, &str); 12] = [
 
 /// The files of the template for a durable service.
 #[rustfmt::skip]
-const DURABLE_FILES: [(&str, &str); 14] = [
+const DURABLE_FILES: [(&str, &str); 16] = [
     (".cargo/config.toml", include_str!("../template/durable/cargo-config.toml")),
     ("Cargo.toml", include_str!("../template/durable/manifest.toml")),
     ("README.md", include_str!("../template/durable/README.md")),
@@ -59,6 +59,8 @@ const DURABLE_FILES: [(&str, &str); 14] = [
     ("src/main.rs", include_str!("../template/durable/src/main.rs")),
     ("tests/service.rs", include_str!("../template/durable/tests/service.rs")),
     ("Dockerfile", include_str!("../template/durable/Dockerfile")),
+    ("compose.yaml", include_str!("../template/durable/compose.yaml")),
+    ("kubernetes-postgres.yaml", include_str!("../template/durable/kubernetes-postgres.yaml")),
     ("kubernetes.yaml", include_str!("../template/durable/kubernetes.yaml")),
     (".dockerignore", include_str!("../template/durable/dockerignore")),
     (".gitignore", include_str!("../template/durable/gitignore")),

@@ -144,9 +144,11 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             return Err(StoreError::Usage(what.into()));
         }
         Verb::List { url } => schemas::list(&locate(url)?)?,
-        Verb::Schema { role, upgrade } => {
-            schemas::sql(schema.as_deref(), role.as_deref(), upgrade)?
-        }
+        Verb::Schema {
+            role,
+            upgrade,
+            replicas,
+        } => schemas::sql(schema.as_deref(), role.as_deref(), upgrade, replicas)?,
         Verb::Migrate { all: true, .. } if schema.is_some() => {
             return Err(StoreError::Usage("give either --all or --schema".into()));
         }

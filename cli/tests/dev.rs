@@ -130,3 +130,32 @@ fn missing_program_is_an_invalid_argument() {
     );
     assert_eq!(code, Some(2));
 }
+
+#[test]
+fn one_node_needs_a_database_and_gets_no_node_file() {
+    let dir = temp_dir();
+    let run = |options: &[&str]| {
+        let mut dev = command();
+        dev.args(["dev", "--nodes", "1", "--dir", &path_in(&dir, "c")])
+            .args(options);
+        said(
+            &dev.args(["--", "sh", "-c", "env | grep ^TREEWARDEN__"])
+                .output()
+                .unwrap(),
+        )
+    };
+    let (text, code) = run(&[]);
+    assert!(text.contains("--database-url") && code == Some(2), "{text}");
+    let (text, _) = run(&["--database-url", "postgres://db"]);
+    for variable in [
+        "CLUSTER=postgres",
+        "URL=postgres://db",
+        "CLUSTER_LISTEN=127.0.0.1:",
+    ] {
+        assert!(text.contains(variable), "{text}");
+    }
+    assert!(
+        !text.contains("NODE_FILE") && !text.contains("n2 "),
+        "{text}"
+    );
+}

@@ -339,6 +339,8 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
     assert_eq!(audit(&sample).await.1, Some(0));
     let generated = include_str!("../template/durable/kubernetes.yaml");
     assert_eq!(audit(generated).await.1, Some(0));
+    let replicas = include_str!("../template/durable/kubernetes-postgres.yaml");
+    assert_eq!(audit(replicas).await.1, Some(0));
     for (from, to, found) in [
         (
             "terminationGracePeriodSeconds: 120",

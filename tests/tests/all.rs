@@ -15,6 +15,7 @@ mod operate;
 mod operations;
 mod orders;
 mod otp;
+mod pooler;
 mod postgres;
 mod processes;
 mod released_data;

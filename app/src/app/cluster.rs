@@ -16,10 +16,10 @@ impl App {
         Some(&self.wiring.deployment.cluster()?.peers.node)
     }
 
-    /// Returns the Raft store, or `None` in a single process.
+    /// Returns the Raft store, or `None` in a single process or a replica on PostgreSQL.
     #[must_use]
     pub fn consensus(&self) -> Option<&Consensus> {
-        Some(&self.wiring.deployment.cluster()?.peers.consensus)
+        self.wiring.deployment.cluster()?.peers.authority.raft()
     }
 
     /// Returns the sharding, or `None` in a single process.

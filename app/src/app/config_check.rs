@@ -30,6 +30,7 @@ impl AppConfig {
         (settings.index_cache_kib).get_or_insert_with(|| default_index_cache() >> 10);
         if let Some(url) = &mut settings.database_url {
             *url = without_credentials(url);
+            settings.database_connections = Some(self.connections());
             settings.database_schema = Some(self.schema());
         }
         // This fails for a path that is not UTF-8.

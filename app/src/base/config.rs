@@ -18,6 +18,8 @@ use super::{AppError, Formats, formats};
 const PREFIX: &str = "TREEWARDEN";
 /// The variable that names a configuration file.
 const FILE_VARIABLE: &str = "TREEWARDEN_CONFIG";
+/// The value of the setting `cluster`, and the name of such a cluster in its schema.
+pub(crate) const ON_POSTGRES: &str = "postgres";
 const NAME_BYTES_MAX: usize = 48;
 
 /// The configuration of an [`App`](crate::App).
@@ -27,8 +29,14 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `data_dir` | `data/NAME` | this process's own data directory |
 /// | `database_url` | | the PostgreSQL server that stores the entities |
 /// | `database_schema` | the app's name | the schema for the app's tables |
+/// | `database_connections` | 10, or 3 with `cluster` | the most connections for the stores of one process |
+/// | `cluster` | | `postgres` makes this process one of any number of [identical replicas](Self::cluster_on_postgres) |
+/// | `cluster_listen` | the advertised address | where a replica listens for the others, with TCP and UDP |
+/// | `cluster_advertise` | the interface to the database, and a free port | the `IP` or `IP:PORT` at which the others reach it |
+/// | `cluster_secrets` | those in the database | a directory with `ca.pem`, `ca-key.pem` and `gossip.key` |
 /// | `node_file` | | the [node's configuration](NodeConfig::from_file), which selects a cluster |
 /// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
+/// | `volumes` | 3 | the number of volumes of a new cluster |
 /// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
@@ -74,8 +82,14 @@ pub(crate) struct Settings {
     pub(crate) data_dir: Option<PathBuf>,
     pub(crate) database_url: Option<String>,
     pub(crate) database_schema: Option<String>,
+    pub(crate) database_connections: Option<usize>,
+    pub(crate) cluster: Option<String>,
+    pub(crate) cluster_listen: Option<Listen>,
+    pub(crate) cluster_advertise: Option<String>,
+    pub(crate) cluster_secrets: Option<PathBuf>,
     pub(crate) node_file: Option<PathBuf>,
     pub(crate) replicas: Option<usize>,
+    pub(crate) volumes: Option<u16>,
     pub(crate) session: Option<Time>,
     #[serde(with = "config::time")]
     pub(crate) call_timeout: Duration,
@@ -120,14 +134,24 @@ pub(crate) struct Settings {
 #[serde(transparent)]
 pub(crate) struct Time(#[serde(with = "config::time")] pub(crate) Duration);
 
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Listen(#[serde(with = "treewarden_operate::address")] pub(crate) SocketAddr);
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
             data_dir: None,
             database_url: None,
             database_schema: None,
+            database_connections: None,
+            cluster: None,
+            cluster_listen: None,
+            cluster_advertise: None,
+            cluster_secrets: None,
             node_file: None,
             replicas: None,
+            volumes: None,
             session: None,
             call_timeout: Duration::from_secs(30),
             handler_timeout: None,
@@ -249,6 +273,44 @@ impl AppConfig {
         self
     }
 
+    /// Limits the connections for the stores of this process. The default is 10, or 3 for a
+    /// [replica](Self::cluster_on_postgres), which has one more connection for its leases.
+    pub fn database_connections(mut self, connections: usize) -> Self {
+        self.settings.database_connections = Some(connections);
+        self
+    }
+
+    /// Makes this process one of any number of identical replicas, like the setting
+    /// `cluster = "postgres"`. They coordinate through their [database](Self::database_url), and
+    /// need no disk, name, seeds or certificates.
+    ///
+    /// A node configuration without voters replaces the generated name, address and secrets.
+    pub fn cluster_on_postgres(mut self) -> Self {
+        self.settings.cluster = Some(ON_POSTGRES.into());
+        self
+    }
+
+    /// Sets the address on which a [replica](Self::cluster_on_postgres) listens for the others,
+    /// with TCP and UDP. Port 0 selects a free port.
+    pub fn cluster_listen(mut self, address: SocketAddr) -> Self {
+        self.settings.cluster_listen = Some(Listen(address));
+        self
+    }
+
+    /// Sets the address at which the other [replicas](Self::cluster_on_postgres) reach this one.
+    /// Port 0 means the listening port.
+    pub fn cluster_advertise(mut self, address: SocketAddr) -> Self {
+        self.settings.cluster_advertise = Some(address.to_string());
+        self
+    }
+
+    /// Makes a [replica](Self::cluster_on_postgres) read `ca.pem`, `ca-key.pem` and `gossip.key`
+    /// from a directory, instead of keeping its secrets in the database.
+    pub fn cluster_secrets(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.cluster_secrets = Some(dir.into());
+        self
+    }
+
     /// Makes this process a node of a cluster. It replaces the setting `node_file`. The node's
     /// configuration must name the [voters](NodeConfig::consensus).
     #[cfg(feature = "cluster")]
@@ -260,6 +322,13 @@ impl AppConfig {
     /// Sets the number of replicas of each volume. Use the same number on all nodes.
     pub fn replicas(mut self, replicas: usize) -> Self {
         self.settings.replicas = Some(replicas);
+        self
+    }
+
+    /// Sets the number of volumes of a new cluster, from 1 to 256. The default is 3. Each volume
+    /// has one leader, so use about one for each node. Only a restore can change the number.
+    pub fn volumes(mut self, volumes: u16) -> Self {
+        self.settings.volumes = Some(volumes);
         self
     }
 
@@ -421,6 +490,15 @@ impl AppConfig {
         self
     }
 
+    pub(crate) fn is_replica(&self) -> bool {
+        self.settings.cluster.is_some()
+    }
+
+    pub(crate) fn connections(&self) -> usize {
+        let default = if self.is_replica() { 3 } else { 10 };
+        self.settings.database_connections.unwrap_or(default)
+    }
+
     pub(crate) fn dir(&self) -> PathBuf {
         let default = || PathBuf::from("data").join(&self.name);
         self.settings.data_dir.clone().unwrap_or_else(default)
@@ -454,6 +532,7 @@ impl AppConfig {
         let empty = [
             ("data_dir", is_empty_path(&settings.data_dir)),
             ("node_file", is_empty_path(&settings.node_file)),
+            ("cluster_secrets", is_empty_path(&settings.cluster_secrets)),
             ("backup_dir", is_empty_path(&settings.backup_dir)),
             ("restore_from", is_empty_path(&settings.restore_from)),
             ("restore_id", is_empty(&settings.restore_id)),
@@ -485,7 +564,34 @@ impl AppConfig {
         let is_cluster = is_cluster || self.node.is_some();
         let has_database = settings.database_url.is_some();
         let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
+        let configures_replica = settings.cluster_listen.is_some()
+            || settings.cluster_advertise.is_some()
+            || settings.cluster_secrets.is_some();
+        let is_postgres = |it: &String| it.trim().eq_ignore_ascii_case(ON_POSTGRES);
         let problem = match settings.replicas {
+            _ if !settings.cluster.as_ref().is_none_or(is_postgres) => {
+                "cluster must be \"postgres\"; a cluster with voters is selected by node_file"
+            }
+            _ if self.is_replica() && !has_database => {
+                "cluster is set, but database_url is not; replicas need both"
+            }
+            _ if configures_replica && (is_cluster || !self.is_replica()) => {
+                "cluster_listen, cluster_advertise or cluster_secrets is set; they need cluster = \
+                 \"postgres\", and no node_file"
+            }
+            _ if settings.database_connections.is_some() && !has_database => {
+                "database_connections is set, but database_url is not; set both, or neither"
+            }
+            _ if !(1..=1000).contains(&self.connections()) => {
+                "database_connections must be from 1 to 1000"
+            }
+            _ if settings.volumes.is_some() && (has_database || !is_cluster) => {
+                "volumes needs node_file, and has no effect with database_url; remove it"
+            }
+            _ if matches!(settings.volumes, Some(0 | 257..)) => "volumes must be from 1 to 256",
+            Some(_) if self.is_replica() => {
+                "replicas counts the copies of a volume; remove it, and start any number of processes"
+            }
             Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
             Some(_) if has_database => "replicas has no effect with database_url; remove one",
             Some(0) => "replicas is 0; it must be at least 1",

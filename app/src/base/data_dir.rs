@@ -45,7 +45,9 @@ impl Mode {
             Self::Directory => "one process with a directory (no database_url and no node_file)",
             Self::Postgres => "one process on PostgreSQL (database_url and no node_file)",
             Self::Cluster => "a cluster with volumes (node_file and no database_url)",
-            Self::ClusterOnPostgres => "a cluster on PostgreSQL (node_file and database_url)",
+            Self::ClusterOnPostgres => {
+                "a cluster on PostgreSQL (database_url, and cluster or node_file)"
+            }
         }
     }
 }

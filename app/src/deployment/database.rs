@@ -36,7 +36,7 @@ impl Database {
         let (schema, formats) = (config.schema(), config.formats.clone());
         let service = match SIMULATED.get().and_then(|connect| connect(url, &schema)) {
             Some(simulated) => simulated,
-            None => postgres(url, &schema, &config.name, cluster)?,
+            None => postgres(url, config, cluster)?,
         };
         Ok(Some(Self {
             schema,
@@ -115,11 +115,12 @@ impl Database {
 #[cfg(feature = "postgres")]
 fn postgres(
     url: &str,
-    schema: &str,
-    app: &str,
+    config: &AppConfig,
     cluster: Option<&str>,
 ) -> Result<Arc<dyn Schema>, AppError> {
-    let service = super::postgres::PostgresSchema::new(url, schema, app, cluster);
+    let (schema, connections) = (config.schema(), config.connections());
+    let service =
+        super::postgres::PostgresSchema::new(url, &schema, connections, &config.name, cluster);
     // This only parses the settings, so another start would fail in the same way.
     let service = service.map_err(|error| {
         AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
@@ -128,6 +129,6 @@ fn postgres(
 }
 
 #[cfg(not(feature = "postgres"))]
-fn postgres(_: &str, _: &str, _: &str, _: Option<&str>) -> Result<Arc<dyn Schema>, AppError> {
+fn postgres(_: &str, _: &AppConfig, _: Option<&str>) -> Result<Arc<dyn Schema>, AppError> {
     Err(AppError::missing_feature("database_url", "app-postgres"))
 }

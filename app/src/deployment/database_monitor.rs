@@ -80,15 +80,15 @@ impl DatabaseMonitor {
         monitor
     }
 
-    /// Returns the child for a single process.
-    pub(super) fn child(self: Arc<Self>) -> Child {
+    /// Returns the child for a process without a Raft store.
+    pub(super) fn child(self: Arc<Self>, interval: Duration) -> Child {
         Child::future(CHILD, move || {
             let monitor = self.clone();
-            async move { monitor.keep_checking().await }
+            async move { monitor.keep_checking(interval).await }
         })
     }
 
-    pub(super) async fn keep_checking(&self) {
+    pub(super) async fn keep_checking(&self, interval: Duration) {
         loop {
             self.findings
                 .locked()
@@ -96,7 +96,7 @@ impl DatabaseMonitor {
                 .get_or_insert_with(Instant::now);
             let error = self.service.check().await.err();
             self.record(error.map(|error| error.to_string()));
-            sleep(CHECK_EVERY).await;
+            sleep(interval).await;
         }
     }
 

@@ -68,7 +68,7 @@ impl DatabaseMonitor {
         self.service
             .identify(id, membership.key_fingerprints.clone());
         tokio::join!(
-            self.keep_checking(),
+            self.keep_checking(CHECK_EVERY),
             self.accept_promotions(membership, consensus)
         );
     }

@@ -13,6 +13,8 @@ mod database_monitor;
 mod database_owner;
 #[cfg(feature = "postgres")]
 mod postgres;
+#[cfg(feature = "cluster")]
+mod replicas;
 pub(crate) mod schema;
 mod single;
 mod wiring;
@@ -55,13 +57,11 @@ pub(crate) enum Deployment {
 impl Deployment {
     pub(crate) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
         #[cfg(feature = "cluster")]
-        if let Some(node) = cluster::node_config(config)? {
-            return Ok(Self::Cluster(Cluster::open(system, config, node).await?));
+        if let Some(cluster) = Cluster::open(system, config).await? {
+            return Ok(Self::Cluster(cluster));
         }
         #[cfg(not(feature = "cluster"))]
-        if config.settings.node_file.is_some() {
-            return Err(AppError::missing_feature("node_file", "app-cluster"));
-        }
+        without_cluster::check(config)?;
         Ok(Self::Single(Single::open(system, config).await?))
     }
 
@@ -70,9 +70,7 @@ impl Deployment {
         #[cfg(feature = "cluster")]
         cluster::check(config)?;
         #[cfg(not(feature = "cluster"))]
-        if config.settings.node_file.is_some() {
-            return Err(AppError::missing_feature("node_file", "app-cluster"));
-        }
+        without_cluster::check(config)?;
         database::Database::of(config, None).map(drop)
     }
 

@@ -1,6 +1,8 @@
 //! [`PostgresSchema`]: the [`Schema`] in a PostgreSQL server.
 
 use treewarden_persistence::rows::RowOptions;
+#[cfg(feature = "cluster")]
+use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{
     Postgres, PostgresService, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
@@ -11,6 +13,7 @@ use super::schema::{Schema, SchemaStatus};
 pub(super) struct PostgresSchema {
     url: String,
     name: String,
+    connections: usize,
     service: PostgresService,
 }
 
@@ -19,20 +22,27 @@ impl PostgresSchema {
     pub(super) fn new(
         url: &str,
         name: &str,
+        connections: usize,
         app: &str,
         cluster: Option<&str>,
     ) -> Result<Self, StorageError> {
         let first = cluster.map(|_| store_name(0)).unwrap_or_default();
-        let first = Postgres::at(url).schema(name).store(first);
+        let first = Postgres::at(url)
+            .schema(name)
+            .max_connections(connections)
+            .store(first);
         Ok(Self {
             url: url.into(),
             name: name.into(),
+            connections,
             service: PostgresService::new(&first, app, cluster)?,
         })
     }
 
     fn default_store(&self) -> Postgres {
-        Postgres::at(&*self.url).schema(&self.name)
+        Postgres::at(&*self.url)
+            .schema(&self.name)
+            .max_connections(self.connections)
     }
 }
 
@@ -68,6 +78,24 @@ impl Schema for PostgresSchema {
 
     fn accept_promotion(&self) -> StorageFuture<'_, ()> {
         Box::pin(self.service.accept_promotion())
+    }
+
+    #[cfg(feature = "cluster")]
+    fn open_cluster_table(&self) -> StorageFuture<'_, ()> {
+        Box::pin(self.service.open_cluster_table(&self.url))
+    }
+
+    #[cfg(feature = "cluster")]
+    fn exchange(&self, requests: Vec<Request>, highest: u64) -> StorageFuture<'_, Vec<Vec<Entry>>> {
+        Box::pin(self.service.exchange(requests, highest))
+    }
+
+    #[cfg(feature = "cluster")]
+    fn local_ip(&self) -> futures_util::future::BoxFuture<'_, Option<std::net::IpAddr>> {
+        Box::pin(async {
+            let address = treewarden_postgres::Address::parse(&self.url).ok()?;
+            address.local_ip().await
+        })
     }
 
     fn status(&self) -> SchemaStatus {

@@ -3,6 +3,8 @@
 use std::sync::{Arc, OnceLock};
 
 use treewarden_persistence::rows::RowOptions;
+#[cfg(feature = "cluster")]
+use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{Storage, StorageFuture};
 
 /// One process's use of a schema. `PostgresService` documents the methods of the same names.
@@ -21,6 +23,18 @@ pub(crate) trait Schema: Send + Sync {
     fn accept_promotion(&self) -> StorageFuture<'_, ()>;
 
     fn status(&self) -> SchemaStatus;
+
+    #[cfg(feature = "cluster")]
+    fn open_cluster_table(&self) -> StorageFuture<'_, ()>;
+
+    #[cfg(feature = "cluster")]
+    fn exchange(&self, requests: Vec<Request>, highest: u64) -> StorageFuture<'_, Vec<Vec<Entry>>>;
+
+    /// Returns the address from which this machine connects to the server, if it is known.
+    #[cfg(feature = "cluster")]
+    fn local_ip(&self) -> futures_util::future::BoxFuture<'_, Option<std::net::IpAddr>> {
+        Box::pin(async { None })
+    }
 }
 
 /// What a process has learned about its schema.

@@ -24,7 +24,7 @@ use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
 use super::Work;
 use super::database::Database;
-use super::database_monitor::DatabaseMonitor;
+use super::database_monitor::{self, DatabaseMonitor};
 use crate::base::data_dir::{self, DataDir, Mode};
 use crate::base::{AppConfig, AppError, Formats, Ranges, backups, range_count};
 use crate::node::{StoreOf, disk};
@@ -155,7 +155,10 @@ impl Single {
             .child(opener.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
             .children(self.entity_types)
             .children(works)
-            .children(self.database_monitor.map(DatabaseMonitor::child))
+            .children(
+                self.database_monitor
+                    .map(|it| it.child(database_monitor::CHECK_EVERY)),
+            )
     }
 }
 

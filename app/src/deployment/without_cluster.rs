@@ -5,6 +5,17 @@ use std::time::Duration;
 
 use treewarden_runtime::Failure;
 
+use crate::base::{AppConfig, AppError};
+
+/// Refuses the settings that select a cluster.
+pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    match (&config.settings.node_file, config.is_replica()) {
+        (Some(_), _) => Err(AppError::missing_feature("node_file", "app-cluster")),
+        (None, true) => Err(AppError::missing_feature("cluster", "app-cluster")),
+        (None, false) => Ok(()),
+    }
+}
+
 #[derive(Clone)]
 pub(crate) enum Leaving {}
 

@@ -36,6 +36,8 @@ mod queues;
 pub(crate) mod records;
 pub(crate) mod refusal;
 mod remote;
+#[cfg(feature = "cluster")]
+pub(crate) mod replicas;
 mod request;
 mod senders;
 mod service;

@@ -49,15 +49,11 @@ impl<T: Send + 'static> TestCluster<T> {
     pub async fn advance(&self, duration: Duration) {
         World::expect();
         Simulation::note(format_args!("advancing by {duration:?}"));
-        let Pace { margin, skips } = if self.nodes.len() == 1 {
-            SINGLE
-        } else {
-            CLUSTER
-        };
+        let Pace { margin, skips } = if self.is_cluster() { CLUSTER } else { SINGLE };
         let end = Instant::now() + duration;
         while Instant::now() < end {
             sleep(SETTLE.min(end - Instant::now())).await;
-            if self.nodes.len() > 1 {
+            if self.is_cluster() {
                 let _ = timeout_at(end.min(Instant::now() + MOVES_MAX), self.ranges_rest()).await;
             }
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
@@ -66,7 +62,7 @@ impl<T: Send + 'static> TestCluster<T> {
             if idle > 4 * margin {
                 let skip = (idle - margin).min(duration / skips).as_millis() as u64;
                 let mut skip = Duration::from_millis(skip);
-                if self.nodes.len() > 1 {
+                if self.is_cluster() {
                     // The newest keys start to age only when the current step ends.
                     for part in [KEY_STEP, skip] {
                         running

@@ -52,8 +52,10 @@ pub struct TestCluster<T> {
     build: Build<T>,
     configure: Configure,
     disk_size: Option<u64>,
-    /// The names of the Raft voters. There are none in a single process.
+    /// The names of the Raft voters. A single process and replicas have none.
     voters: Vec<String>,
+    /// The database through which replicas coordinate.
+    pub(super) replicas_url: Option<String>,
     key: [u8; 32],
     /// The nodes that are cut off from the others.
     pub(super) isolated: Vec<usize>,
@@ -68,6 +70,9 @@ pub(super) struct Slot<T> {
     pub(super) running: Option<Running<T>>,
     build: Build<T>,
     address: Option<SocketAddr>,
+    /// The name at the latest start, and the number of starts. A replica never repeats a name.
+    name: Option<String>,
+    starts: u32,
     gate: Gate,
 }
 
@@ -75,6 +80,7 @@ pub(super) struct Slot<T> {
 #[must_use = "call `start`"]
 pub struct TestClusterBuilder {
     nodes: usize,
+    replicas_url: Option<String>,
     configure: Configure,
     disk_size: Option<u64>,
 }
@@ -87,9 +93,17 @@ impl TestClusterBuilder {
         let configure = Box::new(|config| config);
         Self {
             nodes,
+            replicas_url: None,
             configure,
             disk_size: None,
         }
+    }
+
+    /// Makes the nodes [identical replicas](AppConfig::cluster_on_postgres) on this database. There
+    /// can then be any number of them. In a simulation, any URL selects the simulated database.
+    pub fn cluster_on_postgres(mut self, database_url: impl Into<String>) -> Self {
+        self.replicas_url = Some(database_url.into());
+        self
     }
 
     /// Changes each node's configuration, for example to set a
@@ -120,12 +134,13 @@ impl TestClusterBuilder {
     ///
     /// # Errors
     ///
-    /// Fails if the number of nodes is 0 or 2, or if a node cannot start.
+    /// Fails if the number of nodes is 0, if it is 2 with voters, or if a node cannot start.
     pub async fn start<T: Send + 'static>(
         self,
         build: impl Fn(&mut App) -> Result<T, Failure> + Send + Sync + 'static,
     ) -> Result<TestCluster<T>, Failure> {
         let voters = match self.nodes {
+            1.. if self.replicas_url.is_some() => Vec::new(),
             1 => Vec::new(),
             VOTERS.. => (0..VOTERS).map(name).collect(),
             _ => return Err(Failure::msg("a test cluster has 1 node, or at least 3")),
@@ -137,6 +152,7 @@ impl TestClusterBuilder {
             configure: self.configure,
             disk_size: self.disk_size,
             voters,
+            replicas_url: self.replicas_url,
             key: Key::generate()?.to_bytes(),
             isolated: Vec::new(),
             dir: tempfile::Builder::new().prefix("treewarden-").tempdir()?,
@@ -204,7 +220,7 @@ impl<T: Send + 'static> TestCluster<T> {
             .running_node(observer)
             .inspect(|_| sharding.locate(&key.to_string()))
             .owner?;
-        (0..self.nodes.len()).find(|&node| is_named(&owner, node))
+        (0..self.nodes.len()).find(|&node| self.is_named(&owner, node))
     }
 
     /// Stops a node at once, as if its process had been killed. It hands over no ranges and does
@@ -239,6 +255,7 @@ impl<T: Send + 'static> TestCluster<T> {
         )
         .await?;
         slot.address = running.address();
+        (slot.name, slot.starts) = (running.name(), slot.starts + 1);
         slot.faults.retain(|fault| *fault != NodeFault::Pause);
         self.set_running(node, Some(running));
         self.apply_partition();
@@ -266,7 +283,7 @@ impl<T: Send + 'static> TestCluster<T> {
     ///
     /// Fails if the node cannot start, or if the app runs as a single process.
     pub async fn add(&mut self) -> Result<usize, Failure> {
-        if self.voters.is_empty() {
+        if !self.is_cluster() {
             return Err(Failure::msg("a single process cannot be given more nodes"));
         }
         self.push().await
@@ -279,7 +296,9 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Fails if the other nodes cannot take its work, or have not done so after two minutes.
     pub async fn remove(&mut self, node: usize) -> Result<(), Failure> {
         Simulation::note(format_args!("node {node}: removing"));
-        remove(self.system(node).clone(), name(node)).await?;
+        if self.replicas_url.is_none() {
+            remove(self.system(node).clone(), name(node)).await?;
+        }
         self.stop(node).await;
         Ok(())
     }
@@ -359,7 +378,7 @@ impl<T: Send + 'static> TestCluster<T> {
             };
             let owners = report.nodes.iter().filter(|(_, node)| node.ranges > 0);
             let owners: Vec<&String> = owners.map(|(owner, _)| owner).collect();
-            let owns = |&node: &usize| owners.iter().any(|owner| is_named(owner, node));
+            let owns = |&node: &usize| owners.iter().any(|owner| self.is_named(owner, node));
             let is_settled = report.has_session
                 && report.unowned == 0
                 && report.nodes.values().all(|node| node.arriving == 0)
@@ -393,26 +412,42 @@ impl<T: Send + 'static> TestCluster<T> {
             running: None,
             build: self.build.clone(),
             address: None,
+            name: None,
+            starts: 0,
             gate: Gate::new(),
         });
         self.restart(node).await.map(|()| node)
     }
 
+    pub(super) fn is_cluster(&self) -> bool {
+        !self.voters.is_empty() || self.replicas_url.is_some()
+    }
+
+    fn is_named(&self, owner: &str, node: usize) -> bool {
+        self.nodes[node].name.as_deref() == Some(owner)
+    }
+
     fn config(&self, node: usize) -> Result<AppConfig, Failure> {
         let dir = self.data_dir(node);
         let mut config = AppConfig::new("test").data_dir(&dir);
-        if !self.voters.is_empty() {
+        if self.is_cluster() {
             let slot = &self.nodes[node];
             // No other program can take the address of a simulated node that is down.
             let is_seed = |other: &&Slot<T>| {
                 other.running.is_some() || other.machine.is_some() && other.address != slot.address
             };
             let others = self.nodes.iter().filter(is_seed);
-            let mut settings = NodeConfig::new("test", name(node))
-                .seeds(others.filter_map(|slot| slot.address))
+            let settings = if let Some(url) = &self.replicas_url {
+                config = config.database_url(url).cluster_on_postgres();
+                NodeConfig::new("test", format!("{}-{}", name(node), slot.starts))
+            } else {
+                NodeConfig::new("test", name(node))
+                    .seeds(others.filter_map(|slot| slot.address))
+                    .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?)
+            };
+            let mut settings = settings
                 .key(Key::from_bytes(self.key))
-                .plaintext_links_on_loopback()
-                .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?);
+                .plaintext_links_on_loopback();
             if let Some(machine) = &slot.machine {
                 let settings = settings.listen(SocketAddr::new(machine.ip, SIMULATED_PORT));
                 return Ok((self.configure)(config.node(settings)));
@@ -456,7 +491,13 @@ impl<T: Send + 'static> TestCluster<T> {
     fn connected(&self) -> Vec<usize> {
         let mut nodes = self.running();
         nodes.retain(|node| !self.isolated.contains(node));
-        nodes.retain(|&node| !self.nodes[node].faults.iter().any(NodeFault::disables));
+        let disables = |fault: &NodeFault| match fault {
+            NodeFault::DiskFull | NodeFault::DiskHangs | NodeFault::DiskFails => {
+                self.replicas_url.is_none()
+            }
+            other => other.disables(),
+        };
+        nodes.retain(|&node| !self.nodes[node].faults.iter().any(disables));
         nodes
     }
 
@@ -510,12 +551,6 @@ async fn remove(system: System, node: String) -> Result<(), Failure> {
             progress => return Err(Failure::msg(format!("failed to remove {node}: {progress}"))),
         }
     }
-}
-
-/// Returns whether an owner in a report is this node. An owner's text starts with the node's name.
-fn is_named(owner: &str, node: usize) -> bool {
-    let rest = owner.strip_prefix(&name(node));
-    rest.is_some_and(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))
 }
 
 impl<T> fmt::Debug for TestCluster<T> {

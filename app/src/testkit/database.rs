@@ -48,6 +48,12 @@ impl TestDatabase {
         self.standby = Some(self.world.database.locked().contents.clone());
     }
 
+    /// Returns the number of requests that the database has executed.
+    #[must_use]
+    pub fn requests(&self) -> u64 {
+        self.world.database.locked().requests
+    }
+
     /// Lets `change` damage the rows of each store. Not part of the public API.
     #[doc(hidden)]
     pub fn damage(&self, change: impl FnMut(&mut MemoryRows)) {

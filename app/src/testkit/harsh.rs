@@ -27,7 +27,8 @@ impl<T: Send + 'static> TestCluster<T> {
     /// and reach each other, at least through a third node, then each healthy node on their side
     /// must be ready and pass `serves` within 15 seconds. Without a database, this is checked only
     /// while at most one node is missing, because any two may hold most replicas of a volume. While
-    /// a disk or a network is slow, the limit is two minutes.
+    /// a disk or a network is slow, the limit is two minutes. Identical replicas need only a
+    /// majority of those that run.
     ///
     /// `serves` should make a few calls through the given node. It is repeated if it fails, and
     /// cancelled if it takes two seconds on a cluster that is not slow.
@@ -123,7 +124,13 @@ impl<T: Send + 'static> TestCluster<T> {
             side.retain(|&node| !faults(node).any(|it| it.disables() || is_slow(it)));
             let reaches = |a, b| side.iter().any(|&it| is_linked(a, it) && is_linked(it, b));
             let voters = side.iter().filter(|&&node| node < VOTERS).count();
-            let must_serve = 2 * voters > VOTERS.min(nodes.len())
+            let has_majority = if self.replicas_url.is_some() {
+                let runs = |&node: &usize| !faults(node).any(|it| *it == NodeFault::Pause);
+                2 * side.len() > self.running().into_iter().filter(runs).count()
+            } else {
+                2 * voters > VOTERS.min(nodes.len())
+            };
+            let must_serve = has_majority
                 && (self.database().is_some() || side.len() + 1 >= nodes.len())
                 && side.iter().all(|&a| side.iter().all(|&b| reaches(a, b)));
             must_serve.then_some(side)

@@ -173,6 +173,11 @@ impl<T: Send + 'static> Running<T> {
         self.inspect(|parts| parts.shared.get::<Messaging>().prepare_skip(skip));
     }
 
+    /// Returns the name of the node, or `None` for a single process.
+    pub(super) fn name(&self) -> Option<String> {
+        Some(self.parts().node.as_ref()?.id().name.to_string())
+    }
+
     pub(super) fn address(&self) -> Option<SocketAddr> {
         self.parts().node.as_ref().map(|node| node.local_addr())
     }

@@ -24,6 +24,8 @@ const CLUSTER_OFFSET: i16 = -134;
 pub(super) struct Layout {
     dir: PathBuf,
     first_port: u16,
+    /// The database of identical replicas, which have no files.
+    replicas_url: Option<OsString>,
     nodes: Vec<Ports>,
     taken: BTreeSet<u16>,
     _lock: File,
@@ -43,7 +45,11 @@ fn in_dir(path: &Path) -> impl FnOnce(io::Error) -> DevError {
 }
 
 impl Layout {
-    pub(super) fn open(dir: &Path, first_port: u16) -> Result<Self, DevError> {
+    pub(super) fn open(
+        dir: &Path,
+        first_port: u16,
+        replicas_url: Option<OsString>,
+    ) -> Result<Self, DevError> {
         let created = DirBuilder::new().recursive(true).mode(0o700).create(dir);
         let dir = created
             .and_then(|()| fs::canonicalize(dir))
@@ -55,12 +61,13 @@ impl Layout {
             Err(TryLockError::Error(error)) => return Err(in_dir(&dir)(error)),
         }
         let key_file = dir.join("gossip.key");
-        if !key_file.exists() {
+        if replicas_url.is_none() && !key_file.exists() {
             write_key(&key_file).map_err(in_dir(&key_file))?;
         }
         Ok(Self {
             dir,
             first_port,
+            replicas_url,
             nodes: Vec::new(),
             taken: BTreeSet::new(),
             _lock: lock,
@@ -70,7 +77,7 @@ impl Layout {
     /// Returns the number of nodes of earlier runs. They may hold replicas, so they are needed.
     pub(super) fn earlier_nodes(&self) -> usize {
         let last = (1..=NODES_MAX).rfind(|&node| self.data_dir(node).exists());
-        last.unwrap_or(0)
+        last.filter(|_| self.replicas_url.is_none()).unwrap_or(0)
     }
 
     fn data_dir(&self, node: usize) -> PathBuf {
@@ -94,7 +101,7 @@ impl Layout {
             };
             self.nodes.push(ports);
         }
-        for node in first_new..=nodes {
+        for node in (first_new..=nodes).filter(|_| self.replicas_url.is_none()) {
             let path = self.node_file(node);
             fs::write(&path, self.node_settings(node)).map_err(in_dir(&path))?;
         }
@@ -135,15 +142,27 @@ impl Layout {
     }
 
     /// Returns the variables that make an app this node.
-    pub(super) fn variables(&self, node: usize) -> [(&'static str, OsString); 4] {
+    pub(super) fn variables(&self, node: usize) -> Vec<(&'static str, OsString)> {
         let ports = self.nodes[node - 1];
         let address = |port: u16| format!("127.0.0.1:{port}").into();
-        [
-            ("TREEWARDEN__NODE_FILE", self.node_file(node).into()),
-            ("TREEWARDEN__DATA_DIR", self.data_dir(node).into()),
+        let mut variables = match &self.replicas_url {
+            Some(url) => vec![
+                ("TREEWARDEN__DATABASE_URL", url.clone()),
+                ("TREEWARDEN__CLUSTER", "postgres".into()),
+                ("TREEWARDEN__CLUSTER_LISTEN", address(ports.cluster)),
+                // It is never created. The default directory may belong to a single process.
+                ("TREEWARDEN__DATA_DIR", self.dir.join("replica").into()),
+            ],
+            None => vec![
+                ("TREEWARDEN__NODE_FILE", self.node_file(node).into()),
+                ("TREEWARDEN__DATA_DIR", self.data_dir(node).into()),
+            ],
+        };
+        variables.extend([
             ("TREEWARDEN__LISTEN", address(ports.http)),
             ("TREEWARDEN__OPERATE", address(ports.operate)),
-        ]
+        ]);
+        variables
     }
 
     pub(super) fn operate_port(&self, node: usize) -> u16 {

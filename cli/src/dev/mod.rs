@@ -10,6 +10,7 @@ mod machine;
 mod process;
 
 use std::collections::BTreeMap;
+use std::env::var_os;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -46,9 +47,12 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(20);
     after_help = "Example:\n  treewarden dev --nodes 3 -- target/debug/shop"
 )]
 pub(crate) struct Args {
-    /// The number of nodes, from 3 to 9; nodes of an earlier run start too
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(3..=NODES_MAX as i64))]
+    /// The number of nodes, up to 9; with voters at least 3, and those of an earlier run start too
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=NODES_MAX as i64))]
     nodes: u8,
+    /// Run identical replicas on this PostgreSQL server, instead of voters
+    #[arg(long, value_name = "URL")]
+    database_url: Option<OsString>,
     /// The directory for the nodes' keys, configuration and data
     #[arg(long, default_value = ".treewarden/dev")]
     dir: PathBuf,
@@ -70,6 +74,8 @@ pub(crate) enum DevError {
     NoPort(u16),
     #[error("failed to start {program:?}: {error}")]
     Spawn { program: OsString, error: io::Error },
+    #[error("a cluster with voters needs at least 3 nodes; raise --nodes, or pass --database-url")]
+    TooFewNodes,
     #[error("all nodes have exited; their last lines are above")]
     AllExited,
     #[error(transparent)]
@@ -78,7 +84,7 @@ pub(crate) enum DevError {
 
 impl DevError {
     pub(crate) fn is_of_input(&self) -> bool {
-        matches!(self, Self::Spawn { .. })
+        matches!(self, Self::Spawn { .. } | Self::TooFewNodes)
     }
 }
 
@@ -105,7 +111,12 @@ async fn run(args: &Args) -> Result<(), DevError> {
             while signals.recv().await.is_some() && events.send(Event::Quit).await.is_ok() {}
         });
     }
-    let mut layout = Layout::open(&args.dir, args.port)?;
+    let inherited = || var_os("TREEWARDEN__CLUSTER").and(var_os("TREEWARDEN__DATABASE_URL"));
+    let replicas_url = args.database_url.clone().or_else(inherited);
+    if replicas_url.is_none() && args.nodes < 3 {
+        return Err(DevError::TooFewNodes);
+    }
+    let mut layout = Layout::open(&args.dir, args.port, replicas_url)?;
     let nodes = usize::from(args.nodes).max(layout.earlier_nodes());
     layout.grow_to(nodes)?;
     let _terminal = keys::listen(events.clone());

@@ -90,6 +90,9 @@ pub(super) enum Verb {
         /// Print only what a schema from release 0.1.2 lacks
         #[arg(long)]
         upgrade: bool,
+        /// Print only the table for identical replicas, which a schema from release 0.1.3 lacks
+        #[arg(long, conflicts_with = "upgrade")]
+        replicas: bool,
     },
     /// Convert PostgreSQL tables to format 2, which older releases cannot open
     Migrate {
@@ -110,7 +113,7 @@ pub(super) enum Verb {
         /// The name of the app
         #[arg(long)]
         app: String,
-        /// The name of the app's cluster; omit it for a single process
+        /// The name of the app's cluster, or postgres for identical replicas; omit it for a single process
         #[arg(long)]
         cluster: Option<String>,
     },

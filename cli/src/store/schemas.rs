@@ -21,9 +21,11 @@ pub(super) fn sql(
     schema: Option<&str>,
     role: Option<&str>,
     is_upgrade: bool,
+    is_for_replicas: bool,
 ) -> Result<Answer, StoreError> {
     let sql = match is_upgrade {
         true => Postgres::upgrade_sql(checked_schema(schema)?, role),
+        false if is_for_replicas => Postgres::replicas_sql(checked_schema(schema)?, role),
         false => Postgres::schema_sql(checked_schema(schema)?, role),
     };
     let sql = sql.map_err(|error| StoreError::Usage(error.to_string()))?;

@@ -34,7 +34,7 @@ use rcgen::{
     KeyUsagePurpose, PublicKeyData, SanType,
 };
 use time::{Duration, OffsetDateTime};
-use treewarden_base::text;
+use treewarden_base::{clock::wall_clock, text};
 use treewarden_membership::datagram::Key;
 use treewarden_remote::transport::{CredentialsError, Identity, Part, PemProblem, pem};
 
@@ -169,7 +169,7 @@ fn params(common_name: &str, days: u32) -> CertificateParams {
     params
         .distinguished_name
         .push(DnType::CommonName, common_name);
-    let now = OffsetDateTime::now_utc();
+    let now = OffsetDateTime::UNIX_EPOCH + wall_clock();
     params.not_before = now - CLOCK_SKEW;
     params.not_after = now + Duration::days(days.into());
     params

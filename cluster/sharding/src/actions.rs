@@ -15,8 +15,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Registers the actions, which last as long as the sharding.
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
-    if let Some(key) = &shared.state.config.raft_key {
-        removal::wait_for(&key.consensus, shared, ranges_to_move);
+    if let Some(raft) = shared.state.config.raft() {
+        removal::wait_for(raft, shared, ranges_to_move);
     }
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {

@@ -7,7 +7,7 @@ use treewarden_base::lease::Lease;
 use treewarden_consensus::Consensus;
 
 use crate::allocator::Limits;
-use crate::raft_key::RaftKey;
+use crate::authority::{Authority, StoredKey};
 
 /// Shorter sessions would expire whenever a machine is busy.
 const SESSION_MIN: Duration = Duration::from_millis(500);
@@ -20,7 +20,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 pub struct ShardingConfig {
     pub(crate) name: String,
     /// The key of the assignment. If it is `None`, the nodes keep the assignment in memory.
-    pub(crate) raft_key: Option<RaftKey>,
+    pub(crate) assignment: Option<StoredKey>,
     pub(crate) leases: Arc<dyn Lease>,
     pub(crate) session: Duration,
     pub(crate) hand_over: Duration,
@@ -37,14 +37,19 @@ impl ShardingConfig {
     /// `name` identifies a set of entity types that run on the same nodes. Use a separate sharding
     /// with another name for entity types that run on other nodes.
     pub fn new(name: impl Into<String>, consensus: &Consensus) -> Self {
-        let name = name.into();
-        let raft_key = RaftKey {
-            consensus: consensus.clone(),
+        Self::by_authority(name.into(), Arc::new(consensus.clone()))
+    }
+
+    /// Like [`new`](Self::new), with any authority. Not part of the public API.
+    #[doc(hidden)]
+    pub fn by_authority(name: String, authority: Arc<dyn Authority>) -> Self {
+        let assignment = StoredKey {
+            authority: authority.clone(),
             key: format!("sharding/{name}"),
         };
         Self {
-            raft_key: Some(raft_key),
-            ..Self::by_leases(name, consensus.leases())
+            assignment: Some(assignment),
+            ..Self::by_leases(name, authority.leases())
         }
     }
 
@@ -57,7 +62,7 @@ impl ShardingConfig {
     pub fn by_leases(name: impl Into<String>, leases: Arc<dyn Lease>) -> Self {
         Self {
             name: name.into(),
-            raft_key: None,
+            assignment: None,
             leases,
             session: Duration::from_millis(2800),
             hand_over: Duration::from_secs(2),
@@ -139,6 +144,15 @@ impl ShardingConfig {
     pub fn version(mut self, version: impl Into<String>) -> Self {
         self.version = version.into();
         self
+    }
+
+    pub(crate) fn raft(&self) -> Option<&Consensus> {
+        self.assignment.as_ref()?.authority.raft()
+    }
+
+    /// Returns whether the authority is a database, whose outage ends the sessions of all nodes.
+    pub(crate) fn is_on_database(&self) -> bool {
+        self.assignment.is_some() && self.raft().is_none()
     }
 
     pub(crate) fn limits(&self) -> Limits {

@@ -7,16 +7,16 @@ use tokio::sync::watch;
 use treewarden_runtime::Failure;
 
 use crate::Sharding;
-use crate::raft_key::{RaftKey, RaftKeyError};
+use crate::authority::{AuthorityError, StoredKey};
 
 /// No layout starts like this, because the number is too long.
 const UPGRADED: &[u8] = b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02";
 /// The revision 0, and no entity types.
 const EMPTY_LAYOUT: &[u8] = &[0, 0];
 
-pub(crate) fn layout_key(assignment: &RaftKey, sharding: &str) -> RaftKey {
-    RaftKey {
-        consensus: assignment.consensus.clone(),
+pub(crate) fn layout_key(assignment: &StoredKey, sharding: &str) -> StoredKey {
+    StoredKey {
+        authority: assignment.authority.clone(),
         key: format!("sharding-stores/{sharding}"),
     }
 }
@@ -38,7 +38,7 @@ impl Sharding {
 
     /// Returns whether the formats are upgraded, or `None` if no node has run this sharding.
     pub async fn has_upgraded_formats(&self) -> Result<Option<bool>, Failure> {
-        let (assignment, layout) = self.raft_keys()?;
+        let (assignment, layout) = self.stored_keys()?;
         let read = async || {
             Ok::<_, Failure>(
                 layout
@@ -57,15 +57,15 @@ impl Sharding {
     /// Selects the formats of a new sharding, unless another node has been faster.
     pub async fn propose_formats(&self, is_upgraded: bool) -> Result<(), Failure> {
         let value = [if is_upgraded { UPGRADED } else { &[] }, EMPTY_LAYOUT].concat();
-        match self.raft_keys()?.1.write(value, None).await {
-            Ok(_) | Err(RaftKeyError::Conflict) => Ok(()),
+        match self.stored_keys()?.1.write(value, None).await {
+            Ok(_) | Err(AuthorityError::Conflict) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }
 
     /// Records the upgrade, which is permanent.
     pub async fn upgrade_formats(&self) -> Result<(), Failure> {
-        let (_, key) = self.raft_keys()?;
+        let (_, key) = self.stored_keys()?;
         loop {
             let stored = key
                 .read()
@@ -78,16 +78,16 @@ impl Sharding {
                 .write([UPGRADED, &stored.value].concat(), Some(stored.revision))
                 .await
             {
-                Err(RaftKeyError::Conflict) => {}
+                Err(AuthorityError::Conflict) => {}
                 written => return Ok(written.map(drop)?),
             }
         }
     }
 
-    fn raft_keys(&self) -> Result<(&RaftKey, RaftKey), Failure> {
+    fn stored_keys(&self) -> Result<(&StoredKey, StoredKey), Failure> {
         let config = &self.shared.state.config;
         let assignment = config
-            .raft_key
+            .assignment
             .as_ref()
             .ok_or_else(|| Failure::msg("the sharding has no Raft store"))?;
         Ok((assignment, layout_key(assignment, &config.name)))

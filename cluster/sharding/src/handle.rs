@@ -218,6 +218,17 @@ impl Sharding {
         })
     }
 
+    /// Returns the other owners of ranges if this node has a link to none of them. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    pub fn isolated_from(&self) -> Vec<String> {
+        let state = &self.shared.state;
+        let (unreachable, owners) = (state.peers.unreachable(&state.node), state.table().nodes());
+        let others = owners.iter().filter(|it| it.name != state.name);
+        let names = others.map(|it| unreachable.get(&it.name).map(ToString::to_string));
+        names.collect::<Option<_>>().unwrap_or_default()
+    }
+
     /// Returns the assignment and the state of this node.
     pub fn report(&self) -> Report {
         report::report(&self.shared)

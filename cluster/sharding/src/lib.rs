@@ -91,6 +91,7 @@
 mod actions;
 mod admin;
 mod allocator;
+mod authority;
 mod backups;
 mod catalog;
 mod config;
@@ -105,7 +106,6 @@ mod holdings;
 mod kind;
 mod metrics;
 mod peers;
-mod raft_key;
 mod reminders;
 mod report;
 mod route;
@@ -122,6 +122,8 @@ mod table;
 #[doc(hidden)]
 pub use admin::internal;
 pub use admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
+#[doc(hidden)]
+pub use authority::{Authority, AuthorityError, AuthorityFuture, Versioned};
 pub use config::{NameError, ShardingConfig};
 pub use handle::Sharding;
 pub use kind::RemoteKey;

@@ -187,7 +187,7 @@ async fn learn_versions(shared: &Shared) {
 async fn record_layout(shared: &Shared) {
     let config = &shared.state.config;
     let mut logged = String::new();
-    while config.raft_key.is_some()
+    while config.assignment.is_some()
         && let Err(error) = shared.catalog.verify_layout().await
         && !matches!(error, Unverified::Refused(_))
     {
@@ -237,7 +237,7 @@ async fn reopen_shards(shared: &Shared) {
 /// Watches the assignment in the Raft store. While that is unavailable, it asks other nodes.
 async fn follow_assignment(shared: &Shared) {
     let sharding = &shared.state.config.name;
-    let Some(key) = &shared.state.config.raft_key else {
+    let Some(key) = &shared.state.config.assignment else {
         // The coordinator sends each assignment, but that message can be lost.
         loop {
             sleep(POLL_INTERVAL).await;
@@ -259,7 +259,7 @@ async fn follow_assignment(shared: &Shared) {
             }
             Err(error) => {
                 if !std::mem::replace(&mut is_unavailable, true) {
-                    tracing::info!(sharding, %error, "failed to read the assignment from the Raft store; fetching it from other nodes");
+                    tracing::info!(sharding, %error, "failed to read the assignment; fetching it from other nodes");
                 }
                 fetch_from_others(shared).await;
                 sleep(POLL_INTERVAL).await;

@@ -16,6 +16,7 @@ mod connect;
 mod error;
 mod parameters;
 mod passfile;
+mod route;
 #[cfg(all(test, unix))]
 mod tests;
 mod tls;

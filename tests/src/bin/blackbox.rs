@@ -13,8 +13,8 @@ history of its clients is linearizable and that the cluster recovers.
 
 usage: blackbox [options]
 
-  --deployment NAME assembled (default), app-directory, app-postgres, app-cluster or
-                    app-cluster-postgres
+  --deployment NAME assembled (default), app-directory, app-postgres, app-cluster,
+                    app-cluster-postgres or app-replicas
   --faults LIST     comma-separated faults, injected in this order
                     (default: checkpoints, then all that apply, in an order chosen by the seed)
   --seed N          determines the operations, the victims and the damage (default: random)

@@ -16,10 +16,12 @@ pub enum Deployment {
     Cluster,
     /// An app on a cluster with PostgreSQL.
     ClusterOnPostgres,
+    /// Identical replicas of an app, with PostgreSQL and no voters.
+    Replicas,
 }
 
 impl Deployment {
-    /// The deployments of an app.
+    /// The deployments of an app whose released data is kept as samples.
     pub const APPS: [Self; 4] = [
         Self::Directory,
         Self::Postgres,
@@ -43,13 +45,20 @@ impl Deployment {
         !matches!(self, Self::Directory | Self::Postgres)
     }
 
+    pub(crate) fn has_voters(self) -> bool {
+        self.is_cluster() && self != Self::Replicas
+    }
+
     pub(crate) fn has_volumes(self) -> bool {
         matches!(self, Self::Assembled | Self::Cluster)
     }
 
     /// Returns whether the data is in PostgreSQL.
     pub fn has_database(self) -> bool {
-        matches!(self, Self::Postgres | Self::ClusterOnPostgres)
+        matches!(
+            self,
+            Self::Postgres | Self::ClusterOnPostgres | Self::Replicas
+        )
     }
 }
 
@@ -61,6 +70,7 @@ impl fmt::Display for Deployment {
             Self::Postgres => "app-postgres",
             Self::Cluster => "app-cluster",
             Self::ClusterOnPostgres => "app-cluster-postgres",
+            Self::Replicas => "app-replicas",
         })
     }
 }
@@ -69,7 +79,9 @@ impl FromStr for Deployment {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        let mut all = Self::APPS.into_iter().chain([Self::Assembled]);
+        let mut all = Self::APPS
+            .into_iter()
+            .chain([Self::Assembled, Self::Replicas]);
         let found = all.find(|deployment| deployment.to_string() == name);
         found.ok_or_else(|| format!("unknown deployment {name:?}"))
     }

@@ -126,6 +126,9 @@ impl Driver {
             driver.configure("DATABASE_URL", server.trusted_url_at(server.port));
             driver.database = Some(server);
         }
+        if deployment == Deployment::Replicas {
+            driver.configure("CLUSTER", "postgres");
+        }
         Ok(driver)
     }
 

@@ -38,6 +38,7 @@ pub struct Fault {
 enum Needs {
     Nothing,
     Cluster,
+    Voters,
     Volumes,
     App,
     AppWithDisk,
@@ -51,11 +52,15 @@ impl Fault {
         match self.needs {
             Needs::Nothing => true,
             Needs::Cluster => deployment.is_cluster(),
+            Needs::Voters => deployment.has_voters(),
             Needs::Volumes => deployment.has_volumes(),
             Needs::Database => deployment.has_database(),
-            Needs::ClusterOnPostgres => deployment == Deployment::ClusterOnPostgres,
+            Needs::ClusterOnPostgres => deployment.is_cluster() && deployment.has_database(),
             Needs::App => deployment.is_app(),
-            Needs::AppWithDisk => deployment.is_app() && deployment != Deployment::Postgres,
+            Needs::AppWithDisk => {
+                deployment.is_app()
+                    && !matches!(deployment, Deployment::Postgres | Deployment::Replicas)
+            }
         }
     }
 
@@ -89,7 +94,7 @@ pub const FAULTS: &[Fault] = faults! {
     "shatter", Cluster, "all links are broken", shatter;
     "bridge", Cluster, "one link is broken (availability is required only afterwards)", bridge;
     "one-way", Cluster, "one node can only send, or only receive", one_way;
-    "wipe", Cluster, "one node loses its disk, and its voter is replaced", wipe;
+    "wipe", Voters, "one node loses its disk, and its voter is replaced", wipe;
     "wipe-volumes", Volumes, "one node loses its volume replicas", wipe_volumes;
     "flip-files", Volumes, "a flipped bit in each replica file of one node", |it| damage_files(it, Damage::FlipBit);
     "zero-files", Volumes, "a zeroed sector in each replica file of one node", |it| damage_files(it, Damage::ZeroSector);
@@ -99,10 +104,10 @@ pub const FAULTS: &[Fault] = faults! {
     "zero-log", Volumes, "a zeroed sector in the volume log of one node", |it| damage_log(it, Target::Log, Damage::ZeroSector);
     "cut-log", Volumes, "the volume log of one node is truncated", |it| damage_log(it, Target::Log, Damage::Truncate);
     "lose-log", Volumes, "files of the volume log of one node are missing", |it| damage_log(it, Target::Log, Damage::Remove);
-    "flip-voter", Cluster, "a flipped bit in the log of one voter", |it| damage_log(it, Target::Voter, Damage::FlipBit);
-    "zero-voter", Cluster, "a zeroed sector in the log of one voter", |it| damage_log(it, Target::Voter, Damage::ZeroSector);
-    "cut-voter", Cluster, "the log of one voter is truncated", |it| damage_log(it, Target::Voter, Damage::Truncate);
-    "lose-voter", Cluster, "files of the log of one voter are missing", |it| damage_log(it, Target::Voter, Damage::Remove);
+    "flip-voter", Voters, "a flipped bit in the log of one voter", |it| damage_log(it, Target::Voter, Damage::FlipBit);
+    "zero-voter", Voters, "a zeroed sector in the log of one voter", |it| damage_log(it, Target::Voter, Damage::ZeroSector);
+    "cut-voter", Voters, "the log of one voter is truncated", |it| damage_log(it, Target::Voter, Damage::Truncate);
+    "lose-voter", Voters, "files of the log of one voter are missing", |it| damage_log(it, Target::Voter, Damage::Remove);
     "disk-full", AppWithDisk, "all writes to one disk fail with ENOSPC", |it| sick_disk(it, "disk-full");
     "disk-hangs", AppWithDisk, "all writes and syncs of one disk block", |it| sick_disk(it, "disk-hangs");
     "disk-fails", AppWithDisk, "all syncs of one disk fail with EIO", |it| sick_disk(it, "disk-fails");
@@ -111,8 +116,8 @@ pub const FAULTS: &[Fault] = faults! {
     "db-crash", Database, "PostgreSQL crashes and restarts", database::crash;
     "db-rollback", Database, "PostgreSQL fails over to a standby that lags", database::lossy_failover;
     "db-intruder", ClusterOnPostgres, "another cluster starts on the same schema", database::second_cluster;
-    "upgrade", Cluster, "one node restarts with the current version (needs --previous)", upgrade;
-    "roll-back", Cluster, "one node restarts with the earlier version (needs --previous)", roll_back;
+    "upgrade", Voters, "one node restarts with the current version (needs --previous)", upgrade;
+    "roll-back", Voters, "one node restarts with the earlier version (needs --previous)", roll_back;
 };
 
 impl Driver {

@@ -7,3 +7,4 @@ mod disks;
 #[path = "../../../treewarden/tests/app/fixtures/mod.rs"]
 mod fixtures;
 mod read_models;
+mod replicas;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use treewarden_base::env;
+use treewarden_consensus::Consensus;
 use treewarden_consensus::disks::{self, DiskFault, Disks, Triage};
 
 use super::peers::Peers;
@@ -17,7 +18,7 @@ const PROBATION: (Duration, Duration) = (Duration::from_secs(3), Duration::from_
 /// A fault after this much time without one gets the shortest probation again.
 const FORGET_AFTER: Duration = Duration::from_secs(300);
 
-pub(super) async fn share(peers: Arc<Peers>, disk: Arc<Disk>) -> Infallible {
+pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -> Infallible {
     let (mut probation, mut triage) = (Probation::default(), Triage::default());
     let mut has_failed = false;
     loop {
@@ -43,7 +44,7 @@ pub(super) async fn share(peers: Arc<Peers>, disk: Arc<Disk>) -> Infallible {
                 is_any_full && needs_full_disk(&volumes.nodes_of(&store_name(range.0)), &disks)
             });
         }
-        disks::evacuate_voter(&peers.consensus, &triage.poll(&peers.consensus)).await;
+        disks::evacuate_voter(&raft, &triage.poll(&raft)).await;
         tokio::time::sleep(POLL).await;
     }
 }

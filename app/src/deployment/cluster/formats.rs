@@ -89,6 +89,10 @@ impl Peers {
         if self.has_data || !self.formats.starts_upgraded() {
             return self.sharding.propose_formats(false).await;
         }
+        // Every release that runs without voters reads the newest formats.
+        if self.authority.raft().is_none() {
+            return self.sharding.propose_formats(true).await;
+        }
         // A Raft store is bootstrapped only when all of these are running.
         let voters = self
             .node
@@ -134,7 +138,10 @@ impl Peers {
         &self,
         ignored: &[&str],
     ) -> Result<Option<String>, Failure> {
-        let voters = self.consensus.report().await?.voters;
+        let voters = match self.authority.raft() {
+            Some(raft) => raft.report().await?.voters,
+            None => Vec::new(),
+        };
         let mut obstacles = self.obstacles(voters.iter().map(|it| it.node.clone()).collect());
         let missing = voters
             .into_iter()

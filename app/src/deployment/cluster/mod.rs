@@ -1,5 +1,6 @@
 //! A node of a cluster, with one store for each range on volumes or in PostgreSQL.
 
+mod capacity;
 mod clocks;
 mod disks;
 mod formats;
@@ -15,14 +16,15 @@ use treewarden_cluster::node::ConsensusSettings;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_runtime::System;
-use treewarden_sharding::{Sharding, ShardingConfig, Stores};
+use treewarden_sharding::{Authority, Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::{Child, Supervisor};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use self::peers::{Peers, RaftAgreement};
+use self::peers::{ClusterAgreement, Peers};
 use super::database::{Database, store_name};
 use super::database_monitor::DatabaseMonitor;
 use super::database_owner::Membership;
+use super::replicas::{self, Replica};
 use super::{StartOrder, Wiring};
 use crate::base::backups::restore_source;
 use crate::base::data_dir::{self, DataDir, Mode};
@@ -40,12 +42,24 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct Cluster {
     pub(crate) peers: Arc<Peers>,
     pub(crate) stores: Stores,
-    format_level: Box<Child>,
-    database_monitor: Option<(Arc<DatabaseMonitor>, Membership)>,
+    /// The children that start before the sharding.
+    children: Vec<Child>,
 }
 
-/// Returns the node's configuration, or `None` if the app runs in one process.
-pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, AppError> {
+/// A running node with its authority and its storage.
+pub(super) struct Foundation {
+    pub(super) node: Arc<Node>,
+    pub(super) authority: Arc<dyn Authority>,
+    pub(super) stores: Stores,
+    pub(super) volumes: Option<Volumes>,
+    /// Whether the database has stores.
+    pub(super) has_data: bool,
+    pub(super) children: Vec<Child>,
+    pub(super) replica: Option<Arc<Replica>>,
+}
+
+/// Returns the node's configuration, if the program or the settings have one.
+fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, AppError> {
     if let Some(node) = config.node.take() {
         return Ok(Some(node));
     }
@@ -68,11 +82,15 @@ pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, 
 
 /// Checks the node file, unless the program has replaced it.
 pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    replicas::check(config)?;
     let (None, Some(file)) = (&config.node, &config.settings.node_file) else {
         return Ok(());
     };
     let node = NodeConfig::from_file(file)?;
-    voter_count(&node)?;
+    match config.is_replica() {
+        true => replicas::check_node(&node)?,
+        false => _ = voter_count(&node)?,
+    }
     let checked = node.check();
     checked.map_err(|error| AppError::Invalid(format!("{}: {error}", file.display())))
 }
@@ -87,8 +105,8 @@ fn voter_count(node: &NodeConfig) -> Result<usize, AppError> {
     })
 }
 
-impl Cluster {
-    pub(super) async fn open(
+impl Foundation {
+    async fn with_voters(
         system: &System,
         config: &mut AppConfig,
         node: NodeConfig,
@@ -107,33 +125,73 @@ impl Cluster {
             database.check(mode, &dir).await?;
             has_data = !database.store_names().await?.is_empty();
         }
-        let restore = restore_source(config)?;
-        let gossip = gossip::Gossip::default();
-        let node = Arc::new(Node::start(system, gossip.configure(node)).await?);
+        let node = Arc::new(Node::start(system, node).await?);
         dir.record().await?;
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
-        let database_monitor = database.as_ref().map(|it| {
-            (
-                DatabaseMonitor::register(system, name, it, true),
-                membership,
-            )
-        });
+        let mut children = vec![consensus.child()];
+        children.extend(database.as_ref().map(|it| {
+            DatabaseMonitor::register(system, name, it, true)
+                .node_child(membership, consensus.clone())
+        }));
         let (volumes, stores) = match database {
             Some(database) => (None, Stores::new(move |range| database.of_range(range))),
             None => {
                 let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
-                let volumes =
+                let mut volumes =
                     VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES))
                         .log_file_length(disk::file_length(&dir.path).min(RAFT_FILE_LENGTH));
+                if let Some(count) = config.settings.volumes {
+                    volumes = volumes.volumes(count);
+                }
                 let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
+                children.push(volumes.child());
+                children.push(capacity::child(node.clone(), volumes.clone(), replicas));
                 let replicated = volumes.clone();
                 let stores = Stores::new(move |range| replicated.storage(store_name(range)));
                 (Some(volumes), stores)
             }
         };
-        let mut sharding = ShardingConfig::new(name, &consensus);
+        Ok(Self {
+            node,
+            authority: Arc::new(consensus),
+            stores,
+            volumes,
+            has_data,
+            children,
+            replica: None,
+        })
+    }
+}
+
+impl Cluster {
+    /// Starts the node, or returns `None` if the app runs in one process.
+    pub(super) async fn open(
+        system: &System,
+        config: &mut AppConfig,
+    ) -> Result<Option<Self>, AppError> {
+        let node = node_config(config)?;
+        if node.is_none() && !config.is_replica() {
+            return Ok(None);
+        }
+        let restore = restore_source(config)?;
+        let gossip = gossip::Gossip::default();
+        let Foundation {
+            node,
+            authority,
+            stores,
+            volumes,
+            has_data,
+            mut children,
+            replica,
+        } = match node {
+            Some(node) if !config.is_replica() => {
+                Foundation::with_voters(system, config, gossip.configure(node)).await?
+            }
+            node => replicas::start(system, config, node).await?,
+        };
+        let mut sharding = ShardingConfig::by_authority(config.name.clone(), authority.clone());
         if let Some(session) = config.settings.session {
             sharding = sharding.session(session.0);
         }
@@ -143,9 +201,9 @@ impl Cluster {
             sharding.restore_from(source);
         }
         let peers = Arc::new(Peers {
-            app: name.into(),
+            app: config.name.clone(),
             node,
-            consensus,
+            authority,
             sharding,
             volumes,
             formats: config.formats.clone(),
@@ -153,32 +211,26 @@ impl Cluster {
             announced: Arc::default(),
         });
         gossip.attach(&peers);
-        Ok(Self {
-            format_level: Box::new(peers.clone().format_level_child()),
+        children.extend(replica.map(|it| it.child(peers.sharding.clone())));
+        children.push(peers.clone().format_level_child());
+        Ok(Some(Self {
             peers,
             stores: stores.of_app().index_cache(config.index_cache()),
-            database_monitor,
-        })
+            children,
+        }))
     }
 
     pub(super) fn shared(&self, system: &System, config: &AppConfig) -> Arc<Shared> {
-        let agreement = RaftAgreement(Arc::downgrade(&self.peers));
+        let agreement = ClusterAgreement(Arc::downgrade(&self.peers));
         Shared::new(system, config, peers::PROFILE, Arc::new(agreement))
     }
 
     /// The children stop in reverse, so ranges move away while the volumes still serve.
     pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
-        let peers = &self.peers;
-        let monitor = self
-            .database_monitor
-            .map(|(monitor, membership)| monitor.node_child(membership, peers.consensus.clone()));
         Supervisor::one_for_one(id)
             .intensity(5, Duration::from_secs(30))
-            .child(peers.consensus.child())
-            .children(peers.volumes.as_ref().map(Volumes::child))
-            .children(monitor)
-            .child(*self.format_level)
-            .child(peers.sharding.child())
+            .children(self.children)
+            .child(self.peers.sharding.child())
     }
 }
 
@@ -194,8 +246,12 @@ impl Peers {
             .for_each_store("formats", move |_, store| {
                 formats::copy_level(formats.clone(), store)
             });
+        // A replica does not use its disk.
+        let Some(raft) = self.authority.raft().cloned() else {
+            return;
+        };
         let disk = Disk::register(&wiring.shared, &wiring.config, false);
-        let child = disk.child(move |disk| disks::share(self.clone(), disk));
+        let child = disk.child(move |disk| disks::share(self.clone(), raft.clone(), disk));
         wiring.add_child(StartOrder::Disk, child);
     }
 }

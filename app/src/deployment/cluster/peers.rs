@@ -6,9 +6,8 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
 use treewarden_cluster::Node;
-use treewarden_consensus::Consensus;
 use treewarden_runtime::{Actor, ActorRef, Failure};
-use treewarden_sharding::Sharding;
+use treewarden_sharding::{Authority, Sharding};
 use treewarden_volumes::Volumes;
 
 use crate::base::{Formats, Layout, Range};
@@ -21,7 +20,7 @@ pub(super) type Announced = Mutex<Vec<(Instant, Range, Suspect)>>;
 pub(crate) struct Peers {
     pub(super) app: String,
     pub(crate) node: Arc<Node>,
-    pub(crate) consensus: Consensus,
+    pub(crate) authority: Arc<dyn Authority>,
     pub(crate) sharding: Sharding,
     pub(crate) volumes: Option<Volumes>,
     pub(super) formats: Formats,
@@ -66,10 +65,10 @@ pub(super) const PROFILE: Profile = Profile {
     repeats_calls: true,
 };
 
-/// Agrees through the Raft store. Only the app's children keep the node alive.
-pub(super) struct RaftAgreement(pub(super) Weak<Peers>);
+/// Agrees through the authority. Only the app's children keep the node alive.
+pub(super) struct ClusterAgreement(pub(super) Weak<Peers>);
 
-impl Agreement for RaftAgreement {
+impl Agreement for ClusterAgreement {
     fn owner(&self, range: Range) -> String {
         let peers = self.0.upgrade();
         let owner = peers.and_then(|it| it.sharding.locate(&range.key()).owner);

@@ -54,7 +54,7 @@ impl Peers {
     }
 
     pub(super) async fn release_lease(&self, token: Token) {
-        let (leases, me) = (self.consensus.leases(), self.node.id().name);
+        let (leases, me) = (self.authority.leases(), self.node.id().name);
         let _ = leases
             .release(&self.quarantine_name(), me.as_str(), token)
             .await;
@@ -66,7 +66,7 @@ impl Peers {
                 "the cluster cannot risk another node until {node} is back or removed"
             ));
         }
-        let (leases, me) = (self.consensus.leases(), self.node.id().name);
+        let (leases, me) = (self.authority.leases(), self.node.id().name);
         let name = self.quarantine_name();
         let acquired = leases.acquire(&name, me.as_str(), TURN_MAX).await;
         acquired.map_err(|error| match error {
@@ -77,7 +77,10 @@ impl Peers {
 
     /// Returns a voter or a holder of a replica that does not take part.
     async fn missing_node(&self) -> Result<Option<String>, String> {
-        let raft = self.consensus.report().await.map_err(|it| it.to_string())?;
+        let Some(raft) = self.authority.raft() else {
+            return Ok(None);
+        };
+        let raft = raft.report().await.map_err(|it| it.to_string())?;
         let is_present =
             |it: &VoterState| matches!(it, VoterState::Leads | VoterState::Follows { .. });
         if let Some(voter) = raft.voters.into_iter().find(|it| !is_present(&it.state)) {

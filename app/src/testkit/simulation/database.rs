@@ -13,11 +13,13 @@ use tokio::time::sleep;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::rows::{MemoryRows, RowOptions};
+use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{
     Epoch, FileName, Storage, StorageError, StorageErrorKind, StorageFuture,
 };
 
 use super::database_storage::DatabaseStorage;
+use super::database_table::ClusterTable;
 use super::process::machine_name;
 use super::world::World;
 use crate::deployment::schema::{Schema, SchemaStatus};
@@ -36,12 +38,13 @@ pub(super) type Stores = BTreeMap<String, Stored>;
 
 /// The data of a server: its schemas by URL and name.
 #[derive(Clone, Default)]
-pub(crate) struct Contents(BTreeMap<String, Stores>);
+pub(crate) struct Contents(BTreeMap<String, Stores>, BTreeMap<String, ClusterTable>);
 
 #[derive(Default)]
 pub(crate) struct Database {
     pub(crate) contents: Contents,
     pub(crate) is_down: bool,
+    pub(crate) requests: u64,
     timeline: u64,
 }
 
@@ -115,6 +118,7 @@ impl Connection {
         if server.is_down || machine_name().is_none() {
             return Err(failed("the connection was closed"));
         }
+        server.requests += 1;
         let stores = server.contents.0.entry(self.schema.clone()).or_default();
         let (timeline, status) = &mut *self.known.locked();
         let previous = status.timeline.replace(server.timeline);
@@ -164,6 +168,24 @@ impl Schema for Connection {
 
     fn accept_promotion(&self) -> StorageFuture<'_, ()> {
         self.request(|stores, timeline| forget_tokens(stores, timeline.number))
+    }
+
+    fn open_cluster_table(&self) -> StorageFuture<'_, ()> {
+        self.check()
+    }
+
+    fn exchange(&self, requests: Vec<Request>, highest: u64) -> StorageFuture<'_, Vec<Vec<Entry>>> {
+        Box::pin(async move {
+            let timeline = self.request(|_, timeline| timeline.number).await?;
+            let execute = |request| {
+                let mut server = self.world.database.locked();
+                let table = server.contents.1.entry(self.schema.clone()).or_default();
+                table.execute(request, timeline, highest)
+            };
+            let replies = requests.into_iter().map(execute).collect();
+            sleep(latency()).await;
+            Ok(replies)
+        })
     }
 
     fn status(&self) -> SchemaStatus {

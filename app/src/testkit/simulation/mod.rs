@@ -17,6 +17,7 @@
 mod content;
 mod database;
 mod database_storage;
+mod database_table;
 mod disk;
 mod network;
 mod panics;

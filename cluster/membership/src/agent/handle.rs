@@ -311,6 +311,13 @@ impl AgentHandle {
         let _ = self.commands.send(Command::Refused(id)).await; // The agent may have stopped.
     }
 
+    /// Contacts these addresses like resolved seeds. They replace those of the previous call.
+    #[doc(hidden)]
+    pub async fn contact(&self, addrs: Vec<SocketAddr>) {
+        let found = super::seeds::Found { addrs, failed: 0 };
+        let _ = self.commands.send(Command::Seeds(found)).await; // The agent may have stopped.
+    }
+
     /// Returns the greatest singleton epoch that this node knows.
     #[doc(hidden)]
     pub fn epoch_seen(&self) -> u64 {

@@ -97,7 +97,25 @@ async fn reload_certificates(
 ) -> Result<bool, Failure> {
     let shared = credentials.clone();
     let has_changed = spawn_blocking(move || shared.reload()).await??;
-    if has_changed && let Some((node, ends)) = node.upgrade().zip(credentials.ends_at()) {
+    if has_changed && let Some(node) = node.upgrade() {
+        publish_expiry(&node).await;
+    }
+    Ok(has_changed)
+}
+
+impl super::Node {
+    /// Continues with a renewed certificate of this node. Not part of the public API.
+    #[doc(hidden)]
+    pub async fn renew_credentials(&self, renewed: &Credentials) {
+        if let Some(credentials) = &self.inner.credentials {
+            credentials.replace(renewed);
+            publish_expiry(&self.inner).await;
+        }
+    }
+}
+
+async fn publish_expiry(node: &Inner) {
+    if let Some(ends) = node.certificate_ends() {
         let publishing = node.agent.change_metadata(move |metadata| {
             metadata
                 .values
@@ -107,7 +125,6 @@ async fn reload_certificates(
             tracing::warn!(%error, "failed to tell other nodes when the new certificate expires");
         }
     }
-    Ok(has_changed)
 }
 
 async fn reload_keys(node: &Weak<Inner>, path: &Path, old: &mut Keyring) -> Result<bool, Failure> {

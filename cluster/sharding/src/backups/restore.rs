@@ -18,8 +18,8 @@ use treewarden_runtime::wire::codec::take_from_bytes;
 use treewarden_runtime::{Failure, HealthProblem, MessageContext, System};
 
 use super::owner::{self, Request};
+use crate::authority::{AuthorityError, StoredKey};
 use crate::catalog::Catalog;
-use crate::raft_key::{RaftKey, RaftKeyError};
 use crate::service::others;
 use crate::stores::Stores;
 use crate::table::Range;
@@ -81,7 +81,7 @@ pub(crate) async fn until_decided(catalog: &Catalog) {
     }
     while let Err(error) = catalog.origin().await {
         // These are usual while a cluster starts, and their components report them.
-        let is_unavailable = error.downcast_ref::<RaftKeyError>().is_some()
+        let is_unavailable = error.downcast_ref::<AuthorityError>().is_some()
             || error.downcast_ref::<OpenError>().is_some();
         let error = format!("{error:#}");
         let before = state.problem.locked().replace(error.clone());
@@ -112,7 +112,7 @@ impl Catalog {
             &self.state.config,
             self.backups.restore.wish.locked().clone(),
         );
-        let Some(assignment) = &config.raft_key else {
+        let Some(assignment) = &config.assignment else {
             return match wish {
                 None => Ok(None),
                 Some(_) => Err(Failure::msg(
@@ -121,8 +121,8 @@ impl Catalog {
                 )),
             };
         };
-        let key = RaftKey {
-            consensus: assignment.consensus.clone(),
+        let key = StoredKey {
+            authority: assignment.authority.clone(),
             key: format!("sharding-origin/{}", config.name),
         };
         let mut proposal = None;
@@ -136,7 +136,7 @@ impl Catalog {
                 continue;
             };
             match key.write(postcard::to_allocvec(&proposed?)?, None).await {
-                Ok(_) | Err(RaftKeyError::Conflict) => {}
+                Ok(_) | Err(AuthorityError::Conflict) => {}
                 Err(error) => return Err(error.into()),
             }
         };

@@ -19,7 +19,7 @@ use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::wire::codec::take_from_bytes;
 
 pub(crate) use self::peers::expose;
-use crate::raft_key::{RaftKey, RaftKeyError};
+use crate::authority::{AuthorityError, StoredKey};
 use crate::state::NodeState;
 use crate::stores::Registry;
 use crate::table::Range;
@@ -71,7 +71,7 @@ impl Catalog {
     }
 
     /// Returns the entry of a range, or `None` if it is not known to have had a store.
-    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, RaftKeyError> {
+    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, AuthorityError> {
         self.update(slot, |_| None).await
     }
 
@@ -81,12 +81,12 @@ impl Catalog {
         &self,
         slot: &Slot,
         change: impl Fn(Option<Entry>) -> Option<Entry>,
-    ) -> Result<Option<Entry>, RaftKeyError> {
+    ) -> Result<Option<Entry>, AuthorityError> {
         let change = |old: Option<Entry>| {
             let revision = old.map_or(0, |old| old.revision + 1);
             change(old).map(|new| Entry { revision, ..new })
         };
-        let Some(raft_key) = self.raft_key_of(slot) else {
+        let Some(key) = self.key_of(slot) else {
             let mut entries = self.entries.locked();
             let old = entries.get(slot).copied();
             let Some(new) = change(old) else {
@@ -100,32 +100,29 @@ impl Catalog {
         // The semaphore is never closed.
         let _permit = self.raft_calls.acquire().await;
         loop {
-            let stored = raft_key.read().await?;
+            let stored = key.read().await?;
             let old = stored
                 .as_ref()
                 .map(|stored| take_from_bytes(&stored.value).map(|(entry, _)| entry));
             let old = old.transpose().map_err(|_| {
-                RaftKeyError::Failed(format!("the key {:?} holds no catalog entry", raft_key.key))
+                AuthorityError::Failed(format!("the key {:?} holds no catalog entry", key.key))
             })?;
             let Some(new) = change(old) else {
                 return Ok(old);
             };
             let bytes = postcard::to_allocvec(&new).expect("encoding into memory cannot fail");
-            match raft_key
-                .write(bytes, stored.map(|stored| stored.revision))
-                .await
-            {
-                Err(RaftKeyError::Conflict) => {}
+            match key.write(bytes, stored.map(|stored| stored.revision)).await {
+                Err(AuthorityError::Conflict) => {}
                 written => return written.map(|_| Some(new)),
             }
         }
     }
 
     /// The key is outside the prefix that nodes watch for the assignment.
-    fn raft_key_of(&self, (kind, range): &Slot) -> Option<RaftKey> {
+    fn key_of(&self, (kind, range): &Slot) -> Option<StoredKey> {
         let config = &self.state.config;
-        Some(RaftKey {
-            consensus: config.raft_key.as_ref()?.consensus.clone(),
+        Some(StoredKey {
+            authority: config.assignment.as_ref()?.authority.clone(),
             key: format!("sharding-stores/{}/{kind}/{range}", config.name),
         })
     }

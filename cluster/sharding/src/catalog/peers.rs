@@ -40,7 +40,7 @@ impl RemoteMessage for Request {
 
 /// Serves the requests of other nodes until the result is dropped.
 pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Exposed>, Failure> {
-    if catalog.state.config.raft_key.is_some() {
+    if catalog.state.config.assignment.is_some() {
         return Ok(None);
     }
     let node = &catalog.state.node;
@@ -108,7 +108,7 @@ impl Catalog {
     }
 
     fn peers(&self) -> Vec<(NodeId, RemoteRef<Request>)> {
-        if self.state.config.raft_key.is_some() {
+        if self.state.config.assignment.is_some() {
             return Vec::new();
         }
         let node = &self.state.node;

@@ -10,6 +10,7 @@
 //! The coordinator does not infer the loss of a node from timeouts. It acquires the lease of the
 //! node's session, which succeeds only after that session has ended.
 
+mod outage;
 mod roster;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,9 +30,9 @@ use treewarden_runtime::{MessageContext, SystemEvent};
 
 use self::roster::Roster;
 use crate::allocator::{Allocator, Availability, BrokenLinks, Member, View};
+use crate::authority::AuthorityError;
 use crate::control::Control;
 use crate::fencing;
-use crate::raft_key::RaftKeyError;
 use crate::session::{lease_name, unique_holder};
 use crate::shared::Shared;
 use crate::stores::Stores;
@@ -60,8 +61,8 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
     loop {
         let name = format!("sharding/{}/planner", config.name);
         let holder = unique_holder(&state.node.id());
-        let leases = match &config.raft_key {
-            Some(key) => key.consensus.candidacy(),
+        let leases = match &config.assignment {
+            Some(key) => key.authority.candidacy(),
             None => config.leases.clone(),
         };
         let held = tokio::select! {
@@ -169,11 +170,12 @@ impl Term<'_> {
                 true => IDLE_INTERVAL,
                 false => BUSY_INTERVAL,
             };
-            let raft = state.config.raft_key.as_ref();
-            let disks = raft.map_or(Verdict::Balance, |key| self.disks.poll(&key.consensus));
+            let raft = state.config.raft();
+            let disks = raft.map_or(Verdict::Balance, |raft| self.disks.poll(raft));
             let (view, now) = (self.view(&disks), self.since.elapsed());
             let mut changes = self.allocator.decide(now, &table, &view);
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
+            self.return_to_owners(&table, &view, &mut changes);
             if self.is_premature(&table, &view, &changes) {
                 (current, pause) = (Some((table, revision)), BUSY_INTERVAL);
             } else if changes.is_empty() {
@@ -186,7 +188,7 @@ impl Term<'_> {
                     return;
                 };
                 let next = table.changed(&changes, token);
-                let written = match &state.config.raft_key {
+                let written = match &state.config.assignment {
                     Some(key) => key.write(next.encode(), revision).await.map(Some),
                     None => Ok(None),
                 };
@@ -197,7 +199,7 @@ impl Term<'_> {
                         current = Some((Arc::new(next), revision));
                         pause = BUSY_INTERVAL;
                     }
-                    Err(RaftKeyError::Conflict) => continue,
+                    Err(AuthorityError::Conflict) => continue,
                     Err(error) => {
                         tracing::warn!(sharding = state.config.name, %error, "failed to write the assignment; retrying");
                         sleep(BUSY_INTERVAL).await;
@@ -234,7 +236,7 @@ impl Term<'_> {
 
     /// Returns the latest assignment, and its revision in the Raft store.
     async fn read(&mut self) -> Result<(Arc<Table>, Option<u64>), String> {
-        let Some(key) = &self.shared.state.config.raft_key else {
+        let Some(key) = &self.shared.state.config.assignment else {
             return Ok((gather(self.shared, &self.holder()).await?, None));
         };
         let Some(stored) = key.read().await.map_err(|error| error.to_string())? else {
@@ -296,11 +298,13 @@ impl Term<'_> {
     /// `false` if the fate of such a node is still unknown.
     async fn detect_lost(&mut self, table: &Table) -> bool {
         let owners = table.owners();
-        let suspects: BTreeSet<&NodeName> = (owners.iter())
+        let mut suspects: BTreeSet<&NodeName> = (owners.iter())
             .filter(|owner| !self.roster.has_confirmed(owner) && !self.over.contains(owner))
             .map(|owner| &owner.node.name)
             .collect();
         self.roster.forget_silent(|name| suspects.contains(name));
+        let mut is_resolved = !suspects.iter().any(|node| self.is_returning(node));
+        suspects.retain(|node| !self.is_returning(node));
         let (config, holder) = (&self.shared.state.config, &self.holder());
         let attempts = suspects.into_iter().map(|node| async move {
             let lease = lease_name(&config.name, node.as_str());
@@ -308,7 +312,6 @@ impl Term<'_> {
             let token = timeout(config.session / 2, acquire).await.ok()?.ok()?;
             Some((node, lease, token))
         });
-        let mut is_resolved = true;
         for attempt in join_all(attempts).await {
             let Some((node, lease, token)) = attempt else {
                 is_resolved = false;

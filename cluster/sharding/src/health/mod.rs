@@ -98,7 +98,10 @@ fn session(shared: &Shared, name: &str) -> Option<HealthProblem> {
             return has_ranges.then(|| HealthProblem::not_ready(name, reason));
         }
     };
-    Some(problem.with_detail("check the Raft store or the lease provider, and the way to it"))
+    Some(problem.with_detail(match state.config.is_on_database() {
+        true => "check the database, and the way to it",
+        false => "check the Raft store or the lease provider, and the way to it",
+    }))
 }
 
 fn unreachable(shared: &Shared, name: &str) -> Option<HealthProblem> {

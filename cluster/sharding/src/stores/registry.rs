@@ -18,9 +18,9 @@ use treewarden_runtime::wire::codec::take_from_bytes;
 use super::layout::{Layout, LayoutError};
 use super::probes::{Probes, Surveyed};
 use super::{Refusal, Stores};
+use crate::authority::AuthorityError;
 use crate::catalog::Catalog;
 use crate::formats;
-use crate::raft_key::RaftKeyError;
 use crate::table::Range;
 
 /// Read models skip journals whose names start with `$`, and earlier releases ignore this one.
@@ -95,7 +95,7 @@ struct Contents {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Unverified {
     #[error("the layout of the stores is unavailable: {0}")]
-    Unavailable(#[from] RaftKeyError),
+    Unavailable(#[from] AuthorityError),
     #[error("the storage of all ranges is unavailable")]
     NoStorage,
     #[error(transparent)]
@@ -169,7 +169,7 @@ impl Catalog {
 
     async fn resolve_layout(&self, state: &mut State) -> Result<Layout, Unverified> {
         let groups: Vec<_> = self.registry.all().iter().map(Stores::kinds).collect();
-        let Some(assignment) = &self.state.config.raft_key else {
+        let Some(assignment) = &self.state.config.assignment else {
             let contents = self.contents(state).await?;
             if contents.layout.is_none() && contents.stores > 0 {
                 contents.check_absent(&state.given_up)?;
@@ -187,7 +187,7 @@ impl Catalog {
                 Some(encoded) => {
                     let error = |_| format!("the key {:?} holds no layout", key.key);
                     let decoded = take_from_bytes(encoded).map_err(error);
-                    decoded.map_err(RaftKeyError::Failed)?.0
+                    decoded.map_err(AuthorityError::Failed)?.0
                 }
                 None => Layout::default(),
             };
@@ -201,7 +201,7 @@ impl Catalog {
             let bytes = postcard::to_allocvec(&layout).expect("encoding into memory cannot fail");
             let bytes = [prefix.unwrap_or_default(), &bytes].concat();
             match key.write(bytes, stored.map(|stored| stored.revision)).await {
-                Err(RaftKeyError::Conflict) => {}
+                Err(AuthorityError::Conflict) => {}
                 written => return Ok(written.map(|_| layout)?),
             }
         }

@@ -13,6 +13,8 @@
 mod asynchronous;
 mod blocking_only;
 pub(crate) mod closing;
+#[doc(hidden)]
+pub mod cluster_table;
 mod end;
 mod error;
 mod files;

@@ -36,7 +36,7 @@ async fn start(nodes: usize, storage: Storage) -> Cluster {
     Simulation::forbid_panics();
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| match storage {
         Disks => config,
-        Database => config.database_url("postgres://simulated"),
+        _ => config.database_url("postgres://simulated"),
     });
     let starting = cluster.start(|app| {
         let (counters, node) = (counter::build(app)?, app.node().unwrap().clone());

@@ -6,5 +6,6 @@ mod ledger;
 mod majority;
 mod recovery;
 mod replay;
+mod replicas;
 mod saga;
 mod time;

@@ -64,9 +64,16 @@ impl Credentials {
                 source: io::Error::new(io::ErrorKind::InvalidData, problem),
             });
         }
+        self.replace(&new);
+        *in_use = contents;
+        Ok(true)
+    }
+
+    /// Continues with other credentials of the same node. Not part of the public API.
+    #[doc(hidden)]
+    pub fn replace(&self, new: &Self) {
         let loaded = new.current();
         loaded.ends.inherit(&self.current().ends);
-        (*self.current.locked(), *in_use) = (loaded, contents);
-        Ok(true)
+        *self.current.locked() = loaded;
     }
 }

@@ -6,6 +6,7 @@ use super::failure::Failure;
 use super::link::{Attempt, Link};
 use super::rows::tables::ROW_TABLES;
 use super::schema::{Format, Schema, TABLES};
+use super::service::CLUSTER_TABLE;
 use super::{Postgres, block_on, format1, format2};
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -19,7 +20,7 @@ impl Postgres {
     ///
     /// Fails if the name of the [schema](Self::schema) or of the role is invalid.
     pub fn schema_sql(schema: &str, role: Option<&str>) -> Result<String, StorageError> {
-        Self::script(schema, role, TABLES)
+        Self::script(schema, role, &[TABLES, ROW_TABLES, CLUSTER_TABLE])
     }
 
     /// Like [`schema_sql`](Self::schema_sql), for a schema of format 2 that lacks the tables in
@@ -30,10 +31,20 @@ impl Postgres {
     ///
     /// See [`schema_sql`](Self::schema_sql).
     pub fn upgrade_sql(schema: &str, role: Option<&str>) -> Result<String, StorageError> {
-        Self::script(schema, role, "")
+        Self::script(schema, role, &[ROW_TABLES, CLUSTER_TABLE])
     }
 
-    fn script(schema: &str, role: Option<&str>, log_tables: &str) -> Result<String, StorageError> {
+    /// Like [`schema_sql`](Self::schema_sql), for a schema that lacks only the table through which
+    /// the replicas of an app coordinate. Earlier releases ignore that table.
+    ///
+    /// # Errors
+    ///
+    /// See [`schema_sql`](Self::schema_sql).
+    pub fn replicas_sql(schema: &str, role: Option<&str>) -> Result<String, StorageError> {
+        Self::script(schema, role, &[CLUSTER_TABLE])
+    }
+
+    fn script(schema: &str, role: Option<&str>, tables: &[&str]) -> Result<String, StorageError> {
         let invalid = |text| Failure::Refused(text).into_storage("write the schema's SQL".into());
         let schema = Schema::new(schema).map_err(invalid)?;
         let grants = match role {
@@ -48,6 +59,8 @@ impl Postgres {
                      GRANT SELECT ON store TO {role};\n\
                      GRANT SELECT, INSERT, UPDATE, DELETE ON log, file, chunk TO {role};\n\
                      GRANT SELECT, INSERT, UPDATE, DELETE ON store_head, store_journal, store_entry TO {role};\n\
+                     GRANT SELECT, INSERT, UPDATE, DELETE ON cluster_entry TO {role};\n\
+                     GRANT EXECUTE ON FUNCTION cluster_exchange TO {role};\n\
                      GRANT SELECT ON store_history TO {role};\n\
                      GRANT EXECUTE ON FUNCTION rows_write, rows_read, rows_delete TO {role};\n\
                      GRANT EXECUTE ON FUNCTION log_append, log_change, log_list, log_read TO {role};\n\n"
@@ -56,7 +69,8 @@ impl Postgres {
         };
         Ok(format!(
             "BEGIN;\nCREATE SCHEMA IF NOT EXISTS {schema};\nSET LOCAL search_path = {schema};\n\n\
-             {log_tables}\n{ROW_TABLES}\n{grants}COMMIT;\n"
+             {}\n{grants}COMMIT;\n",
+            tables.join("\n")
         ))
     }
 

@@ -36,6 +36,11 @@ impl Server {
         SERVERS.try_get((url.to_owned(), limits), || Self::start(url, limits))
     }
 
+    /// Returns a server that no storage uses.
+    pub(super) fn dedicated(url: &str, limits: Limits) -> Result<Arc<Self>, Failure> {
+        Self::start(url, limits).map(Arc::new)
+    }
+
     fn start(url: &str, limits: Limits) -> Result<Self, Failure> {
         let address = Address::parse(url);
         let address = address.map_err(|error| Failure::found(Failed, error.to_string()))?;

@@ -36,7 +36,8 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Service {
     system: System,
     node: Option<Arc<Node>>,
-    cluster: Option<(Consensus, Sharding)>,
+    consensus: Option<Consensus>,
+    sharding: Option<Sharding>,
     volumes: Option<Volumes>,
     network: Network,
     lists: Entities<List>,
@@ -49,11 +50,13 @@ impl crate::blackbox::Service for Service {
     async fn start(settings: &NodeSettings) -> Result<(Self, Tree), Failure> {
         let system = System::new(settings.name.as_str());
         let dir = settings.dir.join(&settings.name);
-        let (network, node) = Network::new(settings)?;
+        let (network, mut node) = Network::new(settings)?;
         let mut config = AppConfig::from_env("lab")?.data_dir(&dir);
         if std::env::var_os(ALONE).is_none() {
             let slowdown: u32 = std::env::var(SLOWDOWN)?.parse()?;
-            let node = node.consensus(ConsensusSettings::new(VOTERS, dir.join("consensus"))?);
+            if std::env::var_os("TREEWARDEN__CLUSTER").is_none() {
+                node = node.consensus(ConsensusSettings::new(VOTERS, dir.join("consensus"))?);
+            }
             config = config.node(node).session(SESSION * slowdown);
         }
         let mut app = App::open(&system, config).await?;
@@ -77,7 +80,8 @@ impl crate::blackbox::Service for Service {
         })?;
         let service = Self {
             node: app.node().cloned(),
-            cluster: app.consensus().cloned().zip(app.sharding().cloned()),
+            consensus: app.consensus().cloned(),
+            sharding: app.sharding().cloned(),
             volumes: app.volumes().cloned(),
             mirrors: app.entities()?,
             registers: app.entities()?,
@@ -116,12 +120,19 @@ impl crate::blackbox::Service for Service {
                 json!(effects.map_err(|error| format!("{error:#}")))
             }
             Request::Owner(key) => {
-                let sharding = self.cluster.as_ref().map(|(_, sharding)| sharding);
+                let sharding = self.sharding.as_ref();
                 json!(sharding.and_then(|it| it.locate(&key.to_string()).owner))
             }
             Request::Health => json!(self.health()),
-            Request::Problems(nodes) => json!(match &self.cluster {
-                Some((raft, ranges)) => problems(raft, self.volumes.as_ref(), ranges, nodes).await,
+            Request::Problems(nodes) => json!(match &self.sharding {
+                Some(ranges) =>
+                    problems(
+                        self.consensus.as_ref(),
+                        self.volumes.as_ref(),
+                        ranges,
+                        nodes
+                    )
+                    .await,
                 None => Vec::new(),
             }),
             Request::Cut { incoming, outgoing } => {

@@ -105,7 +105,15 @@ impl crate::blackbox::Service for Service {
             }
             Request::Owner(key) => json!(self.sharding.locate(&key.to_string()).owner),
             Request::Problems(nodes) => {
-                json!(problems(&self.consensus, Some(&self.volumes), &self.sharding, nodes).await)
+                json!(
+                    problems(
+                        Some(&self.consensus),
+                        Some(&self.volumes),
+                        &self.sharding,
+                        nodes
+                    )
+                    .await
+                )
             }
             Request::Cut { incoming, outgoing } => {
                 self.network.cut(&incoming, &outgoing);

@@ -54,17 +54,19 @@ impl Network {
 
 /// Returns what keeps a cluster of this many nodes from being fully replicated.
 pub(crate) async fn problems(
-    consensus: &Consensus,
+    consensus: Option<&Consensus>,
     volumes: Option<&Volumes>,
     sharding: &Sharding,
     nodes: usize,
 ) -> Vec<String> {
     let mut problems = Vec::new();
-    match consensus.report().await {
-        #[allow(deprecated, reason = "this file is also built against release 0.1.1")]
-        Ok(voters) if voters.is_well() => {}
-        Ok(voters) => problems.push(format!("voters: {voters}")),
-        Err(error) => problems.push(format!("voters: {error}")),
+    if let Some(consensus) = consensus {
+        match consensus.report().await {
+            #[allow(deprecated, reason = "this file is also built against release 0.1.1")]
+            Ok(voters) if voters.is_well() => {}
+            Ok(voters) => problems.push(format!("voters: {voters}")),
+            Err(error) => problems.push(format!("voters: {error}")),
+        }
     }
     if let Some(volumes) = volumes {
         let report = volumes.report().await;

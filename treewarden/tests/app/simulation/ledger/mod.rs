@@ -42,6 +42,8 @@ const HARSH_RANGES: usize = 16;
 pub(super) enum Storage {
     Disks,
     Database,
+    /// A database that is also the authority of the cluster.
+    Replicas,
 }
 
 /// Returns how long the random faults continue. Unoptimized, a cluster is about ten times slower.
@@ -76,6 +78,11 @@ fn cluster_on_a_database_keeps_its_guarantees() {
     seeds(soak(1, 4)).run(async || run(3, Storage::Database).await);
 }
 
+#[test]
+fn replicas_keep_their_guarantees() {
+    seeds(soak(1, 4)).run(async || run(3, Storage::Replicas).await);
+}
+
 async fn start(
     nodes: usize,
     storage: Storage,
@@ -92,10 +99,14 @@ async fn start(
             .format_level(level)
             .index_cache_kib(cache);
         match storage {
-            Storage::Disks => config,
+            Storage::Disks | Storage::Replicas => config,
             Storage::Database => config.database_url("postgres://simulated"),
         }
     });
+    let cluster = match storage {
+        Storage::Replicas => cluster.cluster_on_postgres("postgres://simulated"),
+        _ => cluster,
+    };
     cluster.start(bank(deliveries.clone())).await.unwrap()
 }
 

@@ -49,7 +49,7 @@ impl Subscriber {
                 self.position = update.position;
                 return self.copy.apply_owned(update.value);
             }
-            Err(SubscriptionError::HistoryLost) if matches!(self.storage, Storage::Database) => {
+            Err(SubscriptionError::HistoryLost) if !matches!(self.storage, Storage::Disks) => {
                 (self.position, self.copy) = Default::default();
             }
             // A corrupt replica is unreadable until it is repaired.

@@ -25,7 +25,11 @@ const INDEXES: [&str; 7] = [
     "store_entry_position",
 ];
 
-async fn has_all(client: &Client, schema: &Schema, names: &[&str]) -> Result<bool, Failure> {
+pub(in super::super) async fn has_all(
+    client: &Client,
+    schema: &Schema,
+    names: &[&str],
+) -> Result<bool, Failure> {
     let select = "SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
                   WHERE n.nspname = $1 AND c.relname = ANY ($2::name[])";
     let values = [

@@ -12,18 +12,20 @@
 //! - A restart that has lost nothing continues the timeline, so appends resume.
 
 mod claims;
+mod cluster;
 mod member;
 mod owner;
 mod record;
 mod verify;
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use tokio::sync::SetOnce;
 use treewarden_base::sync::MutexExt;
 
 use self::claims::Claims;
+pub(super) use self::cluster::CLUSTER_TABLE;
 pub(super) use self::member::Member;
 use self::owner::Owner;
 use self::record::{Cause, Place, Tables};
@@ -34,6 +36,7 @@ use super::format1::transaction;
 use super::link::{Attempt, Link};
 use super::right::Right;
 use super::schema::Format;
+use super::server::Server;
 use super::{Postgres, block_on};
 use crate::storage::StorageError;
 use crate::storage::StorageErrorKind::{Failed, NotFound};
@@ -46,6 +49,8 @@ pub struct PostgresService(Arc<Service>);
 struct Service {
     /// Its own requests have no guard.
     link: Arc<Link>,
+    /// The connection for the table of the replicas.
+    cluster_server: OnceLock<Arc<Server>>,
     name: String,
     identity: SetOnce<Owner>,
     /// Held during a verification. It is locked before `state`.
@@ -104,6 +109,7 @@ impl PostgresService {
         let owner = Owner::named(app, cluster);
         Ok(Self(Arc::new(Service {
             link: link.clone(),
+            cluster_server: OnceLock::new(),
             name: owner.name.clone(),
             identity: SetOnce::new_with(cluster.is_none().then_some(owner)),
             verifier: Default::default(),
@@ -240,6 +246,7 @@ async fn take_over(link: Arc<Link>, owner: Owner) -> Result<Option<String>, Fail
         tables.start_timeline(Cause::Replaced).await?;
         tables.write_record(&owner, &place).await?;
         tables.forget_tokens(None).await?;
+        cluster::forget_secrets(&client, &link.schema).await?;
         Ok(previous.map(|owner| owner.name))
     });
     client.watch(taking).await

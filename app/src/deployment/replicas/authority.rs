@@ -1,0 +1,178 @@
+//! [`DatabaseAuthority`]: keys and leases in the table of the replicas.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::storage::StorageError;
+use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
+use treewarden_sharding::{Authority, AuthorityError, AuthorityFuture, Versioned};
+
+use super::batches::{Batches, POLL_DELAY};
+
+#[derive(Clone, Debug)]
+pub(super) struct DatabaseAuthority {
+    pub(super) batches: Batches,
+    /// Whether this replica has joined the others. Otherwise it gets no lease.
+    pub(super) takes_part: Arc<AtomicBool>,
+}
+
+impl DatabaseAuthority {
+    pub(super) fn new(batches: Batches) -> Self {
+        Self {
+            batches,
+            takes_part: Arc::default(),
+        }
+    }
+
+    fn provider(&self, is_candidacy: bool) -> Arc<dyn Lease> {
+        Arc::new(Leases {
+            authority: self.clone(),
+            is_candidacy,
+            was_refused: AtomicBool::new(false),
+            held: Mutex::default(),
+        })
+    }
+}
+
+pub(super) fn request(verb: Verb, name: &str, revision: Option<u64>) -> Request {
+    Request {
+        verb,
+        name: name.into(),
+        revision,
+        ..Request::default()
+    }
+}
+
+fn versioned(
+    Entry {
+        value, revision, ..
+    }: Entry,
+) -> Versioned {
+    Versioned { value, revision }
+}
+
+fn failed(error: StorageError) -> AuthorityError {
+    AuthorityError::Failed(error.to_string())
+}
+
+fn unknown(error: StorageError) -> LeaseError {
+    LeaseError::Unknown {
+        why: error.to_string(),
+    }
+}
+
+impl Authority for DatabaseAuthority {
+    fn read<'a>(&'a self, key: &'a str) -> AuthorityFuture<'a, Option<Versioned>> {
+        let reading = self.batches.send(request(Verb::Read, key, None));
+        Box::pin(async { Ok(reading.await.map_err(failed)?.map(versioned)) })
+    }
+
+    fn write<'a>(
+        &'a self,
+        key: &'a str,
+        value: Vec<u8>,
+        after: Option<u64>,
+    ) -> AuthorityFuture<'a, u64> {
+        let writing = self.batches.send(Request {
+            value,
+            ..request(Verb::Write, key, after)
+        });
+        Box::pin(async {
+            let written = writing.await.map_err(failed)?;
+            Ok(written.ok_or(AuthorityError::Conflict)?.revision)
+        })
+    }
+
+    fn changed<'a>(&'a self, key: &'a str, after: Option<u64>) -> AuthorityFuture<'a, Versioned> {
+        Box::pin(async move {
+            loop {
+                let polling = self
+                    .batches
+                    .send_within(POLL_DELAY, request(Verb::Read, key, after));
+                if let Some(entry) = polling.await.map_err(failed)?.pop()
+                    && Some(entry.revision) > after
+                {
+                    return Ok(versioned(entry));
+                }
+            }
+        })
+    }
+
+    fn leases(&self) -> Arc<dyn Lease> {
+        self.provider(false)
+    }
+
+    fn candidacy(&self) -> Arc<dyn Lease> {
+        self.provider(true)
+    }
+}
+
+#[derive(Debug)]
+struct Leases {
+    authority: DatabaseAuthority,
+    is_candidacy: bool,
+    was_refused: AtomicBool,
+    /// The holder and the token of each granted lease. A renewal that an outage has delayed must not
+    /// acquire the lease again, because its holder has given up and the next one would have to wait.
+    held: Mutex<BTreeMap<String, (String, u64)>>,
+}
+
+impl Lease for Leases {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: Duration,
+    ) -> LeaseFuture<'l, Token> {
+        Box::pin(async move {
+            if !self.authority.takes_part.load(Relaxed) {
+                return Err(LeaseError::Held);
+            }
+            let delay = match self.is_candidacy && self.was_refused.load(Relaxed) {
+                true => POLL_DELAY.min(ttl / 4),
+                false => Duration::ZERO,
+            };
+            let known = self
+                .held
+                .locked()
+                .get(name)
+                .filter(|it| it.0 == owner)
+                .map(|it| it.1);
+            let acquire = Request {
+                value: owner.into(),
+                ttl,
+                ..request(Verb::Acquire, name, known)
+            };
+            let granted = self
+                .authority
+                .batches
+                .send_within(delay, acquire)
+                .await
+                .map_err(unknown)?
+                .pop();
+            self.was_refused.store(granted.is_none(), Relaxed);
+            let mut held = self.held.locked();
+            let Some(Entry { revision, .. }) = granted else {
+                held.retain(|lease, it| lease != name || it.0 != owner);
+                return Err(LeaseError::Held);
+            };
+            held.insert(name.into(), (owner.into(), revision));
+            Ok(Token(revision))
+        })
+    }
+
+    fn release<'l>(&'l self, name: &'l str, _: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        self.held
+            .locked()
+            .retain(|lease, it| lease != name || it.1 != token.0);
+        let releasing = self
+            .authority
+            .batches
+            .send(request(Verb::Release, name, Some(token.0)));
+        Box::pin(async { releasing.await.map(drop).map_err(unknown) })
+    }
+}

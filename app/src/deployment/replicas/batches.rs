@@ -1,0 +1,95 @@
+//! [`Batches`]: sends the requests of a replica to its table, in one statement at a time.
+//!
+//! Requests that only poll wait for the next renewal of the session, and share its statement.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, timeout, timeout_at};
+use treewarden_persistence::storage::cluster_table::{Entry, Request};
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+
+use crate::deployment::schema::Schema;
+
+/// How long a poll waits for another request. A default session is renewed every 350 ms.
+pub(super) const POLL_DELAY: Duration = Duration::from_millis(450);
+/// The most requests in a statement, and in the queue.
+const REQUESTS_MAX: usize = 256;
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+
+type Reply = Result<Vec<Entry>, StorageError>;
+
+struct Waiting {
+    request: Request,
+    due: Instant,
+    reply: oneshot::Sender<Reply>,
+}
+
+/// Its task ends when the last clone is dropped.
+#[derive(Clone, Debug)]
+pub(super) struct Batches(mpsc::Sender<Waiting>);
+
+impl Batches {
+    pub(super) fn start(schema: Arc<dyn Schema>) -> Self {
+        let (sender, queue) = mpsc::channel(REQUESTS_MAX);
+        tokio::spawn(run(schema, queue));
+        Self(sender)
+    }
+
+    /// Sends a request at once. After an error, its outcome is unknown.
+    pub(super) async fn send(&self, request: Request) -> Result<Option<Entry>, StorageError> {
+        Ok(self.send_within(Duration::ZERO, request).await?.pop())
+    }
+
+    /// Sends a request with the next statement, or after `delay`.
+    pub(super) async fn send_within(&self, delay: Duration, request: Request) -> Reply {
+        let ((reply, replied), due) = (oneshot::channel(), Instant::now() + delay);
+        let replied = timeout(REQUEST_TIMEOUT, async {
+            self.0
+                .send(Waiting {
+                    request,
+                    due,
+                    reply,
+                })
+                .await
+                .ok()?;
+            replied.await.ok()
+        });
+        let silent =
+            || StorageError::new(StorageErrorKind::Failed, "get a response from PostgreSQL");
+        replied.await.ok().flatten().ok_or_else(silent)?
+    }
+}
+
+async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
+    let mut highest = 0;
+    while let Some(first) = queue.recv().await {
+        let (mut due, mut batch) = (first.due, vec![first]);
+        while batch.len() < REQUESTS_MAX
+            && let Ok(Some(next)) = timeout_at(due, queue.recv()).await
+        {
+            due = due.min(next.due);
+            batch.push(next);
+        }
+        batch.retain(|it| !it.reply.is_closed());
+        if batch.is_empty() {
+            continue;
+        }
+        let (requests, callers): (Vec<_>, Vec<_>) =
+            batch.into_iter().map(|it| (it.request, it.reply)).unzip();
+        let replies = match schema.exchange(requests, highest).await {
+            Ok(replies) => replies.into_iter().map(Ok).collect(),
+            Err(error) => vec![Err(error); callers.len()],
+        };
+        for (caller, reply) in callers.into_iter().zip(replies) {
+            highest = reply
+                .iter()
+                .flatten()
+                .map(|it| it.revision)
+                .fold(highest, u64::max);
+            // The caller may have given up.
+            let _ = caller.send(reply);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Identical replicas, whose authority is their database.
+//!
+//! A replica keeps nothing on its disk, and has a new name at each start. One table has the leases
+//! and keys that a Raft store would have, the addresses of the replicas, and their secrets.
+//!
+//! - A lease cannot be renewed after a failover of the database, so all ranges then get new owners
+//!   and higher fencing tokens, whichever grants were lost.
+//! - Gossip declares no replica down by itself. A replica is gone when its row has expired.
+//! - Of the replicas that reach the database but not each other, only some take leases.
+
+mod address;
+mod authority;
+mod batches;
+mod partition;
+mod registry;
+mod secrets;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_cluster::{Node, NodeConfig};
+use treewarden_runtime::System;
+use treewarden_sharding::Stores;
+
+use self::authority::DatabaseAuthority;
+use self::batches::Batches;
+pub(super) use self::registry::Replica;
+use self::secrets::Secrets;
+use super::cluster::Foundation;
+use super::database::Database;
+use super::database_monitor::DatabaseMonitor;
+use crate::base::data_dir::{DataDir, Mode};
+use crate::base::{AppConfig, AppError, ON_POSTGRES};
+
+/// The ID of the schema's owner. All replicas with access to the schema are one cluster.
+const CLUSTER_ID: &str = "replicas";
+/// The shortest time for which the row of a replica is valid. It is the default session.
+const TTL_MIN: Duration = Duration::from_millis(2800);
+/// The monitor can check rarely, because each renewal of the session also verifies the database.
+const CHECK_EVERY: Duration = Duration::from_secs(2);
+
+/// Checks the settings of a replica, and opens no connection.
+pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    address::advertised(&config.settings)?;
+    let dir = config.settings.cluster_secrets.as_deref();
+    dir.map(Secrets::from_dir).transpose().map(drop)
+}
+
+pub(super) fn check_node(node: &NodeConfig) -> Result<(), AppError> {
+    match node.consensus_settings() {
+        None => Ok(()),
+        Some(_) => Err(AppError::invalid(
+            "the setting cluster selects replicas without voters, but the node's configuration has \
+             a section [consensus]; remove node_file or that section",
+        )),
+    }
+}
+
+/// Starts the node of a replica. `given` replaces its generated configuration.
+pub(super) async fn start(
+    system: &System,
+    config: &mut AppConfig,
+    given: Option<NodeConfig>,
+) -> Result<Foundation, AppError> {
+    check(config)?;
+    given.as_ref().map(check_node).transpose()?;
+    let (name, mode) = (&*config.name, Mode::ClusterOnPostgres);
+    let dir = DataDir::check(config.dir(), name, mode, None)?;
+    let database = Database::of(config, Some(ON_POSTGRES))?.expect("the settings were checked");
+    database.check(mode, &dir).await?;
+    let has_data = !database.store_names().await?.is_empty();
+    let schema = database.service.clone();
+    schema.identify(CLUSTER_ID.into(), Vec::new());
+    schema.open_cluster_table().await?;
+
+    let batches = Batches::start(schema.clone());
+    let authority = DatabaseAuthority::new(batches.clone());
+    let mut children =
+        vec![DatabaseMonitor::register(system, name, &database, true).child(CHECK_EVERY)];
+    let start = async |node: NodeConfig| {
+        Node::start(system, node.relay_links().policy(registry::ByDatabase))
+            .await
+            .map(Arc::new)
+    };
+    let node = match given {
+        Some(node) => start(node).await?,
+        None => {
+            let secrets = match &config.settings.cluster_secrets {
+                Some(dir) => Secrets::from_dir(dir)?,
+                None => Secrets::from_database(name, &batches).await?,
+            };
+            let node =
+                address::node_config(name, &config.settings, schema.local_ip().await).await?;
+            let credentials = secrets.issue(name, node.name())?;
+            let node = start(
+                node.key(secrets.key.clone())
+                    .credentials(credentials.clone()),
+            )
+            .await?;
+            children.push(secrets.child(node.clone(), credentials, batches));
+            node
+        }
+    };
+    let ttl = config
+        .settings
+        .session
+        .map_or(TTL_MIN, |it| it.0.max(TTL_MIN));
+    Ok(Foundation {
+        replica: Some(Replica::new(name, node.clone(), authority.clone(), ttl)),
+        node,
+        authority: Arc::new(authority),
+        stores: Stores::new(move |range| database.of_range(range)),
+        volumes: None,
+        has_data,
+        children,
+    })
+}

@@ -1,0 +1,262 @@
+//! [`Replica`]: keeps the row of this replica, and connects gossip with the rows of the others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::Node;
+use treewarden_cluster::membership::{NodeId, State};
+use treewarden_cluster::partition::{PartitionPolicy, Verdict, View};
+use treewarden_persistence::storage::cluster_table::{Request, Verb};
+use treewarden_runtime::{Failure, HealthProblem};
+use treewarden_sharding::Sharding;
+use treewarden_supervisor::Child;
+
+use super::authority::{DatabaseAuthority, request};
+use super::batches::POLL_DELAY;
+use super::partition::{Partition, Rows};
+use crate::base::add_check;
+use crate::protocol::replicas::Row;
+
+const PREFIX: &str = "replica/";
+/// Expired rows and leases are removed after this time.
+const RETENTION: Duration = Duration::from_secs(30);
+/// The time between two rounds of a replica that is joining.
+const JOIN_INTERVAL: Duration = Duration::from_millis(50);
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How many peers a health problem names.
+const LISTED_MAX: usize = 8;
+
+/// The partition policy that leaves all decisions to the rows in the database.
+#[derive(Debug)]
+pub(super) struct ByDatabase;
+
+impl PartitionPolicy for ByDatabase {
+    fn decide(&self, _: &View) -> Verdict {
+        Verdict::WaitFor(Duration::from_secs(3600))
+    }
+
+    fn is_advisory(&self) -> bool {
+        true
+    }
+}
+
+pub(in crate::deployment) struct Replica {
+    component: String,
+    node: Arc<Node>,
+    authority: DatabaseAuthority,
+    /// How long a row is valid.
+    ttl: Duration,
+    /// The revision of this replica's row.
+    revision: AtomicU64,
+    /// Describes the running replicas with which this one has no contact.
+    cut_off: Mutex<Option<String>>,
+    /// Why the table has been unusable for longer than the TTL.
+    error: Mutex<Option<String>>,
+}
+
+impl Replica {
+    pub(super) fn new(
+        app: &str,
+        node: Arc<Node>,
+        authority: DatabaseAuthority,
+        ttl: Duration,
+    ) -> Arc<Self> {
+        let replica = Arc::new(Self {
+            component: format!("app/{app}/replicas"),
+            node,
+            authority,
+            ttl,
+            revision: AtomicU64::new(0),
+            cut_off: Mutex::default(),
+            error: Mutex::default(),
+        });
+        add_check(replica.node.system(), &replica, |it| {
+            Vec::from_iter(it.problem())
+        });
+        replica
+    }
+
+    pub(in crate::deployment) fn child(self: Arc<Self>, sharding: Sharding) -> Child {
+        Child::task("$replicas", move |cx| {
+            let (replica, sharding) = (self.clone(), sharding.clone());
+            async move {
+                cx.ready();
+                tokio::select! {
+                    () = cx.cancelled() => {}
+                    never = replica.run(&sharding) => match never {},
+                }
+                let release = request(
+                    Verb::Release,
+                    &replica.row_name(),
+                    Some(replica.revision.load(Relaxed)),
+                );
+                // If this fails, the row expires.
+                let _ = timeout(RELEASE_TIMEOUT, replica.authority.batches.send(release)).await;
+                Ok::<_, Failure>(())
+            }
+        })
+    }
+
+    fn row_name(&self) -> String {
+        format!("{PREFIX}{}", self.node.id().name)
+    }
+
+    async fn run(&self, sharding: &Sharding) -> Infallible {
+        let (name, started) = (self.node.id().name.to_string(), Instant::now());
+        let mut partition = Partition::new(name.clone(), self.ttl);
+        let (mut rows, mut was_searching, mut gone) = (Rows::new(), false, BTreeMap::new());
+        let (mut listed_at, mut complete_at) = (None, started);
+        loop {
+            let is_joining =
+                !self.authority.takes_part.load(Relaxed) && started.elapsed() < self.ttl;
+            let delay = if is_joining {
+                Duration::ZERO
+            } else {
+                POLL_DELAY
+            };
+            let listed = self.exchange(self.own_row(&rows, sharding), delay).await;
+            let now = Instant::now();
+            let is_late = now - listed_at.unwrap_or(started) >= self.ttl;
+            *self.error.locked() = listed
+                .as_ref()
+                .err()
+                .filter(|_| is_late)
+                .map(ToString::to_string);
+            if let Ok(listed) = listed {
+                // After an outage, the other replicas need time to write their rows again.
+                if listed_at.replace(now).is_some() && is_late {
+                    complete_at = now + self.ttl;
+                }
+                rows = listed;
+                let own = self.own_row(&rows, sharding);
+                let addresses = Vec::from_iter(own.unreached.iter().map(|peer| rows[peer].address));
+                if was_searching || !addresses.is_empty() {
+                    was_searching = !addresses.is_empty();
+                    self.node.agent().contact(addresses).await;
+                }
+                rows.insert(name.clone(), own);
+                if now >= complete_at {
+                    self.authority
+                        .takes_part
+                        .store(partition.update(now, &rows), Relaxed);
+                    self.report(&rows, partition.confirmed(now));
+                    gone = self.remove_gone(&rows, gone).await;
+                }
+            }
+            sleep(delay.max(JOIN_INTERVAL)).await;
+        }
+    }
+
+    fn own_row(&self, rows: &Rows, sharding: &Sharding) -> Row {
+        let (name, without_link) = (self.node.id().name, sharding.isolated_from());
+        let is_reached = |peer: &String| {
+            let is_alive = self
+                .node
+                .member(peer)
+                .is_some_and(|it| it.state == State::Alive);
+            peer == name.as_str() || is_alive && !without_link.contains(peer)
+        };
+        Row {
+            address: self.node.agent().addr(),
+            unreached: BTreeSet::from_iter(rows.keys().filter(|peer| !is_reached(peer)).cloned()),
+            revision: self.revision.load(Relaxed),
+        }
+    }
+
+    /// Writes this replica's row, and returns the valid rows.
+    async fn exchange(&self, own: Row, delay: Duration) -> Result<Rows, Failure> {
+        let announce = Request {
+            value: serde_json::to_vec(&own)?,
+            ttl: self.ttl,
+            ..request(Verb::Announce, &self.row_name(), None)
+        };
+        let list = Request {
+            ttl: RETENTION,
+            ..request(Verb::List, PREFIX, None)
+        };
+        let send = |request| self.authority.batches.send_within(delay, request);
+        let (announced, listed) = tokio::try_join!(send(announce), send(list))?;
+        if let Some(entry) = announced.first() {
+            self.revision.store(entry.revision, Relaxed);
+        }
+        let mut rows = Rows::new();
+        for entry in listed {
+            let row = Row {
+                revision: entry.revision,
+                ..serde_json::from_slice(&entry.value)?
+            };
+            rows.insert(entry.name[PREFIX.len()..].into(), row);
+        }
+        Ok(rows)
+    }
+
+    /// Declares the members down that have been unreachable and without a row for a TTL. It takes
+    /// and returns the time since which each has been so.
+    async fn remove_gone(
+        &self,
+        rows: &Rows,
+        before: BTreeMap<NodeId, Instant>,
+    ) -> BTreeMap<NodeId, Instant> {
+        let mut gone = BTreeMap::new();
+        for member in self.node.members() {
+            if member.state != State::Unreachable || rows.contains_key(member.id.name.as_str()) {
+                continue;
+            }
+            let since = before.get(&member.id).copied().unwrap_or_else(Instant::now);
+            if since.elapsed() >= self.ttl {
+                // This fails if another replica was faster.
+                let _ = self.node.agent().down(&member.id.name).await;
+            }
+            gone.insert(member.id, since);
+        }
+        gone
+    }
+
+    fn report<'a>(&self, rows: &Rows, lost: impl Iterator<Item = &'a String>) {
+        let lost = Vec::from_iter(
+            lost.take(LISTED_MAX)
+                .map(|peer| format!("{peer} at {}", rows[peer].address)),
+        );
+        let own = self.node.agent().addr();
+        let detail = (!lost.is_empty()).then(|| {
+            format!(
+                "this replica at {own} has no contact with {}; allow TCP and UDP to port {} and to \
+                 theirs, and check cluster_listen, cluster_advertise and cluster_secrets",
+                lost.join(", "),
+                own.port()
+            )
+        });
+        let before = std::mem::replace(&mut *self.cut_off.locked(), detail.clone());
+        match (before, detail) {
+            (None, Some(detail)) => tracing::warn!(target: "treewarden::app", "{detail}"),
+            (Some(_), None) => {
+                tracing::info!(target: "treewarden::app", "this replica reaches all others again")
+            }
+            _ => {}
+        }
+    }
+
+    fn problem(&self) -> Option<HealthProblem> {
+        let takes_part = self.authority.takes_part.load(Relaxed);
+        let problem = |reason: &str| match takes_part {
+            true => HealthProblem::degraded(&*self.component, reason),
+            false => HealthProblem::not_ready(&*self.component, reason),
+        };
+        if let Some(error) = self.error.locked().clone() {
+            return Some(
+                problem("this replica cannot register in its database").with_detail(error),
+            );
+        }
+        match self.cut_off.locked().clone() {
+            Some(detail) => {
+                Some(problem("the replicas cannot reach each other").with_detail(detail))
+            }
+            None => (!takes_part).then(|| problem("this replica has not yet joined the others")),
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The [table](crate::storage::cluster_table) of an app's replicas in PostgreSQL.
+//!
+//! Its statements have a dedicated connection and thread, so a renewal never waits behind commits.
+//! Like those of the stores, they run only on the database that the service has verified.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::timeout;
+use tokio_postgres::Client;
+use tokio_postgres::types::Type;
+use treewarden_base::sync::MutexExt;
+
+use super::{Guard, PostgresService, RECORD, Service};
+use crate::storage::StorageError;
+use crate::storage::StorageErrorKind::Failed;
+use crate::storage::cluster_table::{Entry, Request, SECRETS};
+use crate::storage::postgres::failure::Failure;
+use crate::storage::postgres::format1::{DURABLY, transaction};
+use crate::storage::postgres::link::Link;
+use crate::storage::postgres::pool::Limits;
+use crate::storage::postgres::rows::tables::has_all;
+use crate::storage::postgres::schema::Schema;
+use crate::storage::postgres::server::Server;
+
+/// Adds the table to the first schema of the search path.
+pub(in super::super) const CLUSTER_TABLE: &str = include_str!("cluster.sql");
+
+const LIMITS: Limits = Limits {
+    connections: 1,
+    idle_timeout: Duration::from_secs(600),
+};
+/// A connection that takes longer for one statement is replaced.
+const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl PostgresService {
+    /// Verifies the schema, and creates the table unless it exists. `url` is that of the service.
+    pub async fn open_cluster_table(&self, url: &str) -> Result<(), StorageError> {
+        let server = Server::dedicated(url, LIMITS).map_err(|failure| self.0.error(failure))?;
+        self.0.cluster_server.get_or_init(|| server);
+        let service = self.0.clone();
+        let opening = self.0.link.request(move |_| {
+            let service = service.clone();
+            async move {
+                service.verified().await?;
+                create(&service.link).await
+            }
+        });
+        opening.await.map_err(|failure| self.0.error(failure))
+    }
+
+    /// Executes the requests in one statement, and returns the entries of each. `highest` is the
+    /// highest revision that this process has seen. After an error, the outcome is unknown.
+    pub async fn exchange(
+        &self,
+        requests: Vec<Request>,
+        highest: u64,
+    ) -> Result<Vec<Vec<Entry>>, StorageError> {
+        let failed = |text| self.0.error(Failure::found(Failed, text));
+        let server = self
+            .0
+            .cluster_server
+            .get()
+            .ok_or_else(|| failed("the table of the replicas is not open"))?;
+        let trusted = self.0.state.locked().trusted_guard();
+        if trusted.is_none() {
+            self.check().await?;
+        }
+        let (service, own) = (self.0.clone(), server.clone());
+        let running = server
+            .runtime
+            .spawn(async move { service.exchange(&own, &requests, highest).await });
+        let result = running
+            .await
+            .map_err(|_| failed("the request has panicked"))?;
+        result.map_err(|failure| self.0.error(failure))
+    }
+}
+
+impl Service {
+    async fn exchange(
+        &self,
+        server: &Server,
+        requests: &[Request],
+        highest: u64,
+    ) -> Result<Vec<Vec<Entry>>, Failure> {
+        let guard = self.state.locked().trusted_guard().ok_or_else(changed)?;
+        let client = server.pool.get().await?;
+        let calling = call(&client, &self.link.schema, &guard, requests, highest);
+        let silent = |_| Failure::Unready("the server does not respond".into());
+        let result = client
+            .watch(async { timeout(STATEMENT_TIMEOUT, calling).await.map_err(silent)? })
+            .await;
+        if let Err(Failure::Unverified(_)) = result {
+            let mut state = self.state.locked();
+            state.is_doubted |= state
+                .guard
+                .as_ref()
+                .is_some_and(|it| Arc::ptr_eq(it, &guard));
+        }
+        result
+    }
+}
+
+fn changed() -> Failure {
+    Failure::Unverified("the database was restarted or replaced".into())
+}
+
+async fn call(
+    client: &Client,
+    schema: &Schema,
+    guard: &Guard,
+    requests: &[Request],
+    highest: u64,
+) -> Result<Vec<Vec<Entry>>, Failure> {
+    let Some(instance) = &guard.instance else {
+        return Err(Failure::found(
+            Failed,
+            "the schema has tables of format 1; run `treewarden store migrate`",
+        ));
+    };
+    let select = format!(
+        "SELECT * FROM {schema}.cluster_exchange($1, {DURABLY} AND {instance} AND \
+         $2 = (SELECT stamp FROM {schema}.log WHERE name = '{RECORD}'), $2, $3, $4, $5, $6, $7, $8)"
+    );
+    let each = || requests.iter();
+    let verbs = Vec::from_iter(each().map(|it| format!("{:?}", it.verb)));
+    let names = Vec::from_iter(each().map(|it| &*it.name));
+    let contents = Vec::from_iter(each().map(|it| &*it.value));
+    let revisions = Vec::from_iter(each().map(|it| it.revision.map(u64::cast_signed)));
+    let millis = Vec::from_iter(each().map(|it| it.ttl.as_micros().div_ceil(1000) as i64));
+    let values = [
+        (&schema.name() as _, Type::TEXT),
+        (&guard.timeline as _, Type::INT8),
+        (&highest.cast_signed() as _, Type::INT8),
+        (&verbs as _, Type::TEXT_ARRAY),
+        (&names as _, Type::TEXT_ARRAY),
+        (&contents as _, Type::BYTEA_ARRAY),
+        (&revisions as _, Type::INT8_ARRAY),
+        (&millis as _, Type::INT8_ARRAY),
+    ];
+    let rows = client.query_typed(&select, &values).await?;
+    let (_confirmation, rows) = rows.split_last().ok_or_else(changed)?;
+    let mut replies = vec![Vec::new(); requests.len()];
+    for row in rows {
+        replies[row.try_get::<_, i64>(0)? as usize - 1].push(Entry {
+            name: row.try_get(1)?,
+            revision: row.try_get::<_, i64>(2)?.cast_unsigned(),
+            value: row.try_get(3)?,
+        });
+    }
+    Ok(replies)
+}
+
+async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
+    has_all(client, schema, &["cluster_entry"]).await
+}
+
+async fn create(link: &Link) -> Result<(), Failure> {
+    let (schema, client) = (&link.schema, link.server.pool.get().await?);
+    let creating = transaction(&client, async {
+        let lock = format!(
+            "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.cluster_entry', 0)), {DURABLY}"
+        );
+        client.batch_execute(&lock).await?;
+        if !exists(&client, schema).await? {
+            let create = format!("SET LOCAL search_path = {schema}; {CLUSTER_TABLE}");
+            client.batch_execute(&create).await?;
+        }
+        Ok(())
+    });
+    match client.watch(creating).await {
+        Err(failure) if failure.is_rejection() && !failure.may_pass() => {
+            Err(Failure::Refused(format!(
+                "failed to create the table for replicas: {}; apply the output of `treewarden store \
+             schema --replicas --schema {} --role ROLE` as an administrator",
+                failure.text(),
+                schema.name()
+            )))
+        }
+        created => created,
+    }
+}
+
+/// Deletes the secrets, so that the next owner of the schema shares none with the previous one.
+pub(super) async fn forget_secrets(client: &Client, schema: &Schema) -> Result<(), Failure> {
+    if exists(client, schema).await? {
+        let delete = format!("DELETE FROM {schema}.cluster_entry WHERE name = '{SECRETS}'");
+        client.batch_execute(&delete).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,322 @@
+//! Identical replicas, whose authority is their database.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use treewarden::app::{App, AppConfig, Context, Entities, Stored};
+use treewarden::runtime::{Failure, System};
+use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
+use treewarden_test_support::soak;
+
+use crate::app::simulate_small;
+
+const SECOND: Duration = Duration::from_secs(1);
+const URL: &str = "postgres://simulated";
+const KEYS: u32 = 32;
+
+#[derive(Default, Clone, Serialize, Deserialize, Stored)]
+#[stored(name = "tally", version = 1)]
+struct Tally(u64);
+
+#[treewarden::entity(name = "tallies", key = u32)]
+impl Tally {
+    pub fn count(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+
+    pub fn total(&self) -> u64 {
+        self.0
+    }
+
+    pub fn order(&mut self, other: u32, cx: &mut Context<Self>) {
+        cx.send(cx.of::<Self>(other).count_slowly());
+    }
+
+    pub async fn count_slowly(&mut self) {
+        sleep(10 * SECOND).await;
+        self.0 += 1;
+    }
+}
+
+type Cluster = TestCluster<Entities<Tally>>;
+
+fn build(app: &mut App) -> Result<Entities<Tally>, Failure> {
+    Ok(app.entities()?)
+}
+
+async fn start(replicas: usize) -> Cluster {
+    let builder = TestClusterBuilder::new(replicas).cluster_on_postgres(URL);
+    builder.start(build).await.unwrap()
+}
+
+/// Counts once for each key, and checks the totals.
+async fn count_all(tallies: &Entities<Tally>, round: u64) {
+    let count = async |key: u32| {
+        let counted = tallies
+            .of(key)
+            .count()
+            .idempotency_key(round.to_string())
+            .await;
+        assert_eq!(counted.unwrap(), round, "key {key}");
+    };
+    join_all((0..KEYS).map(count)).await;
+}
+
+fn owners(cluster: &Cluster) -> Vec<Option<usize>> {
+    (0..1000).map(|key| cluster.owner(key)).collect()
+}
+
+fn problems(system: &System) -> String {
+    system
+        .health()
+        .read()
+        .iter()
+        .map(|it| format!("{it}\n"))
+        .collect()
+}
+
+fn is_ready(system: &System) -> bool {
+    !system.health().read().iter().any(|it| it.blocks_readiness)
+}
+
+#[test]
+fn one_survivor_is_enough_and_no_call_through_it_fails() {
+    simulate_small(async || {
+        let mut cluster = start(1).await;
+        let survivor = cluster.add().await.unwrap();
+        let (tallies, is_done) = (cluster.node(survivor).clone(), Cell::new(false));
+        let calls = async {
+            for round in (1..).take_while(|_| !is_done.get()) {
+                count_all(&tallies, round).await;
+                sleep(SECOND / 2).await;
+            }
+        };
+        let changes = async {
+            for _ in 0..3 {
+                cluster.add().await.unwrap();
+            }
+            cluster.ready().await;
+            for node in [0, 2, 3, 4] {
+                cluster.inject(node, NodeFault::PowerLoss);
+            }
+            cluster.ready().await;
+            cluster.add().await.unwrap();
+            cluster.ready().await;
+            is_done.set(true);
+        };
+        tokio::join!(calls, changes);
+        sleep(40 * SECOND).await;
+        assert_eq!(problems(cluster.system(survivor)), "");
+    });
+}
+
+#[test]
+fn replica_needs_no_working_disk() {
+    simulate_small(async || {
+        let mut cluster = start(1).await;
+        count_all(cluster.node(0), 1).await;
+        cluster.kill(0);
+        cluster.inject(0, NodeFault::DiskFails);
+        cluster.restart(0).await.unwrap();
+        count_all(cluster.node(0), 2).await;
+        sleep(10 * SECOND).await;
+        assert_eq!(problems(cluster.system(0)), "");
+    });
+}
+
+#[test]
+fn outage_moves_no_range_and_calls_resume_promptly() {
+    Simulation::new().ranges(&[16]).run(async || {
+        let cluster = start(3).await;
+        sleep(10 * SECOND).await;
+        let (before, database) = (owners(&cluster), cluster.database().unwrap());
+        for (round, millis) in (1..).zip([1000, 2000, 2400, 2700, 4000, 40_000]) {
+            database.stop();
+            sleep(Duration::from_millis(millis)).await;
+            database.resume();
+            let resumed = Instant::now();
+            count_all(cluster.node(1), round).await;
+            assert!(
+                resumed.elapsed() < 5 * SECOND,
+                "{millis}: {:?}",
+                resumed.elapsed()
+            );
+            assert!(
+                owners(&cluster) == before,
+                "an outage of {millis} ms has moved ranges"
+            );
+            sleep(4 * SECOND).await;
+        }
+        assert!(owners(&cluster) == before);
+    });
+}
+
+#[test]
+fn outages_during_a_delivery_quarantine_nothing() {
+    simulate_small(async || {
+        let cluster = start(2).await;
+        let (tallies, database) = (cluster.node(0), cluster.database().unwrap());
+        tallies.of(0).order(1).await.unwrap();
+        for _ in 0..10 {
+            sleep(5 * SECOND).await;
+            database.stop();
+            sleep(6 * SECOND).await;
+            database.resume();
+        }
+        sleep(60 * SECOND).await;
+        assert_eq!(
+            problems(cluster.system(0)) + &problems(cluster.system(1)),
+            ""
+        );
+        assert_eq!(tallies.of(1).total().await.unwrap(), 1);
+    });
+}
+
+#[test]
+fn standby_without_the_latest_grants_has_one_history() {
+    simulate_small(async || {
+        let mut cluster = start(2).await;
+        count_all(cluster.node(0), 1).await;
+        let mut database = cluster.database().unwrap();
+        database.stop_replication();
+        cluster.kill(0);
+        cluster.add().await.unwrap();
+        cluster.ready().await;
+        count_all(cluster.node(2), 2).await;
+        count_all(cluster.node(2), 3).await;
+        database.fail_over();
+        sleep(SECOND).await;
+        for node in [1, 2] {
+            for key in 0..KEYS {
+                assert_eq!(
+                    cluster.node(node).of(key).total().await.unwrap(),
+                    node as u64
+                );
+            }
+            count_all(cluster.node(node), 1 + node as u64).await;
+        }
+    });
+}
+
+#[test]
+fn replica_that_reaches_only_the_database_stands_aside() {
+    simulate_small(async || {
+        // The first replica is the coordinator.
+        for (replicas, isolated, aside, serving) in [(3, 0, 0, 1), (3, 2, 2, 0), (2, 0, 1, 0)] {
+            let builder = TestClusterBuilder::new(1)
+                .cluster_on_postgres(format!("{URL}/{replicas}{isolated}"));
+            let mut cluster = builder.start(build).await.unwrap();
+            for _ in 1..replicas {
+                cluster.add().await.unwrap();
+            }
+            cluster.ready().await;
+            cluster.partition(&[isolated]);
+            sleep(15 * SECOND).await;
+            assert!(!owners(&cluster).contains(&Some(aside)));
+            count_all(cluster.node(serving), 1).await;
+            for node in [aside, serving] {
+                let problems = problems(cluster.system(node));
+                assert!(problems.contains("TCP and UDP to port 7000"), "{problems}");
+                assert_eq!(
+                    is_ready(cluster.system(node)),
+                    node == serving,
+                    "{problems}"
+                );
+            }
+            cluster.heal();
+            cluster.ready().await;
+            count_all(cluster.node(aside), 2).await;
+        }
+    });
+}
+
+#[test]
+fn idle_replica_makes_at_most_five_requests_a_second() {
+    simulate_small(async || {
+        let mut cluster = start(1).await;
+        let database = cluster.database().unwrap();
+        for replicas in 1..=2 {
+            sleep(20 * SECOND).await;
+            let before = database.requests();
+            sleep(30 * SECOND).await;
+            let requests = database.requests() - before;
+            assert!(
+                requests <= 5 * 30 * replicas,
+                "{requests} of {replicas} replicas"
+            );
+            cluster.add().await.unwrap();
+        }
+    });
+}
+
+#[test]
+fn failover_does_not_slow_down_with_more_replicas() {
+    for replicas in [3, soak(12, 64)] {
+        Simulation::new()
+            .seeds(1)
+            .ranges(&[soak(16, 128)])
+            .run(async || {
+                let mut cluster = start(replicas).await;
+                let key = (0u32..).find(|key| cluster.owner(key) == Some(0)).unwrap();
+                let lost = Instant::now();
+                cluster.inject(0, NodeFault::PowerLoss);
+                while cluster.owner(key) == Some(0) {
+                    sleep(SECOND / 20).await;
+                }
+                cluster.node(1).of(key).count().await.unwrap();
+                println!("{replicas} replicas: {:?}", lost.elapsed());
+                assert!(lost.elapsed() < 4 * SECOND);
+            });
+    }
+}
+
+#[test]
+fn replica_renews_its_own_certificate() {
+    simulate_small(async || {
+        let builder =
+            TestClusterBuilder::new(1).configure(|it| it.database_url(URL).cluster_on_postgres());
+        let mut cluster = builder.start(build).await.unwrap();
+        cluster.inject(0, NodeFault::ClockJump(400 * 24 * 3600));
+        assert!(problems(cluster.system(0)).contains("certificate has expired"));
+        sleep(15 * SECOND).await;
+        assert!(!problems(cluster.system(0)).contains("certificate"));
+    });
+}
+
+#[test]
+fn contradictory_settings_name_their_remedy() {
+    for (settings, expected) in [
+        ("CLUSTER=postgres", "database_url is not"),
+        ("DATABASE_URL CLUSTER=raft", "must be \"postgres\""),
+        ("DATABASE_URL CLUSTER_LISTEN=:7946", "they need cluster"),
+        (
+            "DATABASE_URL CLUSTER=postgres REPLICAS=3",
+            "any number of processes",
+        ),
+        (
+            "DATABASE_URL CLUSTER=postgres VOLUMES=3",
+            "volumes needs node_file",
+        ),
+        (
+            "DATABASE_URL CLUSTER=postgres CLUSTER_ADVERTISE=0.0.0.0",
+            "IP:PORT",
+        ),
+        (
+            "DATABASE_URL CLUSTER=postgres CLUSTER_SECRETS=missing",
+            "ca.pem",
+        ),
+        ("DATABASE_URL DATABASE_CONNECTIONS=0", "from 1 to 1000"),
+    ] {
+        let variables = settings.split(' ').map(|setting| {
+            let (name, value) = setting.split_once('=').unwrap_or((setting, URL));
+            (format!("TREEWARDEN__{name}"), value)
+        });
+        let config = AppConfig::from_variables("shop", variables).unwrap();
+        let error = config.show().unwrap_err().to_string();
+        assert!(error.contains(expected), "{settings}: {error}");
+    }
+}
