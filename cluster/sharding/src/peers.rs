@@ -16,7 +16,9 @@ use treewarden_cluster::remote::RemoteAskError;
 
 use crate::shared::Shared;
 
-/// The time between two probes of a node, and the timeout of each.
+/// The most healthy owners in one round. Those of a larger cluster take turns.
+pub(crate) const PROBES_MAX: usize = 6;
+/// The time between two rounds, and the timeout of each probe.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The number of consecutive failed probes after which a node is reported as unreachable.
 const UNREACHABLE_AFTER: u32 = 3;
@@ -54,9 +56,11 @@ impl Peers {
     }
 }
 
-/// Probes each node that owns ranges, and each node that has failed its latest probe.
+/// Probes the owners of ranges in turn, and in each round all nodes that have failed their latest
+/// probe.
 pub(crate) async fn probe(shared: &Shared) {
     let state = &shared.state;
+    let mut last = state.name.clone();
     loop {
         let next_round = Instant::now() + INTERVAL;
         let (owners, before) = (state.table().nodes(), state.peers.0.borrow().clone());
@@ -65,6 +69,13 @@ pub(crate) async fn probe(shared: &Shared) {
             !matches!(member.state, State::Down(_))
                 && (owners.contains(&member.id) || before.contains_key(&member.id))
         });
+        members.sort_by_key(|member| (member.id.name <= last, member.id.name.clone()));
+        let (failed, mut members): (Vec<_>, Vec<_>) = members
+            .into_iter()
+            .partition(|it| before.contains_key(&it.id));
+        members.truncate(PROBES_MAX);
+        last = members.last().map_or(last, |it| it.id.name.clone());
+        members.extend(failed);
         let before = &before;
         let probes = members.into_iter().map(|member| async move {
             match shared.fetch_table(&member.id, INTERVAL).await {

@@ -337,8 +337,8 @@ impl Term<'_> {
                 member.availability = Availability::Draining;
             }
         }
-        let (now, reports) = (self.since.elapsed(), &self.roster.reports);
-        self.links.apply(now, reports, &mut members);
+        let (now, reports) = (self.since.elapsed(), self.roster.broken_links());
+        self.links.apply(now, &reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);
         let cut_off: BTreeSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
         for node in cut_off.difference(&self.cut_off) {

@@ -16,6 +16,7 @@ use treewarden_runtime::MessageContext;
 
 use crate::allocator::{Availability, Member, Reports};
 use crate::control::{Control, Status};
+use crate::peers::PROBES_MAX;
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::table::Owner;
@@ -92,6 +93,18 @@ impl Roster {
         let member = self.members.get(&owner.node.name);
         member.is_some_and(|member| member.owner.session >= owner.session)
             && !self.silent.contains(&owner.node.name)
+    }
+
+    /// Returns the reports that can show a broken link. In a large cluster only a few nodes probe a
+    /// failed one at first, so a report counts only if that peer responds to the coordinator.
+    pub(super) fn broken_links(&self) -> Reports {
+        let mut reports = self.reports.clone();
+        if reports.len() > PROBES_MAX {
+            for unreachable in reports.values_mut() {
+                unreachable.retain(|peer| self.reports.contains_key(peer));
+            }
+        }
+        reports
     }
 
     /// Removes the silent members for which `is_needed` is false, unless a reply may still come.

@@ -1,15 +1,17 @@
 //! Identical replicas, whose authority is their database.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 use treewarden::app::{App, AppConfig, Context, Entities, Stored};
-use treewarden::runtime::{Failure, System};
+use treewarden::runtime::{EventSink, Failure, System, SystemEvent};
 use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
-use treewarden_test_support::soak;
+use treewarden_test_support::{TempDir, soak, temp_dir};
 
 use crate::app::simulate_small;
 
@@ -56,11 +58,7 @@ async fn start(replicas: usize) -> Cluster {
 /// Counts once for each key, and checks the totals.
 async fn count_all(tallies: &Entities<Tally>, round: u64) {
     let count = async |key: u32| {
-        let counted = tallies
-            .of(key)
-            .count()
-            .idempotency_key(round.to_string())
-            .await;
+        let counted = tallies.of(key).count().await;
         assert_eq!(counted.unwrap(), round, "key {key}");
     };
     join_all((0..KEYS).map(count)).await;
@@ -77,6 +75,15 @@ fn problems(system: &System) -> String {
         .iter()
         .map(|it| format!("{it}\n"))
         .collect()
+}
+
+fn control_messages(cluster: &Cluster) -> u64 {
+    let actors = cluster
+        .running()
+        .into_iter()
+        .flat_map(|it| cluster.system(it).snapshot().roots);
+    let servers = actors.filter(|it| it.path.contains("sharding/test/control"));
+    servers.filter_map(|it| it.handled).sum()
 }
 
 fn is_ready(system: &System) -> bool {
@@ -240,7 +247,8 @@ fn idle_replica_makes_at_most_five_requests_a_second() {
         let mut cluster = start(1).await;
         let database = cluster.database().unwrap();
         for replicas in 1..=2 {
-            sleep(20 * SECOND).await;
+            // The scrubber checks each store once after it has opened.
+            sleep(70 * SECOND).await;
             let before = database.requests();
             sleep(30 * SECOND).await;
             let requests = database.requests() - before;
@@ -254,13 +262,20 @@ fn idle_replica_makes_at_most_five_requests_a_second() {
 }
 
 #[test]
-fn failover_does_not_slow_down_with_more_replicas() {
+fn more_replicas_add_no_probes_and_do_not_slow_a_failover() {
     for replicas in [3, soak(12, 64)] {
         Simulation::new()
             .seeds(1)
             .ranges(&[soak(16, 128)])
             .run(async || {
                 let mut cluster = start(replicas).await;
+                sleep(5 * SECOND).await;
+                let before = control_messages(&cluster);
+                sleep(4 * SECOND).await;
+                // Each node sends six probes a second, and gets two polls of the coordinator.
+                let each_second = (control_messages(&cluster) - before) / 4 / replicas as u64;
+                assert!((1..=9).contains(&each_second), "{each_second}");
+
                 let key = (0u32..).find(|key| cluster.owner(key) == Some(0)).unwrap();
                 let lost = Instant::now();
                 cluster.inject(0, NodeFault::PowerLoss);
@@ -272,6 +287,82 @@ fn failover_does_not_slow_down_with_more_replicas() {
                 assert!(lost.elapsed() < 4 * SECOND);
             });
     }
+}
+
+#[test]
+fn replicas_serve_under_harsh_faults() {
+    Simulation::new()
+        .seeds(soak(1, 16))
+        .ranges(&[8])
+        .run(async || {
+            let mut cluster = start(Simulation::random(1..6) as usize).await;
+            let totals: [RefCell<BTreeSet<u64>>; 16] = Default::default();
+            let serves = async |tallies: &Entities<Tally>| {
+                let count = async |key: u32| {
+                    let totals = &totals[key as usize];
+                    let highest = totals.borrow().last().copied();
+                    let total = tallies.of(key).count().await?;
+                    assert!(highest < Some(total) && totals.borrow_mut().insert(total));
+                    Ok::<_, Failure>(())
+                };
+                try_join_all((0..16).map(count)).await.map(drop)
+            };
+            cluster.harsh_faults(60 * SECOND, serves).await;
+        });
+}
+
+/// Returns a directory with a backup in which each key has counted once.
+async fn backup_of(builder: TestClusterBuilder) -> TempDir {
+    let backups = temp_dir();
+    let dir = backups.path().to_owned();
+    let builder = builder.configure(move |it| it.backup_dir(&dir).backup_every(10 * SECOND));
+    let cluster = builder.start(build).await.unwrap();
+    count_all(cluster.node(0), 1).await;
+    sleep(30 * SECOND).await;
+    backups
+}
+
+#[test]
+fn single_process_becomes_replicas_by_a_restore() {
+    simulate_small(async || {
+        let backups = backup_of(TestClusterBuilder::new(1)).await;
+        let builder = TestClusterBuilder::new(2).cluster_on_postgres(URL);
+        let builder = builder.configure(move |it| it.restore_from(backups.path()));
+        count_all(builder.start(build).await.unwrap().node(1), 2).await;
+    });
+}
+
+#[derive(Default)]
+struct Outgrown(Mutex<Vec<String>>);
+
+impl EventSink for Outgrown {
+    fn record(&self, event: SystemEvent) {
+        if event.kind == "volumes.outgrown" {
+            self.0.lock().unwrap().push(event.text);
+        }
+    }
+}
+
+#[test]
+fn restore_selects_the_volumes_and_an_outgrown_cluster_warns() {
+    simulate_small(async || {
+        let backups = backup_of(TestClusterBuilder::new(1).cluster_on_postgres(URL)).await;
+        let builder = TestClusterBuilder::new(3)
+            .configure(move |it| it.volumes(1).restore_from(backups.path()));
+        let mut cluster = builder.start(build).await.unwrap();
+        count_all(cluster.node(1), 2).await;
+        let warnings = Arc::new(Outgrown::default());
+        cluster.system(0).event_sink_or(|| warnings.clone());
+        sleep(31 * SECOND).await;
+        assert!(warnings.0.lock().unwrap().is_empty());
+        cluster.add().await.unwrap();
+        sleep(35 * SECOND).await;
+        let warnings = warnings.0.lock().unwrap();
+        assert!(
+            matches!(&warnings[..], [text] if text.contains("only 3 of 4 nodes")),
+            "{warnings:?}"
+        );
+    });
 }
 
 #[test]
