@@ -95,6 +95,8 @@ impl Authority for DatabaseAuthority {
                     .send_within(POLL_DELAY, request(Verb::Read, key, after));
                 if let Some(entry) = polling.await.map_err(failed)?.pop()
                     && Some(entry.revision) > after
+                    // Until it has joined, a replica does not know the addresses of the owners.
+                    && (after.is_some() || self.takes_part.load(Relaxed))
                 {
                     return Ok(versioned(entry));
                 }

@@ -77,8 +77,9 @@ pub(super) async fn start(
     let authority = DatabaseAuthority::new(batches.clone());
     let mut children =
         vec![DatabaseMonitor::register(system, name, &database, true).child(CHECK_EVERY)];
+    let policy = registry::ByDatabase::default();
     let start = async |node: NodeConfig| {
-        Node::start(system, node.relay_links().policy(registry::ByDatabase))
+        Node::start(system, node.relay_links().policy(policy.clone()))
             .await
             .map(Arc::new)
     };
@@ -106,7 +107,13 @@ pub(super) async fn start(
         .session
         .map_or(TTL_MIN, |it| it.0.max(TTL_MIN));
     Ok(Foundation {
-        replica: Some(Replica::new(name, node.clone(), authority.clone(), ttl)),
+        replica: Some(Replica::new(
+            name,
+            node.clone(),
+            authority.clone(),
+            policy,
+            ttl,
+        )),
         node,
         authority: Arc::new(authority),
         stores: Stores::new(move |range| database.of_range(range)),

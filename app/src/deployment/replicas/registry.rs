@@ -31,13 +31,19 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many peers a health problem names.
 const LISTED_MAX: usize = 8;
 
-/// The partition policy that leaves all decisions to the rows in the database.
-#[derive(Debug)]
-pub(super) struct ByDatabase;
+/// The partition policy that declares unreachable members down once their rows have expired. It has
+/// the time from which each such member counts as gone.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ByDatabase(Arc<Mutex<BTreeMap<NodeId, Instant>>>);
 
 impl PartitionPolicy for ByDatabase {
-    fn decide(&self, _: &View) -> Verdict {
-        Verdict::WaitFor(Duration::from_secs(3600))
+    fn decide(&self, view: &View) -> Verdict {
+        let (gone, now) = (self.0.locked(), Instant::now());
+        let is_gone = |id| gone.get(id).is_some_and(|at| *at <= now);
+        match view.unreachable.iter().all(|it| is_gone(&it.peer.id)) {
+            true => Verdict::DownUnreachable,
+            false => Verdict::WaitFor(Duration::from_secs(1)),
+        }
     }
 
     fn is_advisory(&self) -> bool {
@@ -49,6 +55,7 @@ pub(in crate::deployment) struct Replica {
     component: String,
     node: Arc<Node>,
     authority: DatabaseAuthority,
+    policy: ByDatabase,
     /// How long a row is valid.
     ttl: Duration,
     /// The revision of this replica's row.
@@ -64,12 +71,14 @@ impl Replica {
         app: &str,
         node: Arc<Node>,
         authority: DatabaseAuthority,
+        policy: ByDatabase,
         ttl: Duration,
     ) -> Arc<Self> {
         let replica = Arc::new(Self {
             component: format!("app/{app}/replicas"),
             node,
             authority,
+            policy,
             ttl,
             revision: AtomicU64::new(0),
             cut_off: Mutex::default(),
@@ -109,7 +118,7 @@ impl Replica {
     async fn run(&self, sharding: &Sharding) -> Infallible {
         let (name, started) = (self.node.id().name.to_string(), Instant::now());
         let mut partition = Partition::new(name.clone(), self.ttl);
-        let (mut rows, mut was_searching, mut gone) = (Rows::new(), false, BTreeMap::new());
+        let (mut rows, mut was_searching) = (Rows::new(), false);
         let (mut listed_at, mut complete_at) = (None, started);
         loop {
             let is_joining =
@@ -145,7 +154,7 @@ impl Replica {
                         .takes_part
                         .store(partition.update(now, &rows), Relaxed);
                     self.report(&rows, partition.confirmed(now));
-                    gone = self.remove_gone(&rows, gone).await;
+                    self.note_gone(&rows);
                 }
             }
             sleep(delay.max(JOIN_INTERVAL)).await;
@@ -195,26 +204,16 @@ impl Replica {
         Ok(rows)
     }
 
-    /// Declares the members down that have been unreachable and without a row for a TTL. It takes
-    /// and returns the time since which each has been so.
-    async fn remove_gone(
-        &self,
-        rows: &Rows,
-        before: BTreeMap<NodeId, Instant>,
-    ) -> BTreeMap<NodeId, Instant> {
-        let mut gone = BTreeMap::new();
-        for member in self.node.members() {
-            if member.state != State::Unreachable || rows.contains_key(member.id.name.as_str()) {
-                continue;
-            }
-            let since = before.get(&member.id).copied().unwrap_or_else(Instant::now);
-            if since.elapsed() >= self.ttl {
-                // This fails if another replica was faster.
-                let _ = self.node.agent().down(&member.id.name).await;
-            }
-            gone.insert(member.id, since);
+    /// Tells the policy which unreachable members have no row. They get one TTL to write it again.
+    fn note_gone(&self, rows: &Rows) {
+        let mut members = self.node.members();
+        members
+            .retain(|it| it.state == State::Unreachable && !rows.contains_key(it.id.name.as_str()));
+        let mut gone = self.policy.0.locked();
+        gone.retain(|id, _| members.iter().any(|it| it.id == *id));
+        for member in members {
+            gone.entry(member.id).or_insert(Instant::now() + self.ttl);
         }
-        gone
     }
 
     fn report<'a>(&self, rows: &Rows, lost: impl Iterator<Item = &'a String>) {

@@ -242,6 +242,23 @@ fn replica_that_reaches_only_the_database_stands_aside() {
 }
 
 #[test]
+fn replica_that_was_declared_down_rejoins_without_a_peer() {
+    simulate_small(async || {
+        let builder = TestClusterBuilder::new(2).cluster_on_postgres(URL);
+        let starting = builder.start(|app| Ok((build(app)?, app.node().unwrap().clone())));
+        let mut cluster = starting.await.unwrap();
+        cluster.inject(0, NodeFault::Pause);
+        sleep(20 * SECOND).await;
+        assert!(cluster.node(1).1.members()[0].state.is_down());
+        cluster.kill(1);
+        cluster.repair(0).await.unwrap();
+        sleep(15 * SECOND).await;
+        assert_eq!(problems(cluster.system(0)), "");
+        count_all(&cluster.node(0).0, 1).await;
+    });
+}
+
+#[test]
 fn idle_replica_makes_at_most_five_requests_a_second() {
     simulate_small(async || {
         let mut cluster = start(1).await;
