@@ -123,8 +123,8 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
     };
     let value = checked_value(act, verb, &action["input"])?;
     let path = action["path"].as_str().unwrap_or_default();
-    if !act.is_confirmed {
-        let effect = plain(action["effect"].as_str().unwrap_or_default());
+    let effect = plain(action["effect"].as_str().unwrap_or_default());
+    if !act.is_confirmed && !effect.ends_with("Changes nothing.") {
         let path = escape::line(path);
         let asked =
             write!(out, "{effect}\n{verb} {path} {value}? [y/N] ").and_then(|()| out.flush());

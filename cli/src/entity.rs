@@ -210,6 +210,9 @@ impl Page<'_> {
             if let attempts @ 1.. = number(&it["attempts"]) {
                 let _ = write!(line, ", attempts: {attempts}");
             }
+            if let Some(at) = it["progress_at"].as_u64() {
+                let _ = write!(line, ", last progress {} ago", span(now.saturating_sub(at)));
+            }
             self.item(&line, it);
         }
         if let more @ 1.. = number(&listing["total"]).saturating_sub(listed.len() as u64) {

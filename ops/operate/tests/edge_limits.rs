@@ -59,6 +59,13 @@ impl Server {
                     "/upgrade",
                     get(async || (StatusCode::SWITCHING_PROTOCOLS, [("connection", "upgrade")])),
                 )
+                .route(
+                    "/flood",
+                    get(async move || {
+                        let large = stream::repeat(Ok(Event::default().data("x".repeat(1 << 16))));
+                        Sse::new(events().take(1).chain(large))
+                    }),
+                )
                 .route("/polite", get(polite)))
         });
         let tree = Supervisor::one_for_one("shop").child(http);
@@ -181,4 +188,16 @@ async fn handshake_during_the_notice_period_keeps_its_upgrade_header() {
     })
     .await;
     assert!(head("/upgrade").await.contains("connection: upgrade"));
+}
+
+#[tokio::test]
+async fn event_stream_whose_client_does_not_read_does_not_delay_a_shutdown() {
+    let server = Server::start(|edge| edge).await;
+    let _stalled = server.get("/flood").await;
+    assert!(
+        timeout(DEADLINE, server.tree.shutdown())
+            .await
+            .unwrap()
+            .is_clean()
+    );
 }

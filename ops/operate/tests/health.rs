@@ -249,3 +249,30 @@ async fn server_child_releases_its_addresses_when_its_tree_stops() {
         assert!(tree.shutdown().await.is_clean());
     }
 }
+
+#[tokio::test]
+async fn problem_has_its_age_and_its_command_at_the_first_request() {
+    let system = System::new("test");
+    let (operate, checks) = (Operate::attach(&system), Arc::new(Mutex::new(0)));
+    let (_server, counted) = (serve(&operate), checks.clone());
+    system.health().add(move || {
+        *counted.lock().unwrap() += 1;
+        let problem = HealthProblem::degraded("app/shop/timers", "failing");
+        Some(vec![problem.with_detail(
+            "down; use the actions list, retry and discard",
+        )])
+    });
+    until_async("the checks run unasked", async || {
+        *checks.lock().unwrap() >= 2
+    })
+    .await;
+    let why = operate.ready().await.why.pop().unwrap();
+    assert!(why.since >= Some(Duration::from_secs(5)), "{why:?}");
+    let command = operate
+        .verdict()
+        .await
+        .findings
+        .into_iter()
+        .find_map(|it| it.command);
+    assert_eq!(command.unwrap(), "treewarden act app/shop/timers list");
+}

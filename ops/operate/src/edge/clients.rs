@@ -84,6 +84,15 @@ impl Clients {
         }
     }
 
+    /// Keeps closing the event streams that cannot end, because their clients do not read.
+    pub(super) async fn close_stalled_events(&self) -> Infallible {
+        loop {
+            let now = Instant::now();
+            self.close(|it| it.has_stalled_events(now).then_some(Reason::Shutdown));
+            sleep(CHECK_EVERY).await;
+        }
+    }
+
     /// Returns whether there is capacity for another connection. At the limit, it closes those that
     /// have waited longest for their clients.
     pub(super) fn make_room(&self, max: usize) -> bool {

@@ -88,6 +88,9 @@ pub(super) enum Event {
     },
     /// The connection now carries another protocol, such as WebSocket.
     Upgraded,
+    /// An event stream has started or ended. Its end counts only in HTTP/2, because it is the last
+    /// response in HTTP/1.
+    EventStream(bool),
     ResponseEnded,
 }
 
@@ -100,6 +103,7 @@ pub(super) struct Activity {
     /// The HTTP/2 streams that wait for an upload, and for a download.
     uploads: usize,
     downloads: usize,
+    event_streams: usize,
     /// The last time that the server has sent a part of a response.
     idle_since: Instant,
     header_since: Option<Instant>,
@@ -115,6 +119,7 @@ impl Activity {
             is_http_1: None,
             uploads: 0,
             downloads: 0,
+            event_streams: 0,
             idle_since: now,
             header_since: None,
             body_since: None,
@@ -159,6 +164,10 @@ impl Activity {
                 }
             }
             Event::Upgraded => self.requests += 1,
+            Event::EventStream(true) => self.event_streams += 1,
+            Event::EventStream(false) => {
+                self.event_streams -= usize::from(self.is_http_1 == Some(false))
+            }
             Event::ResponseEnded => {
                 self.requests -= 1;
                 self.idle_since = now;
@@ -190,6 +199,14 @@ impl Activity {
             (_, None) => self.body_advanced_at.max(self.idle_since) + EVICT_TRANSFER_AFTER,
             (_, Some(_)) => since + EVICT_TRANSFER_AFTER,
         })
+    }
+
+    /// Returns whether it has only event streams, and its client has stopped reading them.
+    pub(super) fn has_stalled_events(&self, now: Instant) -> bool {
+        self.event_streams >= self.requests.max(1)
+            && self
+                .waiting_since()
+                .is_some_and(|since| now - since >= EVICT_AFTER)
     }
 
     pub(super) fn timed_out(&self, limits: &Limits, now: Instant) -> Option<Reason> {

@@ -11,7 +11,7 @@ use tokio::net::ToSocketAddrs;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Siblings, TaskContext};
 
-use super::{Edge, EdgeListener, clients::descriptor_share, tracking::Tracking};
+use super::{Edge, EdgeListener, clients::descriptor_share, leave::Stage, tracking::Tracking};
 
 /// How long requests may continue after the drain timeout.
 pub(super) const LAST_ANSWERS: Duration = Duration::from_secs(10);
@@ -221,10 +221,15 @@ fn serve_on<'a>(
             edge.leave().await;
             std::future::pending::<Infallible>().await
         };
+        let closing = async {
+            edge.shared.clone().reached(Stage::Closes).await;
+            edge.shared.clients.close_stalled_events().await
+        };
         tokio::select! {
             served = server.into_future() => served?,
             never = edge.shared.clients.enforce_timeouts(&edge.limits) => match never {},
             never = leaving => match never {},
+            never = closing => match never {},
         }
         Ok(())
     })

@@ -92,7 +92,8 @@ impl Service<Request> for Tracked {
                 self.idle_timeout,
             ))
         });
-        let in_progress = InProgress {
+        let mut in_progress = InProgress {
+            is_event_stream: false,
             client: self.client.clone(),
             stream: stream.clone(),
         };
@@ -129,6 +130,10 @@ impl Service<Request> for Tracked {
                     .entry("x-accel-buffering")
                     .or_insert(HeaderValue::from_static("no"));
             }
+            if is_event_stream {
+                in_progress.is_event_stream = true;
+                in_progress.client.record(Event::EventStream(true));
+            }
             let is_stream = response.body().size_hint().exact().is_none();
             let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
             Ok(response.map(|body| {
@@ -157,6 +162,7 @@ async fn end_of_stream(shared: Arc<Shared>, is_event_stream: bool) -> Option<axu
 
 /// A request whose response has not been produced completely.
 struct InProgress {
+    is_event_stream: bool,
     client: Arc<Client>,
     /// `None` in HTTP/1.
     stream: Option<Arc<Stream>>,
@@ -173,6 +179,9 @@ impl InProgress {
 impl Drop for InProgress {
     fn drop(&mut self) {
         self.awaits(Wait::Handler);
+        if self.is_event_stream {
+            self.client.record(Event::EventStream(false));
+        }
         self.client.record(Event::ResponseEnded);
     }
 }

@@ -46,6 +46,8 @@ use crate::{
 
 /// How long a stopping server waits for responses in progress.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+/// The precision of the time at which a health problem has started.
+const CHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Serves probes and metrics at the given address, and the dashboard on loopback at the next port.
 ///
@@ -130,6 +132,7 @@ impl Operate {
             let router = self.page(listen.hosts, access, token);
             listeners.push((Connections::new(page, acceptor), router));
         }
+        runtime.get().spawn(self.clone().time_problems());
         let thread = thread::Builder::new().name("operate".into());
         thread.spawn(move || runtime.get().block_on(run(listeners, stopped)))?;
 
@@ -141,6 +144,16 @@ impl Operate {
             None => tracing::info!(probes = %server.probes, "serving probes and metrics"),
         }
         Ok(server)
+    }
+
+    /// Runs the health checks, so that the age of a problem does not depend on requests.
+    async fn time_problems(self) {
+        loop {
+            tokio::time::sleep(CHECK_EVERY).await;
+            let operate = self.clone();
+            // A check that panics also fails the probes, which report it.
+            let _ = tokio::task::spawn_blocking(move || operate.ready_by_itself()).await;
+        }
     }
 
     /// Returns the routes of the dashboard listener. With a `token`, the API requires it.

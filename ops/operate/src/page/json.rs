@@ -58,7 +58,10 @@ fn finding(finding: &Finding) -> Value {
         "count": finding.count,
         "alike": finding.alike.iter().map(|path| &**path).collect::<Vec<_>>(),
         "caused_by": finding.caused_by.as_deref(),
-        "remedy": finding.remedy,
+        "remedy": match &finding.command {
+            Some(command) => format!("{} Run: {command}", finding.remedy),
+            None => finding.remedy.into(),
+        },
         "event": finding.event,
         "before": finding.before.as_ref().map(event),
     })

@@ -42,6 +42,8 @@ pub struct Finding {
     pub drags: Vec<Arc<str>>,
     /// The recommended action.
     pub remedy: &'static str,
+    /// The command that starts the remedy, if the error names an action.
+    pub command: Option<String>,
     /// The number of the first event of this problem.
     pub event: Option<u64>,
     /// A change shortly before the problem, such as a release, a membership change or an action.
@@ -63,6 +65,7 @@ impl Finding {
             since: None,
             drags: Vec::new(),
             remedy,
+            command: None,
             event: None,
             before: None,
             count: 1,
@@ -136,10 +139,28 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
         let what = format!("{status}: {}", problem.reason);
         let mut finding = Finding::new(why.path.clone(), what, remedy);
         finding.error = problem.detail.as_deref().map(Arc::from);
+        finding.command = problem
+            .detail
+            .as_deref()
+            .and_then(|it| command_in(it, &why.path));
+        if !blocking && finding.error.is_some() {
+            finding.remedy = "The node is still ready. The error has the cause.";
+        }
         finding.since = why.since.and_then(|since| now.checked_sub(since));
         Some(finding)
     });
     findings.collect()
+}
+
+/// Returns the command for a detail that ends with `use the action VERB`, and optionally `on PATH`.
+fn command_in(detail: &str, component: &str) -> Option<String> {
+    let (_, advice) = detail.rsplit_once("use the action")?;
+    let verb = advice.split([' ', ',']).nth(1)?;
+    let path = advice.rsplit_once(" on ").map_or(component, |it| it.1);
+    // A detail can quote user input, which must not reach a shell.
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "/-_.".contains(it);
+    (verb.chars().chain(path.chars()).all(is_plain))
+        .then(|| format!("treewarden act {path} {verb}"))
 }
 
 /// Returns the reasons for being unready that no other finding covers.

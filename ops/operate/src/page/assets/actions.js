@@ -1,9 +1,11 @@
 "use strict";
-// The actions dialog. Each action shows its effect and needs a confirmation. `make` escapes all text.
+// The actions dialog. Each action shows its effect and needs a confirmation, unless it changes nothing. `make` escapes all text.
 
 const dialog = $("#actions");
 /** So much text is shown at once; more can only be saved. */
 const SHOWN_MAX = 200e3;
+/** The name in the event log of an operator who has only listed something. */
+const ANONYMOUS = "dashboard";
 
 function showDialog(title, ...content) {
   const close = make("button", { type: "button", class: "close" }, "Close");
@@ -55,6 +57,10 @@ function confirmAction(action, token) {
   };
   showDialog(`${action.verb} ${action.path}`, form);
   form.querySelector("input").focus();
+  if (action.effect.endsWith("Changes nothing.") && !action.input && !token) {
+    form.querySelector(".do").disabled = true;
+    act(action, { by: localStorage.getItem("name") || ANONYMOUS });
+  }
 }
 
 /** These actions only start their work. The hidden action `progress` of the same path reports on it. */
@@ -84,7 +90,7 @@ async function followWork(path, progress, show) {
 }
 
 async function act(action, { value = action.value ?? "", by, token }) {
-  localStorage.setItem("name", by);
+  if (by !== ANONYMOUS) localStorage.setItem("name", by);
   const headers = { "Content-Type": "application/json", "Treewarden-Action": "1" };
   if (token) {
     sessionStorage.setItem("token", token);

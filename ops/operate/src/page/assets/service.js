@@ -107,7 +107,7 @@ function queueRow(queue) {
   const problems = [queue.failing && `${count(queue.failing)} failing`, queue.dead_letters && plural(queue.dead_letters, "dead letter")].filter(Boolean);
   if (!problems.length && queue.lag > LATE) problems.push("late");
   const [kind, name] = queue.name.split(/\/(.*)/s);
-  const hasActions = queue.failing || queue.dead_letters;
+  const hasActions = queue.failing || queue.dead_letters || (kind === "activity" && queue.pending);
   return [
     cell(null, name ?? (kind === "messages" ? "durable messages" : kind), " ", name ? make("small", {}, kind) : null),
     cell(null, badge(problems.join(", ") || (queue.running ? `${count(queue.running)} running` : "working"), !problems.length)),
