@@ -23,7 +23,7 @@ pub enum ReadModelError {
     /// A text is not that of a [`WriteToken`](crate::WriteToken).
     #[error("invalid write token")]
     InvalidToken,
-    /// The key of an index query has this many bytes when it is encoded, which is more than 256.
+    /// Earlier releases returned this for a query whose key has more than 256 bytes.
     #[error("the key of the query has {0} bytes; the limit is 256")]
     KeyTooLong(usize),
 }

@@ -13,6 +13,7 @@ use tokio::time::{sleep, timeout};
 
 use super::Hub;
 use super::link::Failures;
+use super::monitor::Counts;
 use super::window::{Step, Window};
 use crate::base::{Counted, Range, SubscriptionError};
 use crate::node::Shared;
@@ -137,6 +138,10 @@ impl Reader {
         if let Some((id, _)) = self.feed.take() {
             self.hub.link(self.range).leave(id);
         }
+    }
+
+    pub(super) fn counts(&self) -> Arc<Counts> {
+        self.hub.counts.clone()
     }
 
     /// Counts the error that ends this subscription.

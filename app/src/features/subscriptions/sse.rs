@@ -28,8 +28,7 @@ const END: &str = "end";
 /// How long a browser waits before it reconnects.
 const RECONNECT_AFTER: Duration = Duration::from_secs(1);
 
-/// The position of each update, and its JSON unless it is hidden.
-type Encoded = BoxStream<'static, Result<(Position, Option<String>), SubscriptionError>>;
+type Encoded = BoxStream<'static, Result<Event, SubscriptionError>>;
 type Replies = Box<dyn Fn() -> BoxFuture<'static, Option<String>> + Send>;
 
 /// An axum extractor that responds with a [`Subscription`] as server-sent events:
@@ -39,6 +38,7 @@ type Replies = Box<dyn Fn() -> BoxFuture<'static, Option<String>> + Send>;
 /// `Last-Event-ID`, a subscription to events continues after it. The response ends at the
 /// [`ShutdownSignal`], and a browser then reconnects.
 ///
+/// An update that JSON cannot express is counted as an error, and becomes an event named `skipped`.
 /// A subscription that fails sends a last event named `deleted`, `lost`, `unreadable` or `stopped`.
 /// After the first two, the next request gets status 204, which stops a browser from reconnecting.
 /// A request with an invalid ID gets status 400.
@@ -68,10 +68,18 @@ impl ServerSentEvents {
             return error.into_response();
         }
         let start = subscription.resume(self.after);
+        let counts = subscription.counts.clone();
         let encoded = subscription.map(move |update| {
             let update = update?;
-            let json = select(update.value).as_ref().map(to_json).transpose()?;
-            Ok((update.position, json))
+            let event = Event::default().id(update.position.to_string());
+            Ok(
+                match select(update.value).map(|it| to_json(&it, counts.as_deref())) {
+                    Some(Some(json)) => event.data(json),
+                    Some(None) => event.event("skipped").data("null"),
+                    // A browser takes the ID of an event without data, and does not dispatch it.
+                    None => event,
+                },
+            )
         });
         self.respond(start, encoded.boxed())
     }
@@ -93,7 +101,7 @@ impl ServerSentEvents {
     ) -> Self {
         let replies: Replies = Box::new(move || {
             let call = call().into_future();
-            Box::pin(async { to_json(&call.await.ok()?).ok() })
+            Box::pin(async { to_json(&call.await.ok()?, None) })
         });
         self.periodic.push(periodic(period, name, replies));
         self
@@ -109,7 +117,7 @@ impl ServerSentEvents {
             first = first.id(start.to_string());
         }
         let periodic = stream::select_all(self.periodic).map(Ok);
-        let events = stream::select(updates.map(|update| update.map(message)), periodic);
+        let events = stream::select(updates, periodic);
         let events = stream::unfold(Some(Box::new(events)), |events| async {
             let mut events = events?;
             Some(match events.next().await? {
@@ -122,12 +130,6 @@ impl ServerSentEvents {
         // Without this header, nginx holds events back until its buffer is full.
         ([("x-accel-buffering", "no")], events).into_response()
     }
-}
-
-/// A browser takes the ID of an event without data, and does not dispatch it.
-fn message((position, json): (Position, Option<String>)) -> Event {
-    let event = Event::default().id(position.to_string());
-    json.into_iter().fold(event, Event::data)
 }
 
 fn last_event(error: &SubscriptionError) -> Event {

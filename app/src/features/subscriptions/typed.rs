@@ -11,6 +11,7 @@ use futures_util::{Stream, StreamExt};
 use serde::Serialize;
 use treewarden_persistence::actor::{Model, Stored};
 
+use super::monitor::Counts;
 use super::reader::Reader;
 use crate::base::SubscriptionError;
 use crate::entity::{DurableEntity, EntityRef};
@@ -229,11 +230,13 @@ impl<E: DurableEntity> Replica<E> {
 pub struct Subscription<T> {
     unopened: Option<Result<(Box<Reader>, Open<T>)>>,
     updates: Option<Updates<T>>,
+    pub(super) counts: Option<Arc<Counts>>,
 }
 
 impl<T> Subscription<T> {
     fn new(reader: Result<Box<Reader>>, open: Open<T>) -> Self {
         Self {
+            counts: reader.as_ref().ok().map(|it| it.counts()),
             unopened: Some(reader.map(|reader| (reader, open))),
             updates: None,
         }
@@ -254,15 +257,22 @@ impl<T> Subscription<T> {
 
     /// Returns each update as JSON text, for example for a WebSocket:
     /// `{"position":"…","value":…}`. The last text has the reason for the end, such as
-    /// `{"error":"deleted"}`.
+    /// `{"error":"deleted"}`. A value that JSON cannot express becomes `{"position":"…","skipped":true}`.
     pub fn into_json(self) -> BoxStream<'static, String>
     where
         T: Serialize + 'static,
     {
         let texts = stream::unfold(Some(self), |updates| async {
             let mut updates = updates?;
-            Some(match updates.recv().await.and_then(|it| to_json(&it)) {
-                Ok(text) => (text, Some(updates)),
+            Some(match updates.recv().await {
+                Ok(update) => {
+                    let skipped =
+                        || format!(r#"{{"position":"{}","skipped":true}}"#, update.position);
+                    (
+                        to_json(&update, updates.counts.as_deref()).unwrap_or_else(skipped),
+                        Some(updates),
+                    )
+                }
                 Err(error) => (format!(r#"{{"error":"{}"}}"#, error.reason()), None),
             })
         });
@@ -281,11 +291,19 @@ impl<T> Subscription<T> {
     }
 }
 
-pub(super) fn to_json(value: &impl Serialize) -> Result<String> {
-    serde_json::to_string(value).map_err(|error| {
-        tracing::warn!(target: "treewarden::app", %error, "failed to encode an update as JSON");
-        SubscriptionError::Unreadable(error.to_string())
-    })
+/// Encodes a value for a client, or counts and logs that JSON cannot express it.
+pub(super) fn to_json<T: Serialize>(value: &T, counts: Option<&Counts>) -> Option<String> {
+    let report = |error: &serde_json::Error| {
+        let cause = format!(
+            "failed to encode {} as JSON, so it is skipped: {error}",
+            std::any::type_name::<T>()
+        );
+        match counts {
+            Some(counts) => drop(counts.ended(SubscriptionError::Unreadable(cause))),
+            None => tracing::warn!(target: "treewarden::app", "{cause}"),
+        }
+    };
+    serde_json::to_string(value).inspect_err(report).ok()
 }
 
 impl<T> Stream for Subscription<T> {

@@ -3,22 +3,27 @@
 //! A *place* is the secondary key in hexadecimal, a period, and the entity's key. The order of the
 //! names is therefore that of the index. Both keys are cut to fit into a name. The state of an entry
 //! is the entity's key if that was cut, and empty otherwise.
+//!
+//! A row that an index cannot take is *set aside*: its only place starts with [`ASIDE`], which no query
+//! reaches.
 
 use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Failure, Panic};
 
 use super::{RowData, hex, shortened};
 
-/// A query can have a secondary key of this size. Entries keep one more byte, so a longer key is
-/// on the correct side of every bound.
+/// Entries keep one more byte of a secondary key, so they are on the correct side of every bound up
+/// to this size. A query with a longer bound compares the keys of the rows.
 pub(crate) const KEY_BYTES_MAX: usize = 256;
 pub(crate) const ENTITY_BYTES_MAX: usize = 256;
 const KEYS_MAX: usize = 1000;
 /// It sorts after the period and all hexadecimal digits.
 pub(crate) const HIGHEST: &str = "~";
+pub(crate) const ASIDE: &str = "~.";
 
 /// Returns the encoded secondary keys of a row.
 pub(crate) type Keys = dyn Fn(&RowData) -> Result<Vec<Vec<u8>>, Failure> + Send + Sync;
@@ -31,18 +36,37 @@ pub(crate) struct Definition {
 }
 
 impl Definition {
-    pub(crate) fn places(&self, row: &RowData) -> Result<BTreeSet<String>, Failure> {
-        let keys = BTreeSet::from_iter((self.keys)(row)?);
+    /// Returns the keys of a row, or the reason to set it aside. Fails if it cannot be decoded.
+    pub(crate) fn keys_of(
+        &self,
+        row: &RowData,
+    ) -> Result<Result<BTreeSet<Vec<u8>>, String>, Failure> {
+        let keys = match catch_unwind(AssertUnwindSafe(|| (self.keys)(row))) {
+            Ok(keys) => BTreeSet::from_iter(keys?),
+            Err(panic) => return Ok(Err(format!("panic: {}", Panic::from_payload(panic)))),
+        };
+        Ok(match keys.len() {
+            ..=KEYS_MAX => Ok(keys),
+            count => Err(format!("it has {count} keys, and the limit is {KEYS_MAX}")),
+        })
+    }
+
+    /// Returns the places of a row's keys for which `is_wanted` is true.
+    pub(crate) fn places(
+        &self,
+        row: &RowData,
+        is_wanted: impl Fn(&[u8]) -> bool,
+    ) -> Result<BTreeSet<String>, Failure> {
         let entity = shortened(row.key(), ENTITY_BYTES_MAX);
-        if keys.len() > KEYS_MAX {
-            return Err(Failure::msg(format!(
-                "the row of {entity:?} has {} keys in the index {}; the limit is {KEYS_MAX}",
-                keys.len(),
-                self.name
-            )));
-        }
+        let Ok(keys) = self.keys_of(row)? else {
+            return Ok([[ASIDE, &entity].concat()].into());
+        };
         let place = |key: Vec<u8>| hex(key.into_iter().take(KEY_BYTES_MAX + 1)) + "." + &entity;
-        Ok(keys.into_iter().map(place).collect())
+        Ok(keys
+            .into_iter()
+            .filter(|key| is_wanted(key))
+            .map(place)
+            .collect())
     }
 }
 
@@ -53,7 +77,7 @@ pub(crate) fn entries(
 ) -> Result<BTreeSet<String>, Failure> {
     let mut entries = BTreeSet::new();
     for index in indexes {
-        let places = row.map(|row| index.places(row)).transpose()?;
+        let places = row.map(|row| index.places(row, |_| true)).transpose()?;
         let places = places.into_iter().flatten();
         entries.extend(places.map(|place| format!("{}/{place}", index.name)));
     }
@@ -71,6 +95,17 @@ pub(crate) struct Span {
 }
 
 impl Span {
+    /// Returns the span of the first entries from a place on, including rows that were set aside.
+    pub(crate) fn starting_at(index: &str, above: &str, limit: usize) -> Self {
+        Self {
+            index: index.into(),
+            above: above.into(),
+            below: HIGHEST.repeat(2),
+            is_descending: false,
+            limit,
+        }
+    }
+
     /// Returns the cursor of a place. Cursors ascend in either direction, and suit a URL.
     pub(crate) fn cursor(&self, place: &str) -> String {
         match self.is_descending {
@@ -79,7 +114,8 @@ impl Span {
         }
     }
 
-    /// Returns the rest of this span after a cursor, or `None` if the cursor is invalid.
+    /// Returns the rest of this span after a cursor, or `None` if the cursor is invalid. The cursor
+    /// can be outside the span, whose bounds may have moved since the previous page.
     pub(crate) fn after(&self, cursor: &str) -> Option<Self> {
         let (digits, mask) = match self.is_descending {
             true => (cursor.strip_suffix(HIGHEST)?, 0xff),
@@ -88,11 +124,11 @@ impl Span {
         let byte = |at| Some(u8::from_str_radix(digits.get(at..at + 2)?, 16).ok()? ^ mask);
         let bytes: Option<_> = (0..digits.len()).step_by(2).map(byte).collect();
         let place = String::from_utf8(bytes?).ok()?;
-        let is_valid = self.above < place && place < self.below && place.len() <= 1024;
+        let is_valid = place.contains('.') && place.len() <= 1024;
         let mut rest = self.clone();
         match self.is_descending {
-            true => rest.below = place,
-            false => rest.above = place,
+            true => rest.below = place.min(rest.below),
+            false => rest.above = place.max(rest.above),
         }
         is_valid.then_some(rest)
     }

@@ -9,6 +9,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Request, State};
 use axum::routing::get;
+use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tower_service::Service;
@@ -46,13 +47,21 @@ struct Market {
 
 /// The view pauses for an hour after each update, so only a token makes it current.
 fn market(price_index: &'static str) -> impl Fn(&mut App) -> Result<Market, Failure> {
+    market_with(price_index, str::to_owned)
+}
+
+fn market_with(
+    price_index: &'static str,
+    tag: fn(&str) -> String,
+) -> impl Fn(&mut App) -> Result<Market, Failure> {
     move |app| {
         let lots = app.entities::<Lot>()?;
         let options = ReadModelOptions::new("offers").interval(Duration::from_secs(3600));
         let offers = app.view(&lots, options, |row, _, lot| {
+            assert!(lot.0 != "poison", "the lot is poisoned");
             *row = (!lot.0.is_empty()).then(|| lot.clone());
         })?;
-        let tags = |lot: &Lot| Vec::from_iter(lot.0.split(' ').map(String::from));
+        let tags = move |lot: &Lot| Vec::from_iter(lot.0.split(' ').map(tag));
         Ok(Market {
             by_tag: app.index_many(&offers, "tag", tags)?,
             by_price: app.index(&offers, price_index, |lot| (lot.1, lot.0.clone()))?,
@@ -177,7 +186,7 @@ fn encoded_keys_sort_like_their_values() {
 
 #[test]
 fn long_keys_are_indexed_and_invalid_queries_are_typed_errors() {
-    use ReadModelError::{InvalidCursor, InvalidLimit, KeyTooLong};
+    use ReadModelError::{InvalidCursor, InvalidLimit};
     simulate_small(async || {
         for name in ["tag", "No/name"] {
             TestCluster::start(1, market(name)).await.unwrap_err();
@@ -190,12 +199,24 @@ fn long_keys_are_indexed_and_invalid_queries_are_typed_errors() {
         assert_eq!(keys(&|| by_tag.find(&tag), 1).await, ["short"]);
         assert_eq!(keys(&|| by_tag.prefix(&tag), 1).await, ["short", &long_key]);
 
-        assert_eq!(by_tag.find(&tag.repeat(2)).await, Err(KeyTooLong(511)));
+        let (two, nine) = (tag.repeat(2), tag.repeat(9));
+        market.set("two", &two, 1).await;
+        assert_eq!(keys(&|| by_tag.find(&two), 9).await, ["two"]);
+        assert_eq!(
+            keys(&|| by_tag.prefix(&tag.repeat(3)), 9).await,
+            [&*long_key]
+        );
+        assert_eq!(
+            keys(&|| by_tag.range(..nine.clone()), 9).await,
+            ["short", "two"]
+        );
+        let above = (Bound::Excluded(&two), Bound::Included(&nine));
+        assert_eq!(keys(&|| by_tag.range(above), 9).await, [&*long_key]);
+
         assert_eq!(by_tag.range(..).limit(0).await, Err(InvalidLimit(0)));
         let next = by_tag.range(..).limit(1).await.unwrap().next;
-        for query in [by_tag.find("other"), by_tag.range(..).descending()] {
-            assert_eq!(query.after(next.as_deref()).await, Err(InvalidCursor));
-        }
+        let reversed = by_tag.range(..).descending();
+        assert_eq!(reversed.after(next.as_deref()).await, Err(InvalidCursor));
     });
 }
 
@@ -223,10 +244,10 @@ fn query_with_a_token_fails_while_the_view_lacks_the_write() {
         let market = app.node(0);
         market.set("1", "a", 1).await;
         assert_eq!(keys(&|| market.by_tag.find("a"), 9).await, ["1"]);
-        let too_many = market.lots.of("2").set(&numbered_tags(1001), 1);
-        let (token, ()) = too_many.with_token().await.unwrap();
+        let poisoned = market.lots.of("2").set("poison", 1);
+        let (token, ()) = poisoned.with_token().await.unwrap();
         let error = market.by_tag.find("a").including(&token).await.unwrap_err();
-        assert!(error.to_string().contains("has 1001 keys"), "{error}");
+        assert!(error.to_string().contains("poisoned"), "{error}");
         assert_eq!(keys(&|| market.by_tag.find("a"), 9).await, ["1"]);
     });
 }
@@ -308,11 +329,7 @@ async fn entries_are_built_from_the_rows_and_deleted_with_them() {
     // The view fails before this deletion, and its rebuild does not receive it.
     app.restart(0).await.unwrap();
     let node = app.node(0);
-    node.lots
-        .of("4")
-        .set(&numbered_tags(1001), 1)
-        .await
-        .unwrap();
+    node.lots.of("4").set("poison", 1).await.unwrap();
     node.lots.delete("3").await.unwrap();
     node.lots.of("4").set("a", 1).await.unwrap();
     node.offers.rebuild().await.unwrap();
@@ -359,4 +376,129 @@ async fn index_is_built_again_after_release_0_1_2_has_updated_the_view() {
     assert_eq!((&*listed.rows[0].0, listed.next), ("2", None));
     assert_eq!(keys(&|| app.node(0).by_tag.find("a"), 1).await, ["2"]);
     assert_eq!(stored(&mut app).await, "price:2 row:2 tag:2");
+}
+
+#[test]
+fn cursor_stays_valid_when_a_bound_moves_past_it() {
+    simulate_small(async || {
+        let app = TestCluster::start(1, market("price")).await.unwrap();
+        for key in ["a", "b", "c", "d"] {
+            app.node(0).set(key, key, 1).await;
+        }
+        let from = |tag: &str| app.node(0).by_tag.range(tag.to_owned()..).limit(2);
+        let next = from("a").await.unwrap().next;
+        assert_eq!(
+            from("d").after(next.as_deref()).await.unwrap().rows[0].0,
+            "d"
+        );
+        let next = from("a").descending().await.unwrap().next;
+        assert_eq!(
+            from("d")
+                .descending()
+                .after(next.as_deref())
+                .await
+                .unwrap()
+                .rows,
+            []
+        );
+    });
+}
+
+#[test]
+fn row_that_an_index_cannot_take_is_set_aside_until_it_is_corrected() {
+    simulate_small(async || {
+        // The function panics for a tag with one letter.
+        let mut app =
+            TestCluster::start(1, market_with("price", |it| [&it[..2], &it[2..]].concat()))
+                .await
+                .unwrap();
+        for bad in [numbered_tags(1001), "x".into()] {
+            app.node(0).set("bad", &bad, 1).await;
+            for _ in 0..2 {
+                app.node(0).set("good", "aa", 1).await;
+                assert_eq!(keys(&|| app.node(0).by_tag.range(..), 9).await, ["good"]);
+                assert_eq!(keys(&|| app.node(0).by_price.range(..), 9).await.len(), 2);
+                let problems = format!("{:?}", app.system(0).health().read());
+                assert!(
+                    problems.contains("bad") && problems.contains("index tag"),
+                    "{problems}"
+                );
+                app.kill(0);
+                app.restart(0).await.unwrap();
+            }
+            app.node(0).set("bad", "aa", 1).await;
+            assert_eq!(
+                keys(&|| app.node(0).by_tag.find("aa"), 9).await,
+                ["bad", "good"]
+            );
+            assert!(app.system(0).health().read().is_empty());
+        }
+    });
+}
+
+#[test]
+fn index_is_rebuilt_when_its_function_changes() {
+    simulate_small(async || {
+        let mut app = TestCluster::start(1, market("price")).await.unwrap();
+        app.node(0).set("1", "tea Tea", 1).await;
+        // The first change only removes a key, and the second one only adds it.
+        for (tag, count) in [
+            (str::to_lowercase as fn(&str) -> String, 1),
+            (str::to_owned, 2),
+        ] {
+            app.stop(0).await;
+            app.restart_with(0, market_with("price", tag))
+                .await
+                .unwrap();
+            assert_eq!(keys(&|| app.node(0).by_tag.range(..), 1).await.len(), count);
+        }
+    });
+}
+
+#[test]
+fn rows_of_another_release_are_a_retryable_error_during_a_rollout() {
+    #[derive(Default, Serialize, Deserialize, Stored)]
+    #[stored(name = "offer", version = 1)]
+    struct Offer {
+        is_open: bool,
+    }
+    type Count = Box<dyn Fn() -> BoxFuture<'static, Result<usize, ReadModelError>> + Send>;
+    fn release<Row: Stored + Default + 'static, const VERSION: u32>(
+        app: &mut App,
+    ) -> Result<(Entities<Lot>, Count), Failure> {
+        let (lots, options) = (
+            app.entities::<Lot>()?,
+            ReadModelOptions::new("offers").version(VERSION),
+        );
+        let view = app.view(&lots, options, |row, _, _| *row = Some(Row::default()))?;
+        Ok((
+            lots,
+            Box::new(move || {
+                let view = view.clone();
+                Box::pin(async move { Ok(view.list(None, 99).await?.rows.len()) })
+            }),
+        ))
+    }
+    simulate_small(async || {
+        let mut app = TestCluster::start(3, release::<Lot, 1>).await.unwrap();
+        for key in 0..30 {
+            app.node(0).0.of(key.to_string()).set("a", 1).await.unwrap();
+        }
+        for upgraded in 0..3 {
+            app.stop(upgraded).await;
+            app.restart_with(upgraded, release::<Offer, 2>)
+                .await
+                .unwrap();
+            app.ready().await;
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            for node in [0, 2] {
+                match app.node(node).1().await {
+                    Err(ReadModelError::Unavailable(cause)) if upgraded < 2 => {
+                        assert!(cause.contains("rollout"), "{cause}")
+                    }
+                    rows => assert_eq!(rows, Ok(30)),
+                }
+            }
+        }
+    });
 }

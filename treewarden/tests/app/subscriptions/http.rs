@@ -129,3 +129,27 @@ fn json_stream_has_positions_and_ends_with_the_reason() {
         assert_eq!(texts.collect::<Vec<_>>().await, [r#"{"error":"deleted"}"#]);
     });
 }
+
+#[test]
+fn event_that_json_cannot_express_is_skipped_and_counted() {
+    simulate_small(async || {
+        let app = start(1).await;
+        let lot = lot(&app, 0);
+        lot.bid(2, 0).await.unwrap();
+        // The key of a JSON object cannot be a tuple.
+        let select = |bid: super::Bid| {
+            Some(std::collections::BTreeMap::from_iter(
+                (bid.0 == 1).then_some(((1, 2), 3)),
+            ))
+        };
+        let route = async move |sse: ServerSentEvents| sse.stream_with(lot.subscribe(0), select);
+        let mut client = Client::open(&Router::new().route("/", get(route)), "/", "").await;
+        assert_eq!(client.next().await.unwrap(), "skipped null");
+        assert!(client.last_id.starts_with("1-"));
+        assert_eq!(client.next().await.unwrap(), "message {}");
+        assert_eq!(
+            super::metric(app.system(0), "app_subscription_errors_total", "unreadable"),
+            1
+        );
+    });
+}

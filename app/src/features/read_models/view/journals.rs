@@ -15,7 +15,9 @@ use treewarden_persistence::{Expected, Journal, NewEvent, Scan, Snapshot, Store,
 use treewarden_runtime::Failure;
 
 use crate::base::{Range, Ranges};
-use crate::protocol::{Definition, ENTITY_BYTES_MAX, ENTRY, ROW, RowData, RowId, Span, entries};
+use crate::protocol::{
+    ASIDE, Definition, ENTITY_BYTES_MAX, ENTRY, ROW, RowData, RowId, Span, entries,
+};
 
 const CONCURRENT_READS: usize = 16;
 /// The number of rows in one request to the store, and the number of concurrent requests.
@@ -50,6 +52,14 @@ impl RowChange {
         })
     }
 
+    /// Returns whether it may set the row aside, or return it to an index.
+    pub(super) fn affects_aside(&self) -> bool {
+        self.added
+            .iter()
+            .chain(&self.removed)
+            .any(|it| it.contains(ASIDE))
+    }
+
     pub(super) fn size(&self) -> usize {
         let each = OVERHEAD + self.id.slot.len();
         let entries = self.added.iter().chain(&self.removed);
@@ -60,7 +70,7 @@ impl RowChange {
 
 pub(super) struct Journals {
     pub(super) store: Store,
-    ranges: Ranges,
+    pub(super) ranges: Ranges,
     name: Arc<str>,
     /// The start of the names of all entries.
     entry_prefix: String,
@@ -90,6 +100,15 @@ impl Journals {
 
     fn entry(&self, entry: &str) -> Journal {
         self.store.journal([&self.entry_prefix, entry].concat())
+    }
+
+    pub(super) async fn has_entries(&self, entries: &BTreeSet<String>) -> Result<bool, Failure> {
+        let names = Vec::from_iter(
+            entries
+                .iter()
+                .map(|it| Arc::from(format!("{}{it}", self.entry_prefix))),
+        );
+        Ok(self.store.states(names).await?.iter().all(Option::is_some))
     }
 
     pub(super) fn write(

@@ -1,5 +1,6 @@
 //! [`View`]: a read model with up to one row for each entity, kept in the entity's own store.
 
+mod checks;
 mod index;
 mod journals;
 
@@ -14,7 +15,7 @@ use std::marker::PhantomData;
 use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
-use futures_util::future::try_join_all;
+use futures_util::future::{BoxFuture, try_join_all};
 use serde::Serialize;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::admin::Merge;
@@ -28,10 +29,10 @@ use self::table::Table;
 use super::handle::ReadModel;
 use super::options::ReadModelOptions;
 use super::{ReadModels, parse_key};
-use crate::base::{AppError, Range, ReadModelError};
+use crate::base::{AppError, Range, ReadModelError, add_check};
 use crate::deployment::Wiring;
 use crate::entity::{DurableEntity, IntoKey};
-use crate::protocol::{Definition, RowData, RowId, Span};
+use crate::protocol::{Definition, RangeErrorKind, RowData, RowId, Span};
 
 const PAGE_MAX: usize = 1000;
 
@@ -78,6 +79,16 @@ impl ReadModels {
             let generation = table.built(&part.projection, Some(index), wait).await?;
             table.entries(generation, &span).await
         });
+        read_model.add_service(services, &parts, "decodes", |_, row: RowData| {
+            std::future::ready(Ok(
+                parse_key::<E>(row.key()).is_ok() && row.decode::<Row>().is_ok()
+            ))
+        });
+        let name = options.name;
+        add_check(&wiring.shared.system, &parts, move |parts| {
+            let aside = parts.all().iter().find_map(|it| it.target.table.aside());
+            Vec::from_iter(aside.map(|it| checks::problem(&name, &it)))
+        });
         Ok(View {
             read_model,
             indexes,
@@ -122,8 +133,14 @@ impl<E: DurableEntity, Row: Stored> View<E, Row> {
         async move {
             let rows = fetch(read_model, id.range, vec![id]).await;
             let rows = rows.map_err(|error| read_model.unavailable("query", &error))?;
-            let row = rows.first().map(|(_, row)| row.decode());
-            row.transpose().map_err(|error| bad_row(read_model, &error))
+            let Some((_, row)) = rows.first() else {
+                return Ok(None);
+            };
+            let error = match row.decode() {
+                Ok(row) => return Ok(Some(row)),
+                Err(error) => error,
+            };
+            Err(bad_row(read_model, row, error).await)
         }
     }
 
@@ -146,7 +163,7 @@ impl<E: DurableEntity, Row: Stored> View<E, Row> {
         let read_model = &self.read_model;
         let page = page(read_model, after, limit).await;
         let page = page.map_err(|error| read_model.unavailable("list", &error))?;
-        decode_page::<E, Row>(read_model, page)
+        decode_page::<E, Row>(read_model, page).await
     }
 }
 
@@ -157,14 +174,20 @@ fn check_limit(limit: usize) -> Result<(), ReadModelError> {
     }
 }
 
-fn decode_page<E: DurableEntity, Row: Stored>(
+async fn decode_page<E: DurableEntity, Row: Stored>(
     view: &ReadModel,
     (rows, next): Encoded,
 ) -> Result<Page<E::Key, Row>, ReadModelError> {
-    let decode = |row: RowData| Ok((parse_key::<E>(row.key())?, row.decode()?));
-    let rows: Result<_, Failure> = rows.into_iter().map(decode).collect();
-    let rows = rows.map_err(|error| bad_row(view, &error))?;
-    Ok(Page { rows, next })
+    let decode = |row: &RowData| Ok::<_, Failure>((parse_key::<E>(row.key())?, row.decode()?));
+    let (row, error) = match rows
+        .iter()
+        .map(|row| decode(row).map_err(|it| (row, it)))
+        .collect()
+    {
+        Ok(rows) => return Ok(Page { rows, next }),
+        Err(failed) => failed,
+    };
+    Err(bad_row(view, row, error).await)
 }
 
 /// Finds the IDs of a page, and then reads only those rows.
@@ -208,8 +231,29 @@ async fn fetch(
     Ok(found)
 }
 
-fn bad_row(view: &ReadModel, cause: &Failure) -> ReadModelError {
-    ReadModelError::BadRow(format!("failed to read {}: {cause:#}", view.name()))
+/// Returns the error for a row that this program cannot decode. It can be retried, unless the
+/// row's owner cannot decode it either.
+fn bad_row<'a>(
+    view: &'a ReadModel,
+    row: &'a RowData,
+    cause: Failure,
+) -> BoxFuture<'a, ReadModelError> {
+    Box::pin(async move {
+        match view.call(RowId::of(row.key()).range, "decodes", row).await {
+            Ok(false) => {
+                ReadModelError::BadRow(format!("failed to read {}: {cause:#}", view.name()))
+            }
+            Err(error) if !RangeErrorKind::UnknownService.matches(&error) => {
+                view.unavailable("query", &error)
+            }
+            _ => view.unavailable(
+                "query",
+                &Failure::msg(
+                    "another release has some of its rows, until the rollout has finished",
+                ),
+            ),
+        }
+    })
 }
 
 impl<E, Row> Deref for View<E, Row> {

@@ -1,5 +1,6 @@
 //! [`IndexQuery`]: merges the entries of all stores, and then reads only the rows of its page.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
@@ -67,6 +68,9 @@ impl<Key: Serialize, Row: Serialize> IntoResponse for Page<Key, Row> {
 /// A page omits a row whose key changes during the query, and ends after 16 MiB, so only
 /// [`next`](Page::next) shows whether it is the last one. If a range cannot be reached or is being
 /// built, the query fails.
+///
+/// Only the first 256 bytes of a key decide the order. A page of a query with a longer key also omits
+/// the rows whose keys only start with the same bytes.
 #[must_use = "a query does nothing until it is awaited"]
 pub struct IndexQuery<E, Row> {
     plan: Plan,
@@ -132,7 +136,7 @@ impl<E: DurableEntity, Row: Stored + 'static> IntoFuture for IndexQuery<E, Row> 
 
     fn into_future(self) -> Self::IntoFuture {
         let plan = self.plan;
-        Box::pin(async move { decode_page::<E, Row>(&plan.index.view, plan.run().await?) })
+        Box::pin(async move { decode_page::<E, Row>(&plan.index.view, plan.run().await?).await })
     }
 }
 
@@ -161,20 +165,17 @@ impl Plan {
     }
 
     fn span(&self) -> Result<Span, ReadModelError> {
-        let lowest = |key: &[u8]| match key.len() {
-            ..=KEY_BYTES_MAX => Ok(hex(key.iter().copied())),
-            bytes => Err(ReadModelError::KeyTooLong(bytes)),
-        };
+        let lowest = |key: &[u8]| hex(key.iter().copied().take(KEY_BYTES_MAX + 1));
         let span = Span {
             index: self.index.definition.name.clone(),
             above: match &self.bounds[0] {
-                Bound::Included(key) => lowest(key)?,
-                Bound::Excluded(key) => lowest(key)? + HIGHEST,
+                Bound::Excluded(key) if key.len() <= KEY_BYTES_MAX => lowest(key) + HIGHEST,
+                Bound::Included(key) | Bound::Excluded(key) => lowest(key),
                 Bound::Unbounded => String::new(),
             },
             below: match &self.bounds[1] {
-                Bound::Included(key) => lowest(key)? + HIGHEST,
-                Bound::Excluded(key) => lowest(key)?,
+                Bound::Excluded(key) if key.len() <= KEY_BYTES_MAX => lowest(key),
+                Bound::Included(key) | Bound::Excluded(key) => lowest(key) + HIGHEST,
                 Bound::Unbounded => HIGHEST.into(),
             },
             is_descending: self.is_descending,
@@ -185,6 +186,18 @@ impl Plan {
             None | Some("") => Ok(span),
             Some(cursor) => span.after(cursor).ok_or(ReadModelError::InvalidCursor),
         }
+    }
+
+    fn contains(&self, key: &[u8]) -> bool {
+        let sides = [Ordering::Greater, Ordering::Less];
+        self.bounds
+            .iter()
+            .zip(sides)
+            .all(|(bound, side)| match bound {
+                Bound::Included(bound) => key.starts_with(bound) || key.cmp(bound) == side,
+                Bound::Excluded(bound) => !key.starts_with(bound) && key.cmp(bound) == side,
+                Bound::Unbounded => true,
+            })
     }
 
     async fn read(&self, span: Span) -> Result<Encoded, ReadModelError> {
@@ -208,10 +221,10 @@ impl Plan {
             BTreeMap::new(),
         );
         for row in found.values() {
-            let places = index
-                .definition
-                .places(row)
-                .map_err(|it| bad_row(view, &it))?;
+            let places = match index.definition.places(row, |key| self.contains(key)) {
+                Ok(places) => places,
+                Err(error) => return Err(bad_row(view, row, error).await),
+            };
             current.extend(places.iter().filter_map(|it| Some((*wanted.get(it)?, row))));
         }
         let (mut rows, mut bytes) = (Vec::new(), 0);

@@ -43,6 +43,8 @@ struct State {
     is_built: bool,
     /// See [`Checkpoint::indexes`].
     indexes: Option<Vec<String>>,
+    /// The description of a row that an index has set aside.
+    aside: Option<String>,
 }
 
 impl Table {
@@ -76,11 +78,14 @@ impl Table {
         if self.state.locked().generation.is_some() {
             self.transaction().commit().await?;
         }
-        let checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
+        let mut checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
         // A reset may have been interrupted.
         let start = Cursor::start().to_string();
         if checkpoint.as_ref().is_some_and(|it| it.cursor == start) {
             self.journals.clear().await?;
+        }
+        if let Some(checkpoint) = checkpoint.as_mut().filter(|it| it.version == self.version) {
+            Box::pin(self.drop_changed_indexes(checkpoint)).await;
         }
         let cursor = self.adopt(checkpoint.as_ref())?;
         if let Some(checkpoint) = checkpoint
@@ -89,7 +94,43 @@ impl Table {
         {
             Box::pin(self.reindex(checkpoint)).await?;
         }
+        Box::pin(self.find_aside()).await;
         Ok(cursor)
+    }
+
+    /// Removes the indexes from a checkpoint that another function has built.
+    async fn drop_changed_indexes(&self, checkpoint: &mut Checkpoint) {
+        let Some(kept) = &mut checkpoint.indexes else {
+            return;
+        };
+        for index in &self.indexes {
+            // An unreadable row fails the queries and events that need it, and not the whole view.
+            if kept.contains(&index.name)
+                && let Ok(false) = self
+                    .journals
+                    .agrees_with(checkpoint.generation, index)
+                    .await
+            {
+                tracing::info!(
+                    target: "treewarden::app",
+                    view = &**self.checkpoint.name(), index = index.name,
+                    "rebuilding an index, because its function has changed"
+                );
+                kept.retain(|name| *name != index.name);
+            }
+        }
+    }
+
+    async fn find_aside(&self) {
+        let Some(generation) = self.state.locked().generation else {
+            return;
+        };
+        let found = self.journals.aside(generation, &self.indexes).await;
+        self.state.locked().aside = found.unwrap_or_else(|error| Some(format!("{error:#}")));
+    }
+
+    pub(super) fn aside(&self) -> Option<String> {
+        self.state.locked().aside.clone()
     }
 
     /// Serves the rows of a checkpoint, and returns its cursor.
@@ -164,12 +205,17 @@ impl Table {
         is_built: bool,
     ) -> Result<(), Failure> {
         let (generation, mut transaction) = (self.generation(), self.transaction());
+        let affects_aside = changes.iter().any(RowChange::affects_aside);
         for change in changes {
             transaction = self.journals.write(transaction, generation, &change)?;
         }
         let is_built = is_built || self.state.locked().is_built;
         let checkpoint = self.checkpoint(generation, cursor, is_built);
-        self.save(transaction, &checkpoint).await
+        self.save(transaction, &checkpoint).await?;
+        if affects_aside {
+            Box::pin(self.find_aside()).await;
+        }
+        Ok(())
     }
 
     fn checkpoint(&self, generation: u64, cursor: &Cursor, is_built: bool) -> Checkpoint {
