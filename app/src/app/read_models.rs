@@ -41,8 +41,8 @@ impl App {
     /// Adds an index to a view: `app.index(&lots, "seller", |lot| lot.seller.clone())`.
     ///
     /// The function returns the secondary key of a row. It must be deterministic and must not
-    /// block. A new index is built from the existing rows. **If you change the function, also
-    /// change the index's name or the view's version.**
+    /// block. A new index is built from the existing rows. A changed function causes a rebuild if a
+    /// sample of the rows shows the change. **To be certain, also change the index's name.**
     ///
     /// # Errors
     ///
@@ -57,7 +57,8 @@ impl App {
     }
 
     /// Like [`index`](Self::index), for any number of keys in each row, such as its tags or an
-    /// `Option`. The view fails at a row with more than 1,000 keys.
+    /// `Option`. The index omits a row with more than 1,000 keys, or for which the function panics,
+    /// and the health names that row until it is corrected.
     ///
     /// # Errors
     ///

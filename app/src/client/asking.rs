@@ -7,6 +7,7 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
+use super::caller::with_caller;
 use super::retrying::{Retries, Safeguard, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
@@ -98,7 +99,10 @@ pub(crate) fn call<'a>(
                     .await
             }
         };
-        let send = |headers| ask(shared, to, key, command.clone(), headers, context.clone());
+        let send = |headers| {
+            let headers = with_caller(headers, entity_type, key);
+            ask(shared, to, key, command.clone(), headers, context.clone())
+        };
         let retries = Retries {
             calls: &to.calls,
             deadline,

@@ -1,6 +1,8 @@
 //! Sends requests to entities, without their Rust types, and repeats those that may be repeated.
 
 mod asking;
+mod caller;
 mod retrying;
 
 pub use self::asking::*;
+pub(crate) use self::caller::CALLING_ACTIVITY;

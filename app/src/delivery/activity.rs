@@ -10,31 +10,38 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::breaker::State;
 use treewarden_runtime::{Failure, Panic};
 
-use super::attempt::{Attempt, ERROR_BYTES_MAX};
+use super::attempt::{Attempt, ERROR_BYTES_MAX, EntityRequest};
+use super::endings::{MOVED_LEASE, NO_RESULT, extension, timed_out};
 use super::slots::Slot;
+use crate::client::CALLING_ACTIVITY;
 use crate::entity::{
     ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, report_once,
 };
 use crate::node::Shared;
 use crate::protocol::inspection::abbreviated;
 use crate::protocol::{
-    ActivityStage, Attempted, Cause, Outcome, RENEW, Record, Renewal, Report, Saved, Started,
-    envelope, failure,
+    ActivityStage, ActivityTimer, Attempted, Cause, Origin, Outcome, RENEW, Record, Renewal,
+    Report, Saved, Started, envelope, failure,
 };
+use crate::scheduler::Suspicion;
 use crate::supervision::has_type_of;
 use crate::tables::{Messaging, Phase, Queue, payload, stored_timer};
 
-/// How long an attempt whose range has moved continues without a response from the new owner.
-pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
+/// The result of a function that returns within this time is handled without being stored first.
+/// That saves a commit, and a crash during the handler repeats little work.
+const QUICK: Duration = Duration::from_millis(100);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 const RENEW_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an attempt retries a refused outcome before it frees its slot for other activities.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause while the breaker is open, or the slots of the cluster are unavailable.
 const PAUSE: Duration = Duration::from_secs(1);
+/// How far ahead an attempt reserves a permit of the rate limit.
+const RESERVATION_MAX: Duration = Duration::from_secs(3600);
 
 /// An attempt's access to its range. It can outlast the range, and must not keep it in memory.
 #[derive(Clone)]
@@ -44,29 +51,25 @@ pub(crate) struct Link {
     pub(crate) timers: Weak<Queue>,
 }
 
-/// Returns the key and the record of a record.
-fn decode(queued: &[u8]) -> Result<(u128, Started), Failure> {
+/// Returns the key, the record and the Unix time of a `queued` event.
+fn decode(queued: &[u8]) -> Result<(u128, Started, u64), Failure> {
     let record = envelope(queued).map_err(Failure::boxed)?;
     let started = Started::of_envelope(&record).map_err(Failure::boxed)?;
-    Ok((record.key, started))
+    Ok((record.key, started, record.queued_ms))
 }
 
 /// Returns what an attempt keeps of its record while it waits for a slot.
 pub(super) fn without_input(queued: Arc<[u8]>) -> Arc<[u8]> {
     match decode(&queued) {
-        Ok((key, started)) => Started {
+        Ok((key, started, started_ms)) => Started {
             input: Bytes::new(),
             ..started
         }
-        .queued_with(key, "", 0)
+        .queued_with(key, "", started_ms)
         .into(),
         // The attempt reports the error.
         Err(_) => queued,
     }
-}
-
-fn timed_out() -> Report {
-    Report::Outcome(ActivityStage::TimedOut, Outcome::TimedOut.encoded())
 }
 
 /// Cancels an activity for an operator.
@@ -74,7 +77,7 @@ pub(super) async fn discard(shared: &Shared, queue: &Queue, id: u64) -> Result<(
     let Some(queued) = payload(queue, id).await? else {
         return Ok(());
     };
-    let (_, started) = decode(&queued)?;
+    let (_, started, _) = decode(&queued)?;
     // An entity of a removed type cannot take an outcome.
     if !has_type_of(shared, &started.entity) {
         return Ok(());
@@ -89,7 +92,7 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         let error = "this program has no such activity; add it with App::activity";
         return failure(Cause::Unsupported, error);
     };
-    let (key, started) = match decode(&attempt.queued) {
+    let (key, started, started_ms) = match decode(&attempt.queued) {
         Ok(decoded) => decoded,
         Err(error) => return failure(Cause::Unsupported, error),
     };
@@ -98,16 +101,14 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         return failure(Cause::Unsupported, error);
     }
     let run = &link.run;
-    let reporter = Arc::new(Reporter {
-        shared: attempt.shared.clone(),
-        started,
-        run: run.clone(),
-    });
+    let reporter = Reporter::new(attempt.shared.clone(), started, run.clone());
+    function.attempted.send_if_modified(|keys| keys.insert(key));
     let activity = Activity {
         attempt,
         function,
         link,
         key,
+        started_ms,
         reporter,
     };
     let attempted = tokio::select! {
@@ -116,8 +117,11 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         attempted = activity.follow_move() => attempted,
         attempted = activity.run() => attempted.err().unwrap_or(Attempted::Delivered),
     };
-    if let Attempted::Failed(_, error, _) = &attempted {
-        run.note_error(error.clone());
+    match (&attempted, link.queue.upgrade()) {
+        (Attempted::Failed(_, error, _), _) => run.note_error(error.clone()),
+        // The entity has ended the record, so the dispatcher needs no commit for that.
+        (Attempted::Delivered, Some(queue)) => drop(queue.catch_up().await),
+        _ => {}
     }
     attempted
 }
@@ -127,7 +131,16 @@ struct Activity<'a> {
     function: &'a Function,
     link: &'a Link,
     key: u128,
+    started_ms: u64,
     reporter: Arc<Reporter>,
+}
+
+impl Drop for Activity<'_> {
+    fn drop(&mut self) {
+        self.function
+            .attempted
+            .send_if_modified(|keys| keys.remove(&self.key));
+    }
 }
 
 impl Activity<'_> {
@@ -139,11 +152,85 @@ impl Activity<'_> {
             return self.finish(report, Duration::ZERO).await;
         }
         // The timer alone would not stop the function while its entity is paused or failing.
-        let report = match timeout(left, self.call_supervised()).await {
-            Ok(report) => report?,
-            Err(_) => timed_out(),
+        let (report, took) = tokio::select! {
+            biased;
+            called = self.call_supervised() => called?,
+            () = self.expired(left) => (self.timed_out(), Duration::MAX),
         };
+        if let Report::Outcome(ActivityStage::Done, outcome) = &report
+            && took < QUICK
+            && self.hand_in(outcome).await.is_some()
+        {
+            return Ok(());
+        }
         self.finish(report, REPORT_TIMEOUT).await
+    }
+
+    /// Waits for the total timeout.
+    async fn expired(&self, mut left: Duration) {
+        while !left.is_zero() {
+            sleep(left).await;
+            left = self.extension();
+        }
+    }
+
+    fn extension(&self) -> Duration {
+        extension(&self.attempt.holds, self.function, self.started_ms)
+    }
+
+    fn timed_out(&self) -> Report {
+        let (queue, id) = (self.link.queue.upgrade(), self.attempt.begin.id);
+        timed_out(queue.and_then(|it| it.with(|queue, _| queue.attempt_error(id))))
+    }
+
+    /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
+    async fn hand_in(&self, outcome: &[u8]) -> Option<()> {
+        let (
+            attempt,
+            Started {
+                entity,
+                timer: name,
+                ..
+            },
+        ) = (self.attempt, &self.reporter.started);
+        let drain = &attempt.shared.get::<Messaging>().drain;
+        // A handler that kills the process must not count against the function.
+        if attempt.suspicion != Suspicion::None
+            || attempt.departure.has_started()
+            || drain.has_started()
+            || ActivityTimer::parse(name)?.is_cleanup()
+        {
+            return None;
+        }
+        let timers = self.link.timers.upgrade()?;
+        let id = timers.with(|queue, _| queue.timers().timer(entity, name))?;
+        let timer = stored_timer(&timers, entity, name).await.ok()??;
+        drop(timers);
+        let origin = Origin::Timer {
+            name: name.clone(),
+            id,
+            due_ms: now_ms(),
+            period_ms: None,
+            is_result: true,
+            timeline: attempt.timeline,
+            trace: timer.trace,
+        };
+        let request = EntityRequest {
+            entity: entity.clone(),
+            command: timer.with_outcome(outcome).command,
+            origin,
+        };
+        tokio::select! {
+            biased;
+            _ = attempt.send(request) => {}
+            () = drain.until(|phase| phase >= Phase::Draining) => {}
+        }
+        // The entity also acknowledges a timer that was replaced, so only the queue shows the effect.
+        let queue = self.link.queue.upgrade()?;
+        queue.catch_up().await.ok()?;
+        queue
+            .with(|it, _| !it.records.contains(attempt.begin.id))
+            .then_some(())
     }
 
     /// Reports an outcome. If that fails for `limit`, it is set aside for the next attempt.
@@ -193,35 +280,48 @@ impl Activity<'_> {
             stored_timer(&timers, entity, timer).await
         };
         match read.await {
-            Ok(Some(timer)) => Ok((timer.delay, timer.activity.and_then(|it| it.progress))),
+            Ok(Some(timer)) => Ok((
+                timer.delay.max(self.extension()),
+                timer.activity.and_then(|it| it.progress),
+            )),
             Ok(None) => Err(Attempted::Delivered),
             Err(error) => Err(failure(Cause::Waiting, format!("{error:#}"))),
         }
     }
 
-    /// Waits for the slots and calls the function. Returns the report if that ends the activity.
-    async fn call_supervised(&self) -> Result<Report, Attempted> {
+    /// Waits for the slots and calls the function. If that ends the activity, it returns the report
+    /// and the duration of the call.
+    async fn call_supervised(&self) -> Result<(Report, Duration), Attempted> {
         let (attempt, function, run) = (self.attempt, self.function, &self.reporter.run);
         // Until it asks for a slot, it waits for an attempt on the previous owner.
         let elsewhere = run.running();
         let admission = async {
             drop(elsewhere);
-            let local = function.slots.take(attempt.begin.attempt).await;
+            let local = function
+                .slots
+                .take(attempt.share(), attempt.begin.attempt)
+                .await;
             // Only the holders of the node's slots poll an open breaker.
             let breaker = function.options.breaker.as_deref();
             while breaker.is_some_and(|it| it.try_acquire(Instant::now().into_std()).is_err()) {
                 sleep(PAUSE).await;
             }
             let slot = self.cluster_slot().await?;
+            while let Some(rate) = &function.options.rate_limit
+                && rate.acquire(1, RESERVATION_MAX).await.is_err()
+            {
+                sleep(PAUSE).await;
+            }
             Ok((local, slot, self.input().await?, self.stored().await?))
         };
-        let mut report = None;
+        let (mut report, mut called_at) = (None, Instant::now());
         let reported = &mut report;
         let call = |(local, slot, input, (left, saved)): (_, _, _, (Duration, _))| {
+            called_at = Instant::now();
             async move {
                 let _local = local;
                 if left.is_zero() {
-                    *reported = Some(timed_out());
+                    *reported = Some(self.timed_out());
                     return Attempted::NotStarted;
                 }
                 self.call_in(slot, input, saved, reported).await
@@ -229,7 +329,7 @@ impl Activity<'_> {
             .boxed()
         };
         let attempted = attempt.call_outside(Some(run), admission, call).await;
-        report.ok_or(attempted)
+        Ok((report.ok_or(attempted)?, called_at.elapsed()))
     }
 
     /// Calls the function for as long as its slot of the cluster is valid.
@@ -297,7 +397,14 @@ impl Activity<'_> {
         let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
             return Attempted::NotStarted;
         };
-        let ended = timeout(limit, AssertUnwindSafe(calling).catch_unwind()).await;
+        let caller = (self.reporter.started.entity.clone(), self.key);
+        let calling = CALLING_ACTIVITY.scope(caller, AssertUnwindSafe(calling).catch_unwind());
+        let ended = tokio::select! {
+            biased;
+            ended = calling => Ok(ended),
+            () = sleep(limit) => Err(("attempt_timeout", limit)),
+            limit = self.silent() => Err(("heartbeat_timeout", limit)),
+        };
         let is_late = ended.is_err();
         let result = match ended {
             Ok(Ok(result)) => result,
@@ -305,10 +412,18 @@ impl Activity<'_> {
                 "panic: {}",
                 Panic::from_payload(panic)
             ))),
-            Err(_) => Err(ActivityError::transient(format!(
-                "no result within the attempt_timeout of {limit:?}"
+            Err((option, limit)) => Err(ActivityError::transient(format!(
+                "{NO_RESULT} {option} of {limit:?}"
             ))),
         };
+        if let (Err(error), Some(cause)) = (&result, &*self.reporter.undecodable.locked())
+            && (error.cause.contains(cause) || error.cause.starts_with("panic: "))
+        {
+            return failure(
+                Cause::Unsupported,
+                format!("failed to decode its progress: {cause}"),
+            );
+        }
         if let Some(permit) = permit {
             permit.finish(result.as_ref().is_err_and(|it| !it.is_permanent), now);
         }
@@ -324,14 +439,19 @@ impl Activity<'_> {
             abbreviated(&error.cause, ERROR_BYTES_MAX),
             self.attempt.begin.attempt,
         );
-        if error.is_permanent || (attempts >= options.attempts_max && !is_probe) {
+        let failures = match self.reporter.has_advanced.load(Ordering::Relaxed) {
+            true => 1,
+            false => self.attempt.failures + 1,
+        };
+        let counts = !is_probe && error.retry_after.is_none();
+        if error.is_permanent || (counts && failures >= options.attempts_max) {
             tracing::warn!(
                 target: "treewarden::app",
                 activity = self.function.name(), entity = self.reporter.started.entity,
                 attempts, error = text, "an activity has failed, and is not retried"
             );
             *report = Some(match is_late {
-                true => timed_out(),
+                true => timed_out(None),
                 false => Report::Outcome(
                     ActivityStage::Failed,
                     Outcome::Failed(text.clone()).encoded(),
@@ -344,6 +464,18 @@ impl Activity<'_> {
             Cause::Transient
         };
         Attempted::Failed(cause, text, error.retry_after)
+    }
+
+    /// Waits until the heartbeat timeout has passed, and returns it.
+    async fn silent(&self) -> Duration {
+        let Some(limit) = self.function.options.heartbeat_timeout else {
+            return pending().await;
+        };
+        while timeout(limit, self.reporter.heartbeat.notified())
+            .await
+            .is_ok()
+        {}
+        limit
     }
 
     /// Once the range has moved, keeps its new owner from starting another attempt. Returns when

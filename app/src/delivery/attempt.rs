@@ -37,6 +37,8 @@ pub(crate) struct Attempt {
     pub(crate) timeline: Option<u64>,
     pub(super) departure: Departure,
     pub(crate) begin: Begin,
+    /// The earlier attempts that count toward the limit.
+    pub(crate) failures: u32,
     pub(crate) suspicion: Suspicion,
     pub(crate) queued: Arc<[u8]>,
     /// The sender of an outside call.
@@ -132,6 +134,10 @@ impl Departure {
 }
 
 impl Attempt {
+    pub(super) fn share(&self) -> u32 {
+        self.sender.as_ref().map_or(0, |it| it.share())
+    }
+
     pub(super) async fn send(&self, request: EntityRequest) -> Attempted {
         match self.suspicion {
             Suspicion::None => ask(&self.shared, request).await,
@@ -150,19 +156,20 @@ impl Attempt {
         let (messaging, holds, name) = (self.shared.get::<Messaging>(), &self.holds, &self.queue);
         let key = envelope(&self.queued).map_or(0, |record| record.key);
         let target = name.clone();
-        let subject = move || Subject {
-            target: target.to_string(),
-            work: format!("delivery {key:032x}"),
-        };
+        let subject = move || Subject::delivery(&target, key);
 
         let admission = async {
-            if let Some(outcome) =
-                handover::outcome(&self.shared, holds, name, self.begin.id, run).await
-            {
-                return Err(outcome);
-            }
+            let suspicion =
+                match handover::outcome(&self.shared, holds, name, self.begin.id, run).await {
+                    Some(outcome @ (Attempted::Delivered | Attempted::Failed(..))) => {
+                        return Err(outcome);
+                    }
+                    // The earlier owner has outlived its call. That must not excuse a later crash too.
+                    Some(_) if holds.save().await.is_ok() => Suspicion::None,
+                    _ => self.suspicion,
+                };
             let slot = slot.await?;
-            let trial = holds.admit(&subject, self.suspicion).await;
+            let trial = holds.admit(&subject, suspicion).await;
             Ok((slot, trial.map_err(|held| Refusal::held(&held))?))
         };
         let (slot, trial) = tokio::select! {

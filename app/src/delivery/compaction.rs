@@ -7,7 +7,7 @@ use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, TRIED, VERSION, num
 use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::Failure;
 
-use crate::base::read_failure;
+use crate::base::{Now, read_failure};
 use crate::protocol::{Envelope, Note, envelope};
 use crate::tables::maintenance::delete_to;
 use crate::tables::{Queue, append};
@@ -30,9 +30,16 @@ impl Compactor<'_> {
         let journal = &self.queue.journal;
         let copies = self.copies().await?;
         if !copies.is_empty() {
-            let note = self.note_for(&copies).encode();
+            let (mut notes, now) = (Vec::from_iter(self.note_for(&copies).encode()), Now::read());
+            self.queue.with(|queue, _| {
+                notes.extend(
+                    copies
+                        .iter()
+                        .filter_map(|it| queue.tried_event(Envelope::take(it)?.id, now)),
+                )
+            });
             let events = copies.iter().map(|it| NewEvent::new(QUEUED, VERSION, it));
-            let events = events.chain(note.iter().map(|it| NewEvent::new(TRIED, VERSION, it)));
+            let events = events.chain(notes.iter().map(|it| NewEvent::new(TRIED, VERSION, it)));
             let events: Vec<_> = events.collect();
             journal.append(Expected::Any, &events).await?;
             self.queue.catch_up().await?;

@@ -1,8 +1,10 @@
 //! [`Dispatcher`]: the driver of a scheduler. It makes the attempts and stores their outcomes.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::{AbortHandle, abortable};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{FutureExt, StreamExt};
 use tokio::task::JoinSet;
@@ -78,6 +80,10 @@ struct Dispatcher<'a> {
     dice: Dice,
     /// The attempts that are not part of `rounds`.
     attempts: JoinSet<(u64, Attempted)>,
+    /// They let an operator interrupt the outside calls among those.
+    aborts: BTreeMap<u64, AbortHandle>,
+    /// Until when the attempt of each activity that has ended can still run on an earlier owner.
+    orphans: BTreeMap<u64, Instant>,
     rounds: JoinSet<Step>,
     delivered: Delivered,
     unwritten: Unwritten,
@@ -106,6 +112,8 @@ pub(super) async fn run(
         journals: state.journals_of(queue),
         dice: Dice::unseeded(),
         attempts: JoinSet::new(),
+        aborts: BTreeMap::new(),
+        orphans: BTreeMap::new(),
         rounds: JoinSet::new(),
         delivered: Delivered::default(),
         unwritten: Unwritten::default(),
@@ -145,6 +153,9 @@ impl Dispatcher<'_> {
         let mut timer = Box::pin(sleep_until(Instant::now()));
         let mut upgraded = Box::pin(self.shared.formats.upgraded());
         loop {
+            if is_external {
+                self.apply_changes();
+            }
             if is_external && self.departure.has_started() {
                 return Box::pin(self.hand_over()).await;
             }
@@ -181,6 +192,7 @@ impl Dispatcher<'_> {
             tokio::select! {
                 Some(ended) = self.attempts.join_next() => {
                     let (id, attempted) = ended?;
+                    self.aborts.remove(&id);
                     self.finish(id, attempted).await?;
                 }
                 Some(step) = self.rounds.join_next() => self.continue_round(step?).await?,
@@ -206,6 +218,23 @@ impl Dispatcher<'_> {
                 () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
+    }
+
+    /// Queues the changed retries for writing, and drops the calls that an operator has interrupted.
+    fn apply_changes(&mut self) {
+        let (events, interrupted) = self.queue.with(|it, _| {
+            (
+                it.take_unsaved(Now::read()),
+                std::mem::take(&mut it.interrupted),
+            )
+        });
+        for event in events {
+            self.unwritten.push(TRIED, event);
+        }
+        interrupted
+            .iter()
+            .filter_map(|id| self.aborts.get(id))
+            .for_each(AbortHandle::abort);
     }
 
     /// Starts to write the pending outcomes, including those of the `delivered` messages.
@@ -247,15 +276,23 @@ impl Dispatcher<'_> {
         Ok(())
     }
 
-    /// Removes the handovers of records that have ended.
+    /// Removes the handovers of records that have ended. The cancellation of an activity needs its
+    /// handover until the attempt has stopped.
     async fn forget_handovers(&mut self) {
         let (holds, name) = (&self.state.holds, &*self.name);
         if self.terms.is_long && holds.read(|it| it.stored.handovers.is_empty()) {
             return;
         }
+        let (now, limit) = (Instant::now(), self.work.handover_limit(self.shared, name));
         self.queue.with(|queue, _| {
-            let is_needed = |it: &Handover| it.outbox != name || queue.records.contains(it.id);
-            if !holds.read(|it| it.stored.handovers.iter().all(is_needed)) {
+            let mut is_needed = |it: &Handover| {
+                it.outbox != name
+                    || queue.records.contains(it.id)
+                    || (self.terms.is_long
+                        && it.outcome.is_none()
+                        && now < *self.orphans.entry(it.id).or_insert(now + limit))
+            };
+            if !holds.read(|it| it.stored.handovers.iter().all(&mut is_needed)) {
                 holds.change(|it| it.stored.handovers.retain(is_needed));
             }
         });
@@ -303,6 +340,7 @@ impl Dispatcher<'_> {
             timeline: self.queue.journal.store().timeline(),
             departure: self.departure.clone(),
             begin: selected.begin,
+            failures: selected.failures,
             suspicion: selected.suspicion,
             queued,
             sender: selected.sender,
@@ -311,6 +349,12 @@ impl Dispatcher<'_> {
         };
         match selected.round {
             Some((round, first, ahead)) => self.start_round(attempt, round, first, ahead).await?,
+            None if self.terms.is_external => {
+                let (attempt, abort) = abortable(self.work.attempt(attempt, self.state));
+                self.aborts.insert(id, abort);
+                self.attempts
+                    .spawn(attempt.map(move |it| (id, it.unwrap_or(Attempted::NotStarted))));
+            }
             None => {
                 let attempt = self.work.attempt(attempt, self.state);
                 self.attempts.spawn(attempt.map(move |it| (id, it)));
@@ -408,9 +452,7 @@ impl Dispatcher<'_> {
                 self.delivered.ids.push(id)
             }
             Some(ToStore::Done { .. }) => self.unwritten.push(DONE, numbers(&[id])),
-            Some(ToStore::Tried { attempts }) => {
-                self.unwritten.push(TRIED, numbers(&[id, attempts.into()]))
-            }
+
             Some(ToStore::Dead { attempts, error }) => self.give_up(id, attempts, error).await?,
         }
         Ok(())

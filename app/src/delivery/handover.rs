@@ -22,7 +22,7 @@ use crate::node::Shared;
 use crate::protocol::{Attempted, REPORT, RangeErrorKind};
 use crate::tables::{Busy, Holds, Messaging, serve_range};
 
-/// Waits for the call that an earlier owner has started. Returns `None` if a new one is needed.
+/// Waits for the call that an earlier owner has started. Returns its outcome, if that is known.
 pub(super) async fn outcome(
     shared: &Shared,
     holds: &Holds,
@@ -49,7 +49,7 @@ pub(super) async fn outcome(
     if outcome != Some(Attempted::Delivered) {
         holds.change(|state| state.remove_handover(outbox, id));
     }
-    outcome.filter(|it| matches!(it, Attempted::Delivered | Attempted::Failed(..)))
+    outcome
 }
 
 /// The outbox, and the IDs and outcomes of records.
@@ -102,9 +102,15 @@ pub(super) fn serve(wiring: &mut Wiring) {
     serve_range(
         wiring,
         REPORT,
-        |_, state, (outbox, ended): Report| async move {
+        |shared, state, (outbox, ended): Report| async move {
             if ended.is_empty() {
                 return Ok(());
+            }
+            let queue = state.added_queue(shared.get(), &outbox.as_str().into());
+            for (id, _) in ended.iter().filter(|it| it.1 == Attempted::Cancelled) {
+                if state.holds.read(|it| it.awaits_call(&outbox, *id)) {
+                    queue.with(|queue, _| queue.note_interruption(*id));
+                }
             }
             state.holds.change(|holds| {
                 for (id, outcome) in ended {
@@ -113,6 +119,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
                     }
                 }
             });
+            queue.wake();
             state.holds.save().await?;
             Ok::<_, Failure>(())
         },

@@ -10,10 +10,10 @@ use treewarden_runtime::Failure;
 use super::kinds::work_of;
 use crate::protocol::inspection::{LISTED_MAX, Listed, Listing, Stage, content};
 use crate::protocol::{
-    Envelope, Message, QueueKind, Record, Sender, decode_dead_letter, envelope, id_of, name_of,
-    sender_name,
+    Envelope, Message, QueueKind, Record, Sender, Started, decode_dead_letter, envelope, id_of,
+    name_of, sender_name,
 };
-use crate::tables::{Queue, RangeState, payload};
+use crate::tables::{Queue, RangeState, payload, stored_timer};
 
 /// The most stuck messages of a range that are read before its whole journal.
 const STUCK_MAX: usize = 100;
@@ -246,6 +246,15 @@ impl RangeState {
         Ok(Listing { total, listed })
     }
 
+    /// Returns when an activity has last saved its progress.
+    async fn progress_at(&self, queued: &[u8]) -> Result<Option<u64>, Failure> {
+        let started = envelope(queued)
+            .and_then(|it| Started::of_envelope(&it))
+            .map_err(Failure::boxed)?;
+        let timer = stored_timer(&self.timers, &started.entity, &started.timer).await?;
+        Ok(timer.and_then(|it| it.activity?.progress?.at_ms))
+    }
+
     /// Returns `None` if the record has ended.
     pub(crate) async fn describe(
         &self,
@@ -259,7 +268,10 @@ impl RangeState {
         let (kind, name, sender) = queue.with(|it, _| (it.kind, it.name.clone(), it.sender(id)));
         let listed = envelope(&queued)
             .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
-        let listed = listed.map_err(Failure::boxed)?;
+        let mut listed = listed.map_err(Failure::boxed)?;
+        if kind == QueueKind::Activity {
+            listed.progress_at = self.progress_at(&queued).await?;
+        }
         let is_paused = self.holds.read(|it| it.stored.paused.contains(&*name));
         Ok(queue.with(|queue, _| {
             let stage = match queue.stage(id) {

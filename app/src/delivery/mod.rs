@@ -7,6 +7,7 @@ mod activity;
 mod attempt;
 mod compaction;
 mod dispatcher;
+mod endings;
 mod handover;
 pub(crate) mod kinds;
 mod listing;

@@ -12,8 +12,11 @@ use treewarden_runtime::{HealthProblem, MetricFamily};
 use crate::base::{add_check, add_metrics};
 use crate::entity::Functions;
 use crate::node::Shared;
-use crate::protocol::QueueKind;
+use crate::protocol::{ActivityTimer, QueueKind};
 use crate::tables::Messaging;
+
+/// A schedule is reported once it has skipped this many runs for one activity.
+const OVERLAPS_REPORTED: u32 = 3;
 
 /// The sums of one queue over all ranges.
 #[derive(Default)]
@@ -198,6 +201,24 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
             let reason = format!("dead letters: {dead}");
             add(&queue, &reason, detail);
         }
+    }
+    let overlapping = messaging
+        .served()
+        .flat_map(|state| state.overlaps(|it| it.clone()));
+    let overlapping = Vec::from_iter(overlapping.filter(|it| it.1 >= OVERLAPS_REPORTED));
+    if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|it| it.1)
+        && let Some(activity) = ActivityTimer::parse(timer)
+    {
+        let (name, queue) = (activity.name, activity.queue());
+        let detail = format!(
+            "{name:?} of {entity:?} has skipped {count} runs, because its activity has not ended; \
+             use the action list on app/{app}/{queue}"
+        );
+        add(
+            "schedules",
+            &format!("schedules that skip their runs: {}", overlapping.len()),
+            &detail,
+        );
     }
     let held = held(messaging);
     if let Some(first) = held.paused.first() {

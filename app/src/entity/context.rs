@@ -78,10 +78,12 @@ impl<E: DurableEntity> Context<E> {
     /// Returns this entity's transient value of the type `T`, such as a cache or a
     /// [`Presence`](crate::Presence). It starts as the default, and changing it causes no write.
     ///
-    /// It lasts until the entity is passivated, moves or is deleted, or until a handler fails or is
-    /// cancelled. A change takes effect at once, even if the command is then rolled back or rejected.
+    /// It lasts until the entity is passivated, moves or is deleted, or until a handler that has used
+    /// a transient value fails or is cancelled. A change takes effect at once, even if the command is
+    /// then rolled back or rejected.
     /// The value does not count against the app's memory budget, so bound its size.
     pub fn transient<T: Default + Send + Sync + 'static>(&mut self) -> &mut T {
+        self.draft.has_used_transients = true;
         let create = || Transients::new(&self.identity.shared, E::NAME);
         self.draft.transients.get_or_insert_with(create).get()
     }
@@ -96,8 +98,9 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Deletes this entity after the other effects of this command: its events, state, snapshots
-    /// and timers. Its activities are cancelled without an outcome. The next command finds the
-    /// default value.
+    /// and timers. Its earlier activities are cancelled without an outcome. Those that this command
+    /// starts run as cleanups: they have no outcome, and cannot call this entity. The next command
+    /// finds the default value.
     ///
     /// Read models receive this command's events, and then the deletion. Messages and deliveries
     /// that the entity has sent still take effect. Replies to calls with an idempotency key are kept

@@ -18,6 +18,7 @@ pub(crate) type StoredCall = Result<(String, Bytes), String>;
 pub(crate) struct Draft {
     entity_type: &'static str,
     pub(crate) transients: Option<Box<Transients>>,
+    pub(crate) has_used_transients: bool,
     pub(super) reply: Option<Result<Vec<u8>, CodecError>>,
     pub(crate) effects: Vec<Effect>,
     pub(crate) deletes: bool,

@@ -13,10 +13,11 @@ mod options;
 mod outboxes;
 mod returned;
 mod schedules;
+mod slots;
 mod transient;
 
-pub(crate) use self::draft::*;
 pub use self::{
     activities::*, client::*, context::*, durable::*, options::*, outboxes::*, returned::*,
     transient::*,
 };
+pub(crate) use self::{draft::*, slots::*};

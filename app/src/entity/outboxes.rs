@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use tokio::sync::Semaphore;
+
 use treewarden_persistence::actor::Stored;
-use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, retries_max, rules_of};
+use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, rules_of};
 use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
+use super::NodeSlots;
 use crate::base::{AppError, check_name};
 use crate::protocol::{QueueKind, envelope};
 use crate::tables::rules_for_a_range;
@@ -50,32 +51,6 @@ pub(crate) struct Registered {
     pub(crate) options: SenderOptions,
     pub(crate) attempt: Call,
     pub(crate) slots: NodeSlots,
-}
-
-/// Limits the concurrent calls of one queue on this node.
-pub(crate) struct NodeSlots {
-    slots: Semaphore,
-    /// Retries cannot take all slots from first attempts.
-    retry_slots: Semaphore,
-}
-
-impl NodeSlots {
-    pub(crate) fn new(concurrency: usize) -> Self {
-        let concurrency = concurrency.min(Semaphore::MAX_PERMITS);
-        Self {
-            slots: Semaphore::new(concurrency),
-            retry_slots: Semaphore::new(retries_max(concurrency)),
-        }
-    }
-
-    /// Waits for one of the node's slots, for the attempt with this number.
-    pub(crate) async fn take(&self, attempt: u32) -> impl Send {
-        let retry = match attempt {
-            1 => None,
-            _ => Some(self.retry_slots.acquire().await),
-        };
-        (retry, self.slots.acquire().await)
-    }
 }
 
 /// The outboxes by their names, which have the form `outbox/NAME`.

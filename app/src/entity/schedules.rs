@@ -38,7 +38,8 @@ impl<E: DurableEntity> Context<E> {
     /// [cancelled](Self::cancel_timer) or replaced.
     ///
     /// After missed runs, it fires once. A run is skipped while the entity has an
-    /// [activity](Self::activity) with the same name as the schedule.
+    /// [activity](Self::activity) with the same name as the schedule. Setting a schedule again with
+    /// the same times keeps a run that is due.
     #[cfg(feature = "cron")]
     pub fn schedule(&mut self, name: impl Into<String>, schedule: &Schedule, call: Call<E, ()>) {
         let name = name.into();

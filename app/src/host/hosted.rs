@@ -16,7 +16,9 @@ use super::Blueprint;
 use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, undecodable};
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
-use crate::protocol::{DELETE, NO_REPLY, Names, Origin, Refusal, Request, Trace, decode_origin};
+use crate::protocol::{
+    DELETE, NO_REPLY, Names, Origin, Refusal, Request, Trace, decode_origin, split_activity,
+};
 use crate::supervision::{Command, Running, Source};
 use crate::transaction::{Admission, Commit, Handled, Writes};
 
@@ -134,7 +136,9 @@ impl<E: DurableEntity> Hosted<E> {
         effects: &mut Effects<'_, Self>,
     ) -> Result<Bytes, Abort> {
         let (entity, steps, command) = (&*self.identity, &mut self.incarnation, &request.command);
-        let origin = decode_origin(&request.headers).map_err(|it| undecodable(E::NAME, &it))?;
+        let caller = split_activity(&request.headers);
+        let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
+        let origin = decode_origin(headers).map_err(|it| undecodable(E::NAME, &it))?;
         if let Some(origin) = &origin {
             let admitting =
                 steps.admit(entity, &|| store_of(effects), origin, command, recode::<E>);
@@ -146,6 +150,10 @@ impl<E: DurableEntity> Hosted<E> {
                     return Ok(NO_REPLY);
                 }
             }
+        }
+        if let Some((activity, _)) = caller {
+            let checking = steps.check_caller(entity, &|| store_of(effects), activity);
+            checking.await?;
         }
         steps.check_failure(&request)?;
         let (decoded, names) = decode::<E>(command, origin.as_ref())?;
@@ -159,7 +167,9 @@ impl<E: DurableEntity> Hosted<E> {
             origin.as_ref(),
             &mut cx,
         );
-        let trace = match handling.await {
+        let handled = handling.await;
+        steps.keep_transients(&mut cx.draft, handled.is_ok());
+        let trace = match handled {
             Ok(trace) => trace,
             Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
         };

@@ -84,6 +84,20 @@ impl Incarnation {
         })
     }
 
+    /// Refuses the call of an activity that has ended.
+    pub(super) fn check_caller<'a>(
+        &'a mut self,
+        entity: &'a dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        activity: u128,
+    ) -> BoxFuture<'a, Result<(), Abort>> {
+        let recorder = self.recorder(entity, store);
+        Box::pin(async move {
+            let checked = recorder.check_caller(&entity.address(), activity).await;
+            checked.map_err(|it| abort(recorder, it))
+        })
+    }
+
     /// Refuses a request if the entity is unreadable, or if it has joined an attempt that has
     /// failed.
     pub(super) fn check_failure(&mut self, request: &Incoming) -> Result<(), Refusal> {
@@ -97,9 +111,17 @@ impl Incarnation {
     }
 
     pub(super) fn prepare(&mut self, draft: &mut Draft, origin: Option<&Origin>) {
-        // A handler that does not return may leave them half changed, so they are dropped with it.
         draft.transients = self.transients.take();
         draft.due_ms = origin.and_then(Origin::due_ms);
+    }
+
+    /// Takes the transient values back. A handler that has used them and has not returned may have
+    /// left them half changed, so they are dropped with it.
+    pub(super) fn keep_transients(&mut self, draft: &mut Draft, has_returned: bool) {
+        self.transients = draft
+            .transients
+            .take()
+            .filter(|_| has_returned || !draft.has_used_transients);
     }
 
     /// Notes that a handler has not returned. It cannot have changed the state, so the entity
@@ -120,7 +142,6 @@ impl Incarnation {
         draft: &mut Draft,
         writes: bool,
     ) -> Result<Bytes, Refusal> {
-        self.transients = draft.transients.take();
         let reply = draft.finish()?;
         if (writes || !draft.effects.is_empty()) && !draft.deletes {
             entity.shared().write_gate.check(entity.key())?;

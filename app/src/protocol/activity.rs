@@ -2,14 +2,36 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
 
-use super::{QueueKind, Record, Timer, internal, text_of};
+use super::{QueueKind, Record, Timer, internal, is_internal, text_of};
 
 const TIMER_PREFIX: &str = "$activity/";
+/// The start of the last header of an activity's call to its own entity. Its key follows. No text
+/// has these bytes, so the host finds the header without decoding the others.
+const CALLER: &[u8] = b"\x68activity\x81\x50";
+
+/// Adds the key of the calling activity to the headers of a call.
+pub(crate) fn with_activity(headers: &[u8], key: u128) -> Bytes {
+    let (map, fields) = headers.split_first().unwrap_or((&0xa0, &[]));
+    [&[map + 1], fields, CALLER, &key.to_be_bytes()]
+        .concat()
+        .into()
+}
+
+/// Returns the key of the calling activity, and the other headers.
+pub(crate) fn split_activity(headers: &[u8]) -> Option<(u128, Bytes)> {
+    let (rest, key) = headers.split_last_chunk()?;
+    let others = match rest.strip_suffix(CALLER)?.split_first()? {
+        (_, []) => Bytes::new(),
+        (map, fields) => [&[map.checked_sub(1)?], fields].concat().into(),
+    };
+    Some((u128::from_be_bytes(*key), others))
+}
 
 /// The record of an activity. Its key is the idempotency key.
 #[derive(Clone, Serialize, Deserialize)]
@@ -65,7 +87,7 @@ pub(crate) struct ActivityTimer<'a> {
     pub(crate) stage: ActivityStage,
     pub(crate) function: &'a str,
     pub(crate) key: u128,
-    /// The name that the entity has given to the activity.
+    /// The name that the entity has given to the activity. That of a cleanup is [`internal`].
     pub(crate) name: &'a str,
 }
 
@@ -87,6 +109,16 @@ impl<'a> ActivityTimer<'a> {
         })
     }
 
+    /// Returns whether the command that deleted its entity has started it. It then has no outcome,
+    /// and a later entity with the same key cannot cancel it.
+    pub(crate) fn is_cleanup(&self) -> bool {
+        is_internal(self.name)
+    }
+
+    pub(crate) fn shown_name(&self) -> &'a str {
+        text_of(self.name).unwrap_or(self.name)
+    }
+
     pub(crate) fn queue(&self) -> Arc<str> {
         QueueKind::Activity.queue(self.function)
     }
@@ -95,7 +127,7 @@ impl<'a> ActivityTimer<'a> {
     pub(crate) fn shown(timer: &'a str) -> String {
         match Self::parse(timer) {
             Some(it) if it.stage == ActivityStage::Running => {
-                format!("{} (activity timeout)", it.name)
+                format!("{} (activity timeout)", it.shown_name())
             }
             Some(it) => format!("{} (activity outcome)", it.name),
             None => text_of(timer).unwrap_or(timer).into(),
@@ -131,6 +163,8 @@ pub(crate) struct Awaited {
 pub(crate) struct Saved {
     pub(crate) step: u64,
     pub(crate) value: Bytes,
+    /// The Unix time, unless release 0.1.3 has stored it.
+    pub(crate) at_ms: Option<u64>,
 }
 
 impl Awaited {
@@ -167,6 +201,8 @@ pub(crate) enum Report {
     Progress(Saved),
     /// With the encoded outcome.
     Outcome(ActivityStage, Bytes),
+    /// The new time until the total timeout, after a pause. Only the owner sends it.
+    Extend(Duration),
 }
 
 impl Record for Report {
@@ -181,9 +217,10 @@ impl Record for Report {
 pub enum Outcome<T> {
     /// The function has returned this value.
     Done(T),
-    /// The function has failed permanently, or in its last attempt. This is the start of the error.
+    /// The function has failed permanently, in its last attempt, or until the total timeout. This has
+    /// the start of the error.
     Failed(String),
-    /// The total timeout has passed, or the last attempt has timed out.
+    /// The total timeout has passed without an error, or the last attempt has timed out.
     TimedOut,
     /// The entity has cancelled the activity, or an operator has discarded it.
     Cancelled,

@@ -39,14 +39,25 @@ impl Schedule {
     /// fixed time that daylight saving skips runs at the end of the gap, and one that it repeats
     /// runs once.
     ///
+    /// Weekdays can have their full names, and a range of them can wrap around, like `FRI-MON`. A
+    /// step starts again with its field, so `*/90` minutes means every hour, and logs a warning.
+    ///
     /// # Errors
     ///
     /// Fails if the expression or the time zone is invalid.
     pub fn cron(expression: &str, zone: &str) -> Result<Self, ScheduleError> {
-        Self::try_from(Cron {
+        let schedule = Self::try_from(Cron {
             expression: expression.into(),
             zone: zone.into(),
-        })
+        })?;
+        if let Some(field) = field_with_excessive_step(expression) {
+            tracing::warn!(
+                target: "treewarden::app",
+                expression, field,
+                "a cron step exceeds its field, and selects only one value; use a periodic timer"
+            );
+        }
+        Ok(schedule)
     }
 
     /// Returns the first run after `time`, or `None` before 1970 and in the distant future.
@@ -66,8 +77,63 @@ impl TryFrom<Cron> for Schedule {
     type Error = ScheduleError;
 
     fn try_from(cron: Cron) -> Result<Self, ScheduleError> {
-        cron.next_ms(0).map(|_| Self(cron))
+        let Err(error) = cron.next_ms(0) else {
+            return Ok(Self(cron));
+        };
+        // The stored expression must be one that release 0.1.3 can run.
+        let plain =
+            with_plain_weekdays(&cron.expression).map(|expression| Cron { expression, ..cron });
+        match plain {
+            Some(plain) if plain.next_ms(0).is_ok() => Ok(Self(plain)),
+            _ => Err(error),
+        }
     }
+}
+
+/// Abbreviates the names of weekdays, and turns each range that wraps around into a list.
+fn with_plain_weekdays(expression: &str) -> Option<String> {
+    const DAYS: [&str; 7] = [
+        "SUNDAY",
+        "MONDAY",
+        "TUESDAY",
+        "WEDNESDAY",
+        "THURSDAY",
+        "FRIDAY",
+        "SATURDAY",
+    ];
+    let (others, days) = expression.trim_end().rsplit_once(char::is_whitespace)?;
+    let days = DAYS.iter().fold(days.to_ascii_uppercase(), |days, it| {
+        days.replace(it, &it[..3])
+    });
+    let number = |day: &str| {
+        DAYS.iter()
+            .position(|it| it[..3] == *day)
+            .or(day.parse().ok().filter(|it| *it <= 7))
+    };
+    let unwrapped = |part: &str| {
+        let (range, step) = part.split_once('/').unwrap_or((part, "1"));
+        let (first, last) = range.split_once('-')?;
+        let (first, last) = number(first).zip(number(last)).filter(|it| it.0 > it.1)?;
+        let days = (first..=last + 7).step_by(step.parse().ok().filter(|it| *it > 0)?);
+        Some(Vec::from_iter(days.map(|day| &DAYS[day % 7][..3])).join(","))
+    };
+    let parts = days
+        .split(',')
+        .map(|part| unwrapped(part).unwrap_or_else(|| part.into()));
+    Some(format!("{others} {}", Vec::from_iter(parts).join(",")))
+}
+
+fn field_with_excessive_step(expression: &str) -> Option<&str> {
+    let mut fields = expression
+        .split_whitespace()
+        .rev()
+        .zip([7, 12, 31, 24, 60, 60]);
+    let step = |part: &str| part.split_once('/')?.1.parse::<u32>().ok();
+    Some(
+        fields
+            .find(|(field, size)| field.split(',').any(|part| step(part) > Some(*size)))?
+            .0,
+    )
 }
 
 impl From<Schedule> for Cron {

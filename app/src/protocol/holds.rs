@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Attempted, Record, Suspect};
+use super::{Attempted, QueueKind, Record, Suspect};
 
 /// The start of the name of a pause of an entity type or of an entity.
 pub(crate) const ENTITIES: &str = "entities/";
+/// The length of an older pause of a queue is added to the next one.
+const PAUSE_TIMES_MAX: usize = 8;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -20,6 +22,42 @@ pub(crate) struct StoredHolds {
     /// The cluster's slots that this range has granted: the queue of each holder, by its token.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) slots: BTreeMap<u64, String>,
+    /// The Unix times at which the latest pauses of each activity's queue have started and ended.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pause_times: BTreeMap<String, Vec<(u64, Option<u64>)>>,
+}
+
+impl StoredHolds {
+    /// Starts or ends a pause, and returns whether that is a change.
+    pub(crate) fn set_paused(&mut self, name: &str, is_paused: bool, now_ms: u64) -> bool {
+        let has_changed = match is_paused {
+            true => self.paused.insert(name.into()),
+            false => self.paused.remove(name),
+        };
+        if has_changed && QueueKind::Activity.has(name) {
+            let times = self.pause_times.entry(name.into()).or_default();
+            if is_paused {
+                times.push((now_ms, None));
+            } else if let Some(last) = times.last_mut() {
+                last.1 = Some(now_ms);
+            }
+            if times.len() > PAUSE_TIMES_MAX {
+                let (start, end) = times.remove(0);
+                times[0].0 = times[0]
+                    .0
+                    .saturating_sub(end.unwrap_or(start).saturating_sub(start));
+            }
+        }
+        has_changed
+    }
+
+    /// Returns for how long an activity's queue was paused between two Unix times.
+    pub(crate) fn paused_ms(&self, queue: &str, from_ms: u64, now_ms: u64) -> u64 {
+        let times = self.pause_times.get(queue).into_iter().flatten();
+        times
+            .map(|(start, end)| end.unwrap_or(now_ms).saturating_sub(from_ms.max(*start)))
+            .sum()
+    }
 }
 
 impl Record for StoredHolds {

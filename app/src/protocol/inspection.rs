@@ -40,6 +40,8 @@ pub(crate) struct Listed {
     pub(crate) at: u64,
     pub(crate) attempts: u32,
     pub(crate) error: Option<String>,
+    /// When an activity has last saved its progress, in Unix milliseconds.
+    pub(crate) progress_at: Option<u64>,
     pub(crate) trace: Option<String>,
     pub(crate) content: Option<String>,
 }

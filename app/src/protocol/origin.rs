@@ -21,6 +21,9 @@ pub(crate) enum Origin {
         id: u64,
         due_ms: u64,
         period_ms: Option<u64>,
+        /// Whether an activity fires the timer of its timeout early, with its result in the command.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_result: bool,
         /// The timeline of the store that it was read from.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         timeline: Option<u64>,

@@ -108,6 +108,25 @@ impl Cause {
     }
 }
 
+/// What decides the future of an outside call that has failed. It follows the numbers of a `tried`
+/// event, where earlier releases ignore it.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Retry {
+    /// The Unix time of the next attempt.
+    pub(crate) due_ms: u64,
+    /// The time until then. It limits the wait if a clock is wrong.
+    pub(crate) wait_ms: u64,
+    /// The attempts that do not count: those with a requested delay, or before the last progress.
+    pub(crate) excused: u32,
+    /// The attempts that stops have interrupted since the last failure or progress.
+    pub(crate) interruptions: u32,
+    /// The last error of an activity since its last progress.
+    pub(crate) error: Option<String>,
+    /// Why it is reported as failing.
+    pub(crate) stuck: Option<Box<str>>,
+}
+
 pub(crate) fn failure(cause: Cause, error: impl ToString) -> Attempted {
     Attempted::Failed(cause, error.to_string(), None)
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_runtime::Reply;
 
-use super::{CallAttempt, Origin, RemoteMessage, Response};
+use super::{CallAttempt, Origin, RemoteMessage, Response, split_activity};
 
 /// The encoding of `()`.
 pub(crate) const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
@@ -48,6 +48,7 @@ impl Request {
     pub(crate) fn is_delivery(&self) -> bool {
         let fields = self.headers.get(1..);
         fields.is_some_and(|fields| !fields.starts_with(b"\x66origin\xa1\x64Call"))
+            && split_activity(&self.headers).is_none()
     }
 
     /// Returns whether this is a message that was sent before its predecessor had a response.
@@ -58,7 +59,9 @@ impl Request {
 
     /// Returns a number that all attempts of this request share. It only affects their order.
     pub(crate) fn id(&self) -> Option<u64> {
-        let is_plain = self.headers.is_empty() || CallAttempt::of_headers(&self.headers).is_some();
+        let is_plain = self.headers.is_empty()
+            || CallAttempt::of_headers(&self.headers).is_some()
+            || split_activity(&self.headers).is_some();
         (!is_plain && !self.has_joined).then(|| {
             let mut hasher = DefaultHasher::new();
             hasher.write(identity(&self.headers));

@@ -21,6 +21,9 @@ pub(crate) struct Sender {
     pub(crate) from: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
+    /// The hash of its tenant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tenant: Option<u32>,
 }
 
 /// Returns the name under which the entity `type/key` is recorded as a sender.
@@ -33,6 +36,11 @@ pub(crate) fn name_of(entity: &str) -> String {
 }
 
 impl Sender {
+    /// Returns the number under which its calls compete for slots.
+    pub(crate) fn share(&self) -> u32 {
+        self.tenant.unwrap_or_else(|| hash(&self.from, ""))
+    }
+
     /// Returns the reason to store with a dead letter.
     pub(crate) fn reason(&self, error: &str) -> String {
         format!("{} {error}", serde_json::json!(self))

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const TRIAL: &str = "deliveries/trial";
@@ -12,6 +13,8 @@ pub(crate) const VERDICT: &str = "deliveries/verdict";
 pub(crate) const RENEW: &str = "activities/renew";
 pub(crate) const SLOTS: &str = "activities/slots";
 pub(crate) const OPERATE: &str = "deliveries/operate";
+pub(crate) const INTERRUPT: &str = "deliveries/interrupt";
+pub(crate) const ACTIVITIES: &str = "activities/list";
 pub(crate) const PAUSE: &str = "deliveries/pause";
 pub(crate) const PAUSED: &str = "deliveries/paused";
 pub(crate) const SUSPECTS: &str = "deliveries/suspects";
@@ -52,6 +55,14 @@ pub(crate) enum Renewal {
     Ended,
     /// The owner no longer waits for this attempt.
     Replaced,
+}
+
+/// The entity of a message or a timer, and the digest of its command.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Handling {
+    pub(crate) entity_type: String,
+    pub(crate) key: String,
+    pub(crate) command: Bytes,
 }
 
 /// The state of the projection of one store, as it is sent to other nodes.

@@ -11,6 +11,8 @@ use crate::base::Range;
 const CRASHES_MAX: u32 = 3;
 /// This many crashes late in the runs of an activity do not count against it.
 const EXCUSED_MAX: u32 = 3;
+/// Neither do this many crashes after new progress. A function may save progress that it never uses.
+const ADVANCED_MAX: u32 = 16;
 /// A suspect that is neither quarantined nor run again is forgotten after a week.
 const KEPT_MS: u64 = 7 * 24 * 3600 * 1000;
 const RECOVERY: &str = "recovery";
@@ -31,6 +33,14 @@ impl Subject {
     pub(crate) fn command(entity: &str, command: &[u8]) -> Self {
         let (name, digest) = (command_name(command), fingerprint(command));
         Self::of_entity(entity, format!("command {name} {:x}", digest.slice(..8)))
+    }
+
+    /// Returns the work of an outbox call or an activity with this key.
+    pub(crate) fn delivery(queue: &str, key: u128) -> Self {
+        Self {
+            target: queue.into(),
+            work: format!("delivery {key:032x}"),
+        }
     }
 
     pub(crate) fn recovery(entity: &str) -> Self {
@@ -89,6 +99,9 @@ pub(crate) struct Suspect {
     /// The recorded runs that have lasted long, and are not among the `crashes`.
     #[serde(default)]
     pub(crate) excused: u32,
+    /// The recorded runs that have saved progress, each of which has cleared the other counts.
+    #[serde(default)]
+    advanced: u32,
 }
 
 impl Record for Suspect {
@@ -105,6 +118,7 @@ impl Suspect {
             is_released: false,
             at_ms: now_ms,
             excused: before.map_or(0, |it| it.excused),
+            advanced: before.map_or(0, |it| it.advanced),
         }
     }
 
@@ -113,6 +127,16 @@ impl Suspect {
         (self.strikes() == 1 && self.excused < EXCUSED_MAX).then(|| Self {
             crashes: 0,
             excused: self.excused + 1,
+            ..self.clone()
+        })
+    }
+
+    /// Returns the record for the rest of a run that has saved new progress.
+    pub(crate) fn advance(&self) -> Option<Self> {
+        (!self.has_aborted && self.advanced < ADVANCED_MAX).then(|| Self {
+            crashes: 0,
+            excused: 0,
+            advanced: self.advanced + 1,
             ..self.clone()
         })
     }

@@ -103,7 +103,11 @@ fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
 fn reason_keeps_any_sender_apart_from_any_error() {
     for entity in ["orders/7", "a/\"} b", &"\u{1}".repeat(1000)] {
         let (from, trace) = (name_of(entity), None);
-        let sender = Sender { from, trace };
+        let sender = Sender {
+            from,
+            trace,
+            tenant: None,
+        };
         assert!(sender.reason("").len() < 900);
         for error in ["", "é", "400 Bad", r#"{"from":"x"}"#, r#"["x"] y"#] {
             let reason = sender.reason(error);
@@ -191,7 +195,15 @@ fn queues_timers_and_notes_keep_their_names() {
     assert_eq!(declared_timer("a"), format!("{:256}", "$schedule/a/"));
     assert_eq!(declared_name("$schedule/a/"), None);
     let (from, trace) = ("t/1".into(), None);
-    let note = Note(vec![(Sender { from, trace }, vec![7])]).encode();
+    let note = Note(vec![(
+        Sender {
+            from,
+            trace,
+            tenant: None,
+        },
+        vec![7],
+    )])
+    .encode();
     assert_eq!(note.unwrap(), b"\0\0\x81\x82\xa1\x64from\x63t/1\x81\x07");
 }
 

@@ -50,7 +50,8 @@ impl Timer {
         now_ms: u64,
     ) -> Vec<u8> {
         // The clock is rounded down, and a timer must not fire early.
-        let delay_ms = millis(self.delay) + 1;
+        let is_due = self.delay.is_zero() && self.period.is_none();
+        let delay_ms = millis(self.delay) + u64::from(!is_due);
         let schedule = self.cron.map(|cron| Recurring {
             cron: *cron,
             set_ms: now_ms,

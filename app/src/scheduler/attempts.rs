@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use treewarden_persistence::outbox::plumbing::Begin;
 
 use super::{AHEAD_MAX, CHECK_CLOCK_EVERY, DEFERRED_MAX, Round, Scheduler, Tried};
-use crate::base::Now;
+use crate::base::{DELAY_MAX, Now};
 use crate::protocol::{Attempted, Progress, Sender};
 
 /// Inherited records are suspect until this many have ended. A fatal record behind those is at the
@@ -26,6 +26,8 @@ pub(crate) enum Next {
 /// An attempt to make now.
 pub(crate) struct Selected {
     pub(crate) begin: Begin,
+    /// The earlier attempts that count toward the limit.
+    pub(crate) failures: u32,
     pub(crate) suspicion: Suspicion,
     pub(crate) sender: Option<Arc<Sender>>,
     /// Its round, with what the receiver should record for it and for each record behind it.
@@ -44,24 +46,57 @@ impl Scheduler {
         let now = now.instant;
         let planned = self.check_clock_at.filter(|at| *at > now);
         self.check_clock_at = follows_clock.then(|| planned.unwrap_or(now + CHECK_CLOCK_EVERY));
-        while let Some(begin) = self.records.begin(now, random) {
+        while let Some(begin) = self.begin_fairly(now, random) {
             let id = begin.id;
             if !self.policy.admit(&mut self.pending, id, now) {
                 continue;
             }
             self.note_attempt(id, now);
+            if self.continue_wait(id, now) {
+                continue;
+            }
             if self.entity(id).is_some_and(|entity| is_paused(entity)) {
                 self.park(id, now);
                 return Next::Parked;
             }
             return Next::Attempt(Selected {
                 begin,
+                failures: self.failures(id),
                 suspicion: self.suspicion(id),
                 sender: self.sender(id),
                 round: self.start_round(id, now),
             });
         }
         Next::Idle
+    }
+
+    /// Begins an attempt. Of the first attempts of outside calls, it offers `records` only the one
+    /// whose share is next. Messages and timers take one slot for each receiver anyway.
+    fn begin_fairly(&mut self, now: Instant, random: u64) -> Option<Begin> {
+        while self.terms.is_external
+            && let Some(id) = self.records.first_ready()
+        {
+            let share = self.sender(id).map_or(0, |it| it.share());
+            self.shares.add(share, id);
+            self.records.schedule(id, now + DELAY_MAX);
+        }
+        loop {
+            let offered = self.shares.first();
+            if let Some(id) = offered {
+                self.records.put_back(id);
+            }
+            match (self.records.begin(now, random), offered) {
+                (Some(begin), _) => {
+                    self.shares.start(begin.id);
+                    return Some(begin);
+                }
+                // The retry budget has put it off.
+                (None, Some(id)) if self.records.first_ready().is_none() => {
+                    _ = self.shares.remove(id)
+                }
+                (None, _) => return None,
+            }
+        }
     }
 
     /// Returns when to call [`next`](Self::next) again at the latest.
@@ -81,10 +116,13 @@ impl Scheduler {
             }
             None => is_inherited && self.finished < SUSPECTS_MAX,
         };
+        let inherited = self.retries.get(&id).filter(|_| !self.is_tried(id));
+        let stuck = inherited.and_then(|it| it.stored.stuck.clone());
+        self.stuck += usize::from(stuck.is_some());
         let tried = self.tried.entry(id).or_insert(Tried {
             since: now,
             is_in_flight: true,
-            stuck: None,
+            stuck,
             is_suspect,
             is_parked: false,
             is_waiting: false,
@@ -147,6 +185,7 @@ impl Scheduler {
         if let Some(tried) = self.tried.get_mut(&id) {
             tried.is_in_flight = false;
         }
+        self.shares.remove(id);
         self.records.put_back(id);
         self.policy.release(&mut self.pending, id, now);
     }

@@ -12,6 +12,8 @@ use crate::protocol::{Attempted, Cause};
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 /// One long attempt can take more time than that, so its record also needs this many failures.
 const STUCK_LONG_ATTEMPTS: u32 = 3;
+/// After this time without progress, one failure less suffices, because the attempts may hang.
+const STUCK_LONG_AFTER: Duration = Duration::from_secs(600);
 /// After this many attempts, a receiver that is only unavailable is retried at a steady interval
 /// in this range of milliseconds, so that deliveries resume soon after an outage.
 const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
@@ -37,9 +39,7 @@ pub(crate) enum ToStore {
     Done {
         may_wait: bool,
     },
-    Tried {
-        attempts: u32,
-    },
+
     Dead {
         attempts: u32,
         error: String,
@@ -58,6 +58,7 @@ impl Scheduler {
         random: u64,
     ) -> Decision {
         let (terms, mut decision) = (self.terms, Decision::default());
+        self.shares.remove(id);
         match attempted {
             // The record may have been cancelled or discarded during the attempt.
             _ if !self.records.contains(id) => {}
@@ -72,7 +73,11 @@ impl Scheduler {
                 let done = ToStore::Done { may_wait: true };
                 decision.store = (!terms.is_ended_by_receiver).then_some(done);
             }
-            Attempted::NotStarted | Attempted::Cancelled => self.put_back(id, now),
+            Attempted::NotStarted => self.put_back(id, now),
+            Attempted::Cancelled => {
+                self.put_back(id, now);
+                self.note_interruption(id);
+            }
             // The receiver's range does not announce the end of its pause.
             Attempted::Paused => {
                 self.park(id, now);
@@ -87,7 +92,6 @@ impl Scheduler {
                 self.records.put_off(id, cause.failed(wait), now, random);
             }
             Attempted::Failed(cause, error, wait) => {
-                let before = self.records.attempts(id);
                 let (after, has_become_stuck) = self.failed(id, cause, &error, wait, now, random);
                 if let Cause::Blocked(distance) = cause {
                     self.blocked(id, sender, distance, now);
@@ -95,11 +99,9 @@ impl Scheduler {
                 if has_become_stuck && self.stuck <= LOGGED_MAX {
                     decision.stuck = Some((self.target(id), error.clone()));
                 }
-                decision.store = match after {
-                    AfterFailure::GiveUp { attempts } => Some(ToStore::Dead { attempts, error }),
-                    AfterFailure::Retry { attempts } => (terms.is_external && attempts > before)
-                        .then_some(ToStore::Tried { attempts }),
-                };
+                if let AfterFailure::GiveUp { attempts } = after {
+                    decision.store = Some(ToStore::Dead { attempts, error });
+                }
             }
         }
         decision
@@ -128,11 +130,15 @@ impl Scheduler {
         let (terms, attempts) = (self.terms, self.records.attempts(id));
         let after = match is_held {
             true => AfterFailure::Retry { attempts },
+            false if terms.is_external => self.call_failed(id, cause, retry_after, now, random),
             false => self
                 .records
                 .failed(id, cause.failed(retry_after), now, random),
         };
         let mut has_become_stuck = false;
+        let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
+        // Requested delays use no attempts, but are reported if they do not end.
+        let failures = retry_after.map_or(self.failures(id), |_| attempts + 1);
         if let AfterFailure::Retry { .. } = after
             && let Some(tried) = self.pending.tried.get_mut(&id)
         {
@@ -143,12 +149,19 @@ impl Scheduler {
                 Cause::Unsupported => false,
                 _ => is_held || cause == Cause::Interrupted,
             };
+            let is_slow = now >= tried.since + STUCK_LONG_AFTER;
             let is_lasting = now >= tried.since + STUCK_AFTER
-                && (!terms.is_long || is_held || attempts + 1 >= STUCK_LONG_ATTEMPTS);
+                && (!terms.is_long
+                    || is_held
+                    || failures + u32::from(is_slow) >= STUCK_LONG_ATTEMPTS);
             if is_certain || tried.stuck.is_some() || is_lasting {
-                let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.pending.stuck += usize::from(has_become_stuck);
+            }
+            if terms.is_external && !is_held {
+                let stuck = tried.stuck.clone();
+                let retry = &mut self.change_retry(id).stored;
+                (retry.stuck, retry.error) = (stuck, terms.is_long.then(|| error.into()));
             }
             if cause == Cause::Unsupported {
                 self.records.retry_at(id, now + UNSUPPORTED_RETRY);
@@ -214,17 +227,18 @@ impl Scheduler {
         let waiting = tried.filter(|(_, it)| !it.is_in_flight && !it.is_parked);
         let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
         for &id in &waiting {
-            self.records.schedule(id, now);
+            self.end_wait(id, now);
         }
         waiting.len()
     }
 
     /// Ends the backoff of one record. Returns whether it is now ready or running.
     pub(crate) fn retry_one(&mut self, id: u64, now: Instant) -> bool {
-        let tried = self.pending.tried.get(&id).filter(|it| !it.is_parked);
-        if tried.is_some_and(|it| !it.is_in_flight) {
-            self.pending.records.schedule(id, now);
+        let tried = self.tried.get(&id).filter(|it| !it.is_parked);
+        let is_in_flight = tried.map(|it| it.is_in_flight);
+        if is_in_flight == Some(false) {
+            self.end_wait(id, now);
         }
-        tried.is_some()
+        is_in_flight.is_some()
     }
 }

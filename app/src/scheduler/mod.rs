@@ -14,7 +14,9 @@ mod failures;
 mod pending;
 mod policy;
 mod report;
+mod retries;
 mod rounds;
+mod shares;
 mod timers;
 
 use std::any::Any;
@@ -25,7 +27,8 @@ use std::time::Instant;
 use treewarden_persistence::outbox::plumbing::{DONE, QUEUED, Rules, TRIED, VERSION, take_number};
 
 pub(crate) use self::{
-    attempts::*, backlog::*, delivered::*, failures::*, pending::*, policy::*, rounds::*, timers::*,
+    attempts::*, backlog::*, delivered::*, failures::*, pending::*, policy::*, rounds::*,
+    shares::*, timers::*,
 };
 use crate::protocol::{QueueKind, Tag, envelope, id_of};
 
@@ -86,6 +89,8 @@ impl Scheduler {
                 self.records.tried(id, number(&mut payload)?.try_into()?);
                 if id == 0 {
                     self.senders.apply(payload);
+                } else {
+                    self.inherit_retry(id, payload, event.now);
                 }
             }
             _ => self.policy.apply(&mut self.pending, event)?,
@@ -128,6 +133,11 @@ impl Scheduler {
     pub(crate) fn tag(&self, id: u64) -> Tag {
         let account = self.policy.account(&self.pending, id);
         account.map(|it| it.1).unwrap_or_default()
+    }
+
+    /// Returns the ID of the activity with this key.
+    pub(crate) fn id_of_key(&self, key: u128) -> Option<u64> {
+        self.policy.id_of_tag(key as u64)
     }
 
     /// Returns the entity that receives a record, if any.

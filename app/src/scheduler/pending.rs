@@ -1,13 +1,14 @@
 //! [`Pending`]: the state that every queue has, whatever its kind.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::Instant;
 
 use treewarden_persistence::actor::cbor;
 use treewarden_persistence::outbox::plumbing::{Queue, Rules};
 
-use super::{Backlog, Blocked, Pipelines, Policy, Terms};
+use super::retries::Retrying;
+use super::{Backlog, Blocked, Pipelines, Policy, Shares, Terms};
 use crate::protocol::{Note, Sender};
 
 pub(crate) struct Pending {
@@ -17,6 +18,16 @@ pub(crate) struct Pending {
     /// It decides the order, the concurrency, the backoff and the compaction.
     pub(crate) records: Queue,
     pub(crate) senders: Senders,
+    pub(super) rules: Rules,
+    /// The outside calls that are ready for their first attempt, or are making it.
+    pub(super) shares: Shares,
+    pub(super) retries: BTreeMap<u64, Retrying>,
+    /// The records whose entry in `retries` has changed since it was written.
+    pub(super) unsaved: BTreeSet<u64>,
+    /// The outside calls that the dispatcher must drop for an operator.
+    pub(crate) interrupted: Vec<u64>,
+    /// The same for activities that run on an earlier owner, whose next renewal is refused.
+    pub(crate) recalled: BTreeSet<u64>,
     pub(super) backlog: Arc<Backlog>,
     /// The records that have had an attempt and are not done.
     pub(super) tried: BTreeMap<u64, Tried>,
@@ -58,7 +69,7 @@ pub(super) struct Tried {
 
 impl Pending {
     pub(super) fn new(name: Arc<str>, terms: Terms, rules: Rules, backlog: Arc<Backlog>) -> Self {
-        let mut records = Queue::new(rules);
+        let mut records = Queue::new(rules.clone());
         // Otherwise a first receiver that does not respond would hold back all others.
         records.skip_slow_start();
         Self {
@@ -66,6 +77,12 @@ impl Pending {
             terms,
             records,
             senders: Senders::default(),
+            rules,
+            shares: Shares::default(),
+            retries: BTreeMap::new(),
+            unsaved: BTreeSet::new(),
+            interrupted: Vec::new(),
+            recalled: BTreeSet::new(),
             backlog,
             tried: BTreeMap::new(),
             pipelines: Pipelines::default(),
@@ -101,6 +118,9 @@ impl Pending {
         }
         if self.terms.is_external {
             self.senders.remove(self.records.tag(id));
+            self.shares.remove(id);
+            self.retries.remove(&id);
+            self.recalled.remove(&id);
         }
         let receiver = self.receiver(id).cloned();
         self.records.done(id);

@@ -8,7 +8,7 @@ use treewarden_persistence::actor::CodecError;
 
 use super::{Pending, Round};
 use crate::base::Now;
-use crate::protocol::inspection::Stage;
+
 use crate::protocol::{Progress, Tag, unknown_format};
 
 /// An event of a queue's journal.
@@ -113,9 +113,14 @@ pub(crate) trait Policy: Any + Send {
         format!("message in {}", pending.name)
     }
 
-    /// Returns what a record is doing.
-    fn stage(&self, pending: &Pending, id: u64) -> Stage {
-        pending.stage(id, true)
+    /// Returns the record whose key has this lower half, if the policy keeps that index.
+    fn id_of_tag(&self, tag: u64) -> Option<u64> {
+        None
+    }
+
+    /// Returns `false` if the attempt of a record that is in flight is only waiting.
+    fn is_running(&self, pending: &Pending, id: u64) -> bool {
+        true
     }
 
     /// Returns the last error of a record, if the policy has a newer one than the scheduler.

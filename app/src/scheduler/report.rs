@@ -20,6 +20,14 @@ impl Pending {
         self.tried.get(&id).is_some_and(|tried| tried.is_waiting)
     }
 
+    /// Returns the records that have had an attempt, and are not stuck.
+    pub(crate) fn unstuck(&self) -> impl Iterator<Item = u64> {
+        self.tried
+            .iter()
+            .filter(|it| it.1.stuck.is_none())
+            .map(|it| *it.0)
+    }
+
     pub(crate) fn stuck_count(&self) -> usize {
         self.stuck
     }
@@ -33,12 +41,20 @@ impl Pending {
 
 impl Scheduler {
     pub(crate) fn stage(&self, id: u64) -> Stage {
-        self.policy.stage(&self.pending, id)
+        self.pending.stage(id, self.is_running(id))
+    }
+
+    pub(crate) fn is_running(&self, id: u64) -> bool {
+        self.tried.get(&id).is_some_and(|it| it.is_in_flight)
+            && self.policy.is_running(&self.pending, id)
     }
 
     pub(crate) fn last_error(&self, id: u64) -> Option<String> {
         let stuck = || Some(self.tried.get(&id)?.stuck.as_deref()?.into());
-        self.policy.last_error(&self.pending, id).or_else(stuck)
+        self.policy
+            .last_error(&self.pending, id)
+            .or_else(stuck)
+            .or_else(|| self.attempt_error(id))
     }
 
     pub(crate) fn target(&self, id: u64) -> String {

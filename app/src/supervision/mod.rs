@@ -27,6 +27,7 @@ use self::admission::Admission;
 pub(crate) use self::calls::{CallIds, Calls};
 use self::handlers::Handlers;
 pub(crate) use self::handlers::{Command, Running, Source};
+pub(crate) use self::monitor::hung_after;
 use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;
 use crate::base::Gauge;

@@ -37,7 +37,7 @@ pub(super) fn install(wiring: &mut Wiring, supervision: &mut Supervision) {
     wiring.add_child(StartOrder::Monitors, child);
 }
 
-fn hung_after(shared: &Shared) -> Duration {
+pub(crate) fn hung_after(shared: &Shared) -> Duration {
     shared.call_timeout.clamp(HUNG_AFTER.0, HUNG_AFTER.1)
 }
 

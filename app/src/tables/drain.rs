@@ -48,6 +48,11 @@ impl Drain {
         self.calls.subscribe()
     }
 
+    #[cfg(feature = "testkit")]
+    pub(crate) fn has_calls(&self) -> bool {
+        !self.calls.is_closed()
+    }
+
     /// Notes work that has something to write once it is cancelled.
     pub(crate) fn recording(&self) -> Busy {
         self.records.subscribe()

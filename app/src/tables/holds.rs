@@ -16,7 +16,7 @@ use treewarden_persistence::outbox::plumbing::{is_same_opening, now_ms};
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
 
-use super::Quarantine;
+use super::quarantine::{Evidence, Quarantine};
 use crate::base::{DELAY_MAX, Range, read_failure};
 use crate::protocol::{Attempted, ENTITIES, Handover, Record, StoredHolds, Subject};
 
@@ -27,7 +27,7 @@ pub(crate) struct State {
     /// When each slot was last renewed at this owner.
     pub(crate) slots_renewed: BTreeMap<u64, Instant>,
     /// The suspects that are running in this process, each with the channel of its trial.
-    pub(super) on_trial: BTreeMap<Subject, mpsc::WeakSender<()>>,
+    pub(super) on_trial: BTreeMap<Subject, mpsc::WeakSender<Evidence>>,
     /// The suspects that had to wait, with the time and the reason of their last refusal.
     pub(crate) waiting: BTreeMap<Subject, (Instant, String)>,
 }

@@ -94,9 +94,10 @@ impl Messaging {
     }
 
     /// Returns the counter of an activity's outcome, if the timer that has fired is an activity's.
-    pub(crate) fn outcome_count(&self, timer: &str) -> Option<&Arc<AtomicU64>> {
+    pub(crate) fn outcome_count(&self, timer: &str, is_result: bool) -> Option<&Arc<AtomicU64>> {
         let timer = ActivityTimer::parse(timer)?;
         let outcome = match timer.stage {
+            ActivityStage::Running if is_result => ActivityStage::Done,
             ActivityStage::Running => ActivityStage::TimedOut,
             stage => stage,
         };

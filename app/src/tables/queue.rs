@@ -110,21 +110,27 @@ pub(crate) async fn stored_timer(
     // The timer can be replaced during the read.
     while let Some((id, deadline)) = timers.with(find) {
         if let Some(queued) = payload(timers, id).await? {
-            let record = envelope(&queued).map_err(Failure::boxed)?;
-            let (set, now) = (
-                TimerSet::of_envelope(&record).map_err(Failure::boxed)?,
-                Instant::now().into_std(),
-            );
+            let now = Instant::now().into_std();
             return Ok(Some(Timer {
                 delay: deadline.unwrap_or(now).saturating_duration_since(now),
-                period: set.period_ms.map(Duration::from_millis),
-                command: set.command(),
-                at_ms: set.is_absolute.then_some(record.queued_ms),
-                cron: set.schedule.map(|it| Box::new(it.cron)),
-                trace: set.trace,
-                activity: set.activity,
+                ..decode_timer(&queued)?
             }));
         }
     }
     Ok(None)
+}
+
+/// Decodes the `queued` event of a timer, without its delay.
+pub(crate) fn decode_timer(queued: &[u8]) -> Result<Timer, Failure> {
+    let record = envelope(queued).map_err(Failure::boxed)?;
+    let set = TimerSet::of_envelope(&record).map_err(Failure::boxed)?;
+    Ok(Timer {
+        delay: Duration::ZERO,
+        period: set.period_ms.map(Duration::from_millis),
+        command: set.command(),
+        at_ms: set.is_absolute.then_some(record.queued_ms),
+        cron: set.schedule.map(|it| Box::new(it.cron)),
+        trace: set.trace,
+        activity: set.activity,
+    })
 }

@@ -40,6 +40,8 @@ pub(crate) struct RangeState {
     /// The number of the last entity incarnation that has used this state.
     pub(crate) writers: AtomicU32,
     pub(crate) workers: AtomicU32,
+    /// How many runs of a schedule were skipped for an activity, by its entity and its timer.
+    overlaps: Mutex<BTreeMap<(String, String), u32>>,
     /// The errors of the journals whose work has failed.
     pub(crate) problems: Mutex<BTreeMap<Arc<str>, String>>,
 }
@@ -96,6 +98,7 @@ impl RangeState {
             added: Mutex::default(),
             writers: AtomicU32::new(0),
             workers: AtomicU32::new(0),
+            overlaps: Mutex::default(),
             problems: Mutex::default(),
         }
     }
@@ -141,6 +144,19 @@ impl RangeState {
                 queue.wake();
             }
         }
+    }
+
+    /// Calls `use_counts` with the skipped runs of the activities that have not ended.
+    pub(crate) fn overlaps<R>(
+        &self,
+        use_counts: impl FnOnce(&mut BTreeMap<(String, String), u32>) -> R,
+    ) -> R {
+        let mut overlaps = self.overlaps.locked();
+        overlaps.retain(|(entity, name), _| {
+            self.timers
+                .with(|it, _| it.timers().timer(entity, name).is_some())
+        });
+        use_counts(&mut overlaps)
     }
 
     pub(super) fn is_served(&self) -> bool {

@@ -9,6 +9,8 @@ use super::simulation::{Simulation, World};
 
 /// How long the nodes run before a skip, so that the effects of a timer finish.
 const SETTLE: Duration = Duration::from_secs(1);
+/// How long a skip waits for activities and outbox calls, whose timeouts it would cause.
+const CALLS_MAX: Duration = Duration::from_secs(120);
 /// The ranges are at rest when none has moved for this long.
 const REST: Duration = Duration::from_secs(3);
 /// How long a skip waits for the ranges to come to rest.
@@ -41,6 +43,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// timers is skipped, as if all machines were suspended. Use tokio's `sleep` instead while calls
     /// are in progress, or to run every heartbeat and retry.
     ///
+    /// Running activities and outbox calls get two minutes to finish before time is skipped.
     /// Idempotency keys expire too. In a cluster, each skip causes a failover.
     ///
     /// # Panics
@@ -51,8 +54,18 @@ impl<T: Send + 'static> TestCluster<T> {
         Simulation::note(format_args!("advancing by {duration:?}"));
         let Pace { margin, skips } = if self.is_cluster() { CLUSTER } else { SINGLE };
         let end = Instant::now() + duration;
+        let mut calling_since = None;
         while Instant::now() < end {
             sleep(SETTLE.min(end - Instant::now())).await;
+            let has_calls = self
+                .nodes
+                .iter()
+                .flat_map(|slot| &slot.running)
+                .any(|it| it.has_calls());
+            calling_since = has_calls.then(|| calling_since.unwrap_or_else(Instant::now));
+            if calling_since.is_some_and(|since| since.elapsed() < CALLS_MAX) {
+                continue;
+            }
             if self.is_cluster() {
                 let _ = timeout_at(end.min(Instant::now() + MOVES_MAX), self.ranges_rest()).await;
             }

@@ -165,6 +165,11 @@ impl<T: Send + 'static> Running<T> {
         self.inspect(|parts| parts.shared.get::<Messaging>().next_timer())
     }
 
+    /// Returns whether an activity or an outbox call is in progress.
+    pub(super) fn has_calls(&self) -> bool {
+        self.inspect(|parts| parts.shared.get::<Messaging>().drain.has_calls())
+    }
+
     pub(super) fn served_ranges(&self) -> Vec<Range> {
         self.inspect(|parts| parts.shared.get::<Messaging>().served_ranges())
     }

@@ -19,12 +19,14 @@ pub(crate) enum Effect {
     /// Sets or cancels the timer with this name.
     Timer(String, Option<Timer>),
     /// Cancels all timers of the entity, including those that this command sets. The
-    /// schedules of the app stay.
+    /// schedules of the app stay, and so do the activities that this command starts.
     CancelTimers,
     /// Cancels the activities with this name.
     CancelActivities(String),
     /// The name of an outbox, and the payload of a `queued` event.
     Deliver(Arc<str>, Vec<u8>),
+    /// The hash of the tenant of this command's outside calls.
+    Tenant(u32),
 }
 
 /// A command whose handler has returned.
@@ -108,7 +110,10 @@ pub(super) fn admit_effects(
         let (receiver, flow) = match effect {
             Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
             Effect::Deliver(outbox, _) => (&**outbox, 0),
-            Effect::Timer(..) | Effect::CancelTimers | Effect::CancelActivities(_) => continue,
+            Effect::Timer(..)
+            | Effect::CancelTimers
+            | Effect::CancelActivities(_)
+            | Effect::Tenant(_) => continue,
         };
         let sending = Sending {
             sender: entity,

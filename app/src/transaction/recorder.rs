@@ -11,12 +11,13 @@ use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::{QUEUED, TRIED, now_ms};
 use treewarden_runtime::Failure;
 
+use super::cleanups::{outlives_deletion, with_cleanups};
 use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
     CALLED, CallAttempt, Envelope, Message, NO_REPLY, Note, Origin, PAYLOAD_BYTES_MAX, Received,
-    Recode, Record, Refusal, Replied, Sender, Sent, Timer, declared_name, fingerprint, flow,
-    is_repeated, name_of, outline,
+    Recode, Record, Refusal, Replied, Sender, Sent, Timer, fingerprint, flow, is_repeated, name_of,
+    outline,
 };
 use crate::tables::{Followed, Messaging, RangeState, Receiving, Row, Table};
 
@@ -272,6 +273,7 @@ impl Recorder {
                 name,
                 due_ms,
                 period_ms,
+                is_result,
                 ..
             }) => {
                 let next = period_ms.map(|period_ms| Timer {
@@ -280,7 +282,7 @@ impl Recorder {
                     command: command.clone(),
                     ..Timer::default()
                 });
-                if let Some(count) = messaging.outcome_count(&name) {
+                if let Some(count) = messaging.outcome_count(&name, is_result) {
                     writes.count(count);
                 }
                 // Only the first tick continues the trace, which would otherwise never end.
@@ -288,7 +290,8 @@ impl Recorder {
             }
         }
         let mut tags = BTreeMap::<_, Vec<u64>>::new();
-        for effect in effects {
+        let mut tenant = None;
+        for effect in with_cleanups(effects) {
             match effect {
                 Effect::Send { receiver, command } => {
                     let (from, key) = (entity.into(), lineage.key(flow(&receiver, &command)));
@@ -306,7 +309,11 @@ impl Recorder {
                     let outbox = state.added_queue(messaging, &outbox);
                     writes.add(&outbox, writer, None, QUEUED, queued);
                 }
-                Effect::Timer(name, timer) => {
+                Effect::Tenant(hash) => tenant = Some(hash),
+                Effect::Timer(name, mut timer) => {
+                    if let Some(schedule) = timer.as_mut().filter(|it| it.cron.is_some()) {
+                        Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
+                    }
                     drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
                 }
                 Effect::CancelTimers => cancels_all = true,
@@ -319,7 +326,15 @@ impl Recorder {
             let from = name_of(entity);
             // The marks of the records cover their note.
             let journal = state.added_queue(messaging, &outbox).journal.clone();
-            let note = Note(vec![(Sender { from, trace }, tags)]).encode();
+            let note = Note(vec![(
+                Sender {
+                    from,
+                    trace,
+                    tenant,
+                },
+                tags,
+            )])
+            .encode();
             writes
                 .records
                 .extend(note.map(|note| (journal, TRIED, note)));
@@ -331,7 +346,7 @@ impl Recorder {
                 })
                 .await?;
             names.extend(timers.keys().cloned());
-            names.retain(|name| declared_name(name).is_none());
+            names.retain(|name| !outlives_deletion(name));
             timers.extend(names.into_iter().map(|name| (name, None)));
         }
         if !timers.is_empty() {

@@ -3,11 +3,12 @@
 use bytes::Bytes;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
-use super::{Admission, Recorder, Writes};
+use super::timers::TimerChanges;
+use super::{Admission, Recorder, Writes, unavailable};
 use crate::protocol::{
     ActivityStage, ActivityTimer, CORRECTION_MS, NO_REPLY, Refusal, Tick, Timer, declared_name,
 };
-use crate::tables::Messaging;
+use crate::tables::{Messaging, Row, decode_timer};
 
 impl Tick {
     /// Counts this run, and returns the timer of the next one.
@@ -55,16 +56,18 @@ impl Recorder {
         }
         if now_ms >= tick.due_ms {
             let name = of_app.unwrap_or(timer);
-            let is_earlier_run = |it: &str| {
+            let is_earlier_run = |it: &&str| {
                 ActivityTimer::parse(it)
                     .is_some_and(|it| it.name == name && it.stage != ActivityStage::Cancelled)
             };
-            if !self
-                .timer_names(entity, |names| names.into_iter().any(is_earlier_run))
-                .await?
-            {
+            let earlier = self.timer_names(entity, |names| {
+                names.into_iter().find(is_earlier_run).map(String::from)
+            });
+            let Some(earlier) = earlier.await? else {
                 return Ok(Admission::New);
-            }
+            };
+            self.state
+                .overlaps(|it| *it.entry((entity.into(), earlier)).or_default() += 1);
             writes.count(&messaging.declared.schedules.overlaps);
         }
         let next = tick
@@ -72,6 +75,49 @@ impl Recorder {
             .next_run(now_ms, Bytes::copy_from_slice(command))?;
         self.set_timer(messaging, entity, timer, Some(next), writes)
             .await
+    }
+
+    /// Gives a schedule the run that is due, if it replaces one with the same times.
+    pub(super) async fn keep_due_run(
+        &mut self,
+        entity: &str,
+        name: &str,
+        schedule: &mut Timer,
+        changes: &TimerChanges,
+    ) -> Result<(), Refusal> {
+        let before = match changes.get(name) {
+            Some(changed) => changed.clone(),
+            None => self.any_timer(entity, name).await?,
+        };
+        if let Some(before) = before.filter(|it| it.cron == schedule.cron) {
+            schedule.at_ms = schedule.at_ms.min(before.at_ms);
+        }
+        Ok(())
+    }
+
+    /// Like [`timer`](Self::timer), for one that may be on disk.
+    async fn any_timer(&mut self, entity: &str, name: &str) -> Result<Option<Timer>, Refusal> {
+        if !self
+            .timer_names(entity, |names| names.contains(name))
+            .await?
+        {
+            return Ok(None);
+        }
+        let state = self.state.clone();
+        let steady = state.disk_timers.steady().await.map_err(unavailable)?;
+        if let Some(timer) = self.timer(entity, name).await? {
+            return Ok(Some(timer));
+        }
+        let rows = state.disk_timers.rows_of(&steady, entity).await;
+        let is_wanted =
+            |row: &Row| *row.name.1 == *name && state.timers.with(|it, _| row.is_live(it));
+        let Some(row) = rows.map_err(unavailable)?.into_iter().find(is_wanted) else {
+            return Ok(None);
+        };
+        let record = state.disk_timers.record(&row).await.map_err(unavailable)?;
+        record
+            .map(|it| decode_timer(&it).map_err(unavailable))
+            .transpose()
     }
 
     /// Sets the timer of a schedule that this node's app declares.

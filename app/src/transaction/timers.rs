@@ -8,7 +8,7 @@ use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
     ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Record, Refusal, Report,
-    Timer, TimerEnded,
+    Subject, Timer, TimerEnded,
 };
 use crate::tables::{Messaging, stored_timer};
 
@@ -137,6 +137,24 @@ impl Recorder {
         };
         let (mut changes, mut writes) = (TimerChanges::new(), Writes::default());
         match report {
+            Report::Outcome(stage, _) if parsed.is_cleanup() => {
+                if stage != ActivityStage::Done {
+                    tracing::warn!(
+                        target: "treewarden::app",
+                        activity = parsed.function, entity, outcome = stage.name(),
+                        "the cleanup of a deleted entity has not finished"
+                    );
+                }
+                if let Some(count) =
+                    messaging.outcome_count(&ActivityTimer { stage, ..parsed }.to_string(), false)
+                {
+                    writes.count(count);
+                }
+                changes.insert(name.into(), None);
+            }
+            Report::Extend(delay) => {
+                drop(changes.insert(name.into(), Some(Timer { delay, ..timer })))
+            }
             Report::Outcome(stage, outcome) => {
                 conclude(&mut changes, parsed, timer, stage, &outcome)
             }
@@ -144,6 +162,9 @@ impl Recorder {
                 if let Some(Awaited { progress, .. }) = &mut timer.activity
                     && progress.as_ref().is_none_or(|it| it.step <= saved.step)
                 {
+                    if progress.as_ref().is_none_or(|it| it.value != saved.value) {
+                        self.note_progress(messaging, parsed);
+                    }
                     *progress = Some(saved);
                     timer.delay = timer.delay.saturating_sub(ROUNDING);
                     changes.insert(name.into(), Some(timer));
@@ -153,6 +174,39 @@ impl Recorder {
         self.record_timers(messaging, entity, changes, now_ms(), &mut writes)
             .await?;
         Ok(Admission::Recorded(writes))
+    }
+
+    /// Clears the failures and the crashes of an activity.
+    fn note_progress(&self, messaging: &Messaging, activity: ActivityTimer<'_>) {
+        let (name, now) = (activity.queue(), tokio::time::Instant::now().into_std());
+        let queue = self.state.added_queue(messaging, &name);
+        if queue.with(|it, _| {
+            it.id_of_key(activity.key)
+                .is_some_and(|id| it.note_progress(id, now))
+        }) {
+            queue.wake();
+        }
+        self.state
+            .holds
+            .read(|it| it.note_progress(&Subject::delivery(&name, activity.key)));
+    }
+
+    /// Refuses the call of an activity that the entity no longer has.
+    pub(crate) async fn check_caller(&mut self, entity: &str, key: u128) -> Result<(), Refusal> {
+        let is_caller = |timer: &str| {
+            ActivityTimer::parse(timer).is_some_and(|it| {
+                it.key == key && it.stage == ActivityStage::Running && !it.is_cleanup()
+            })
+        };
+        match self
+            .timer_names(entity, |names| names.into_iter().any(is_caller))
+            .await?
+        {
+            true => Ok(()),
+            false => Err(Refusal::rejected(
+                "the calling activity has ended, or its entity was deleted".into(),
+            )),
+        }
     }
 
     pub(super) async fn record_timers(

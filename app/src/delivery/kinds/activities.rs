@@ -7,8 +7,9 @@ use std::time::{Duration, Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::{Attempting, Cancelling, Described, Work};
-use crate::delivery::activity::{self, Link, MOVED_LEASE, without_input};
+use crate::delivery::activity::{self, Link, without_input};
 use crate::delivery::attempt::Attempt;
+use crate::delivery::endings::MOVED_LEASE;
 use crate::deployment::Wiring;
 use crate::entity::Run;
 use crate::node::Shared;
@@ -43,7 +44,7 @@ impl Work for ActivityWork {
     fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
         let started = Started::of_envelope(record)?;
         let timer = ActivityTimer::parse(&started.timer);
-        listed.name = timer.map_or("", |it| it.name).into();
+        listed.name = timer.map_or("", |it| it.shown_name()).into();
         listed.from = Some(started.entity);
         Ok(Some(started.input))
     }
@@ -101,12 +102,19 @@ impl Policy for Activities {
         }
     }
 
-    fn target(&self, pending: &Pending, _: u64) -> String {
-        pending.name.to_string()
+    fn target(&self, pending: &Pending, id: u64) -> String {
+        match pending.sender(id) {
+            Some(sender) => format!("{} of {:?}", pending.name, sender.from),
+            None => pending.name.to_string(),
+        }
     }
 
-    fn stage(&self, pending: &Pending, id: u64) -> Stage {
-        pending.stage(id, self.run(pending, id).is_none_or(|it| it.is_running()))
+    fn id_of_tag(&self, tag: u64) -> Option<u64> {
+        Some(self.0.get(&tag)?.0)
+    }
+
+    fn is_running(&self, pending: &Pending, id: u64) -> bool {
+        self.run(pending, id).is_none_or(|it| it.is_running())
     }
 
     fn last_error(&self, pending: &Pending, id: u64) -> Option<String> {
@@ -115,7 +123,8 @@ impl Policy for Activities {
 
     /// An activity counts only while it is neither running nor being retried.
     fn oldest_ms(&self, pending: &Pending) -> Option<u64> {
-        let is_waiting = |&id: &u64| self.stage(pending, id) == Stage::Waiting;
+        let is_waiting =
+            |&id: &u64| pending.stage(id, self.is_running(pending, id)) == Stage::Waiting;
         pending
             .records
             .queued_ms(pending.records.ids().find(is_waiting)?)
@@ -137,10 +146,13 @@ pub(crate) fn serve(wiring: &mut Wiring) {
                 return Ok(Renewal::Ended);
             };
             *run.renewed.locked() = Some(tokio::time::Instant::now());
-            Ok(match state.holds.read(|it| it.awaits_call(&name, id)) {
-                true => Renewal::Renewed,
-                false => Renewal::Replaced,
-            })
+            let is_recalled = queue.with(|queue, _| queue.recalled.remove(&id));
+            Ok(
+                match !is_recalled && state.holds.read(|it| it.awaits_call(&name, id)) {
+                    true => Renewal::Renewed,
+                    false => Renewal::Replaced,
+                },
+            )
         },
     );
 }

@@ -48,7 +48,7 @@ async fn call(attempt: &Attempt) -> Attempted {
         return failure(Cause::Certain, error);
     };
     let number = attempt.begin.attempt;
-    let slot = outbox.slots.take(number).map(Ok);
+    let slot = outbox.slots.take(attempt.share(), number).map(Ok);
     let calling = attempt.call_outside(None, slot, |slot| {
         Box::pin(async move {
             let _slot = slot;

@@ -4,6 +4,7 @@ use treewarden_persistence::actor::CodecError;
 
 use super::{Attempting, Described, Work};
 use crate::delivery::attempt::{Attempt, EntityRequest};
+use crate::delivery::endings::may_fire;
 use crate::node::Shared;
 use crate::protocol::inspection::Listed;
 use crate::protocol::{
@@ -21,13 +22,26 @@ impl Work for TimerWork {
         Box::<Timers>::default()
     }
 
-    fn attempt(&self, attempt: Attempt, _: &RangeState) -> Attempting {
+    fn attempt(&self, attempt: Attempt, state: &RangeState) -> Attempting {
+        let request = request(&attempt);
+        let activity = request.as_ref().ok().and_then(activity_of);
+        let queue = activity.map(|it| state.added_queue(attempt.shared.get(), &it.queue()));
         Box::pin(async move {
-            match request(&attempt) {
-                Ok(request) if is_orphaned(&attempt.shared, &request) => Attempted::Delivered,
-                Ok(request) => attempt.send(request).await,
-                Err(error) => failure(Cause::Certain, error),
+            let request = match request {
+                Ok(request) if is_orphaned(&attempt.shared, &request) => {
+                    return Attempted::Delivered;
+                }
+                Ok(request) => request,
+                Err(error) => return failure(Cause::Certain, error),
+            };
+            if let Some((queue, timer)) = queue.zip(activity_of(&request)) {
+                match Box::pin(may_fire(&attempt, &queue, &request.entity, timer)).await {
+                    Ok(true) => {}
+                    Ok(false) => return Attempted::Delivered,
+                    Err(error) => return failure(Cause::Transient, error),
+                }
             }
+            attempt.send(request).await
         })
     }
 
@@ -39,6 +53,13 @@ impl Work for TimerWork {
         listed.schedule = timer.schedule.as_ref().map(|it| it.cron.to_string());
         listed.set_trace(timer.trace);
         Ok(Some(timer.command()))
+    }
+}
+
+fn activity_of(request: &EntityRequest) -> Option<ActivityTimer<'_>> {
+    match &request.origin {
+        Origin::Timer { name, .. } => ActivityTimer::parse(name),
+        _ => None,
     }
 }
 
@@ -65,6 +86,7 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
             id,
             due_ms,
             period_ms: timer.period_ms,
+            is_result: false,
             timeline,
             trace,
         },

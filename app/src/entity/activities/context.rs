@@ -8,7 +8,9 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::{CodecError, cbor};
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::IdempotencyKey;
 
 use super::{Reporter, encode_any};
@@ -75,6 +77,9 @@ impl ActivityContext {
     }
 
     /// Returns the client of an entity.
+    ///
+    /// The activity's own entity refuses the function's calls once it has cancelled the activity, or
+    /// was deleted. That does not apply to calls from a task that the function has spawned.
     pub fn of<E: DurableEntity>(&self, key: impl IntoKey<E::Key>) -> E::Client {
         Entities::<E>::new(self.reporter.shared.clone()).of(key)
     }
@@ -94,14 +99,22 @@ impl ActivityContext {
     ///
     /// # Errors
     ///
-    /// Fails if it does not decode as a `T`.
+    /// Fails if it does not decode as a `T`. If the function returns that error, the activity uses
+    /// no attempt, and waits for a release that can decode its progress.
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
         let decoded = self.progress.as_deref().map(cbor::decode).transpose();
-        decoded.map_err(|error| ProgressError::Format(error.to_string()))
+        let decoded = decoded.map_err(|error| error.to_string());
+        *self.reporter.undecodable.locked() = decoded.as_ref().err().cloned();
+        decoded.map_err(ProgressError::Format)
+    }
+
+    /// Restarts the [heartbeat timeout](crate::ActivityOptions::heartbeat_timeout). It writes nothing.
+    pub fn heartbeat(&self) {
+        self.reporter.heartbeat.notify_one();
     }
 
     /// Saves a value for the next attempt, and waits until it is durable, also across a failover.
-    /// This costs as much as a command of the entity.
+    /// This costs as much as a command of the entity. A new value resets the count of attempts.
     ///
     /// # Errors
     ///
@@ -123,9 +136,16 @@ impl ActivityContext {
                 });
             }
             let step = self.step.fetch_add(1, Ordering::Relaxed) + 1;
+            let (is_new, at_ms) = (self.progress.as_ref() != Some(&value), Some(now_ms()));
+            self.heartbeat();
             self.reporter
-                .report(&Report::Progress(Saved { step, value }))
+                .report(&Report::Progress(Saved { step, value, at_ms }))
                 .await;
+            self.heartbeat();
+            self.reporter
+                .has_advanced
+                .fetch_or(is_new, Ordering::Relaxed);
+            self.reporter.run.clear_error();
             Ok(())
         })
     }

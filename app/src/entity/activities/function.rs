@@ -1,7 +1,7 @@
 //! The functions of activities, and their registration.
 
 use std::any::TypeId;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::SenderOptions;
 use treewarden_persistence::outbox::plumbing::Rules;
@@ -94,6 +94,7 @@ impl ActivityError {
     }
 
     /// Adds a delay that the outside system has requested, of at most one day, to the backoff.
+    /// The attempt then does not count toward [`ActivityOptions::attempts_max`].
     #[must_use]
     pub fn retry_after(mut self, wait: Duration) -> Self {
         self.retry_after = Some(wait);
@@ -154,6 +155,8 @@ pub(crate) struct Function {
     /// One permit for each byte of the results that can be set aside.
     pub(crate) unreported: Arc<Semaphore>,
     pub(crate) running: Gauge,
+    /// The keys of the activities that have an attempt on this node.
+    pub(crate) attempted: watch::Sender<BTreeSet<u128>>,
     pub(crate) failures: AtomicU64,
     outcomes: OutcomeCounts,
 }
@@ -272,6 +275,7 @@ impl Functions {
             requesting: Arc::default(),
             unreported: Arc::new(Semaphore::new(UNREPORTED_BYTES)),
             running: Gauge::default(),
+            attempted: watch::Sender::default(),
             failures: AtomicU64::new(0),
             outcomes: Default::default(),
         };

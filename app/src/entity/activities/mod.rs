@@ -11,6 +11,9 @@
 //! changes its timers, so an attempt sends it a report, and the entity decides
 //! every race. The transaction that ends the first timer also ends the record.
 //!
+//! A quick function skips the second timer: its attempt fires the first one with the result, and
+//! sends a report only if that fails.
+//!
 //! Release 0.1.2 ignores the queue, but fires and deletes the timer. A record without its timer
 //! does not run.
 

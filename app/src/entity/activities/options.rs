@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use treewarden_resilience::backoff::{Backoff, BackoffConfig, Jitter};
 use treewarden_resilience::breaker::Breaker;
+use treewarden_resilience::rate::Rate;
 
 use crate::base::DELAY_MAX;
 
@@ -20,7 +21,9 @@ pub struct ActivityOptions {
     pub(crate) attempts_max: u32,
     pub(crate) backoff: Backoff,
     pub(crate) attempt_timeout: Duration,
-    pub(super) total_timeout: Duration,
+    pub(crate) heartbeat_timeout: Option<Duration>,
+    pub(crate) total_timeout: Duration,
+    pub(crate) rate_limit: Option<Arc<Rate>>,
     concurrency: Option<usize>,
     pub(crate) cluster_concurrency: Option<usize>,
     pub(crate) breaker: Option<Arc<Breaker>>,
@@ -38,6 +41,8 @@ impl ActivityOptions {
             backoff: backoff.expect("the defaults are within their bounds"),
             attempt_timeout: Duration::from_secs(600),
             total_timeout: Duration::from_secs(24 * 3600),
+            heartbeat_timeout: None,
+            rate_limit: None,
             concurrency: None,
             cluster_concurrency: None,
             breaker: None,
@@ -47,7 +52,9 @@ impl ActivityOptions {
     /// Sets the number of failed attempts at which the activity ends. The default is 10.
     ///
     /// An attempt that a crash or a stop interrupts does not count, so even with a limit of 1 the
-    /// function can run twice.
+    /// function can run twice. Neither does an error with a
+    /// [requested delay](crate::ActivityError::retry_after). New
+    /// [progress](crate::ActivityContext::save_progress) resets the count.
     pub fn attempts_max(mut self, attempts: u32) -> Self {
         self.attempts_max = attempts;
         self
@@ -66,10 +73,18 @@ impl ActivityOptions {
         self
     }
 
-    /// Sets the time from an activity's start to [`Outcome::TimedOut`](crate::Outcome::TimedOut).
-    /// It includes all waiting and downtime. The default is 24 hours.
+    /// Sets the time after which an attempt without a [heartbeat](crate::ActivityContext::heartbeat)
+    /// is dropped and counts as failed. Saved progress is a heartbeat. By default there is no limit.
+    pub fn heartbeat_timeout(mut self, timeout: Duration) -> Self {
+        self.heartbeat_timeout = Some(timeout.min(DELAY_MAX));
+        self
+    }
+
+    /// Sets the time from an activity's start to [`Outcome::TimedOut`](crate::Outcome::TimedOut), or
+    /// to `Failed` if its last attempt has returned an error. It includes all waiting and downtime,
+    /// except for [pauses](crate::Admin::pause) of the function. The default is 24 hours.
     ///
-    /// An activity keeps the value with which it has started.
+    /// An activity keeps the value with which it has started, unless it is paused.
     pub fn total_timeout(mut self, timeout: Duration) -> Self {
         self.total_timeout = timeout;
         self
@@ -94,6 +109,13 @@ impl ActivityOptions {
         self
     }
 
+    /// Makes each attempt on this node wait for a permit of a rate limit, which several functions can
+    /// share. The wait does not count toward the attempt's timeout.
+    pub fn rate_limit(mut self, rate: Arc<Rate>) -> Self {
+        self.rate_limit = Some(rate);
+        self
+    }
+
     /// Starts no attempt on this node while the circuit breaker is open. Neither that wait nor a
     /// failed probe counts as an attempt.
     pub fn breaker(mut self, breaker: Arc<Breaker>) -> Self {
@@ -110,6 +132,10 @@ impl ActivityOptions {
         for (option, is_zero) in [
             ("attempts_max", self.attempts_max == 0),
             ("attempt_timeout", self.attempt_timeout.is_zero()),
+            (
+                "heartbeat_timeout",
+                self.heartbeat_timeout == Some(Duration::ZERO),
+            ),
             ("total_timeout", self.total_timeout.is_zero()),
         ] {
             if is_zero {

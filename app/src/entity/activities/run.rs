@@ -50,6 +50,10 @@ impl Run {
         *self.error.locked() = Some(error);
     }
 
+    pub(crate) fn clear_error(&self) {
+        *self.error.locked() = None;
+    }
+
     pub(crate) fn last_error(&self) -> Option<String> {
         self.error.locked().clone()
     }
@@ -62,9 +66,25 @@ pub(crate) struct Reporter {
     pub(crate) shared: Arc<Shared>,
     pub(crate) started: Started,
     pub(crate) run: Arc<Run>,
+    pub(crate) heartbeat: Notify,
+    /// Whether this attempt has saved new progress.
+    pub(crate) has_advanced: AtomicBool,
+    /// The error of this attempt's last read of its progress.
+    pub(crate) undecodable: Mutex<Option<String>>,
 }
 
 impl Reporter {
+    pub(crate) fn new(shared: Arc<Shared>, started: Started, run: Arc<Run>) -> Arc<Self> {
+        Arc::new(Self {
+            shared,
+            started,
+            run,
+            heartbeat: Notify::new(),
+            has_advanced: AtomicBool::new(false),
+            undecodable: Mutex::default(),
+        })
+    }
+
     /// Returns once the entity has stored the report, or no longer has the activity.
     pub(crate) async fn report(&self, report: &Report) {
         self.report_unless(report, || None::<()>).await;

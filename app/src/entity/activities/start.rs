@@ -11,7 +11,9 @@ use treewarden_resilience::Dice;
 use super::{ActivityFn, Functions, encode};
 use crate::entity::{Call, Context, DurableEntity};
 use crate::node::{AnyEntity, Shared};
-use crate::protocol::{ActivityStage, ActivityTimer, Awaited, Outcome, Record, Started, Timer};
+use crate::protocol::{
+    ActivityStage, ActivityTimer, Awaited, Outcome, Record, Started, Timer, hash,
+};
 use crate::transaction::Effect;
 
 impl<E: DurableEntity> Context<E> {
@@ -60,10 +62,21 @@ impl<E: DurableEntity> Context<E> {
         }
     }
 
+    /// Sets the tenant of the activities and [outbox messages](Self::deliver) of this command.
+    ///
+    /// When they wait for slots, each node serves the tenant with the fewest running attempts first.
+    /// Without a tenant, each entity counts as one.
+    pub fn set_tenant(&mut self, tenant: impl std::fmt::Display) {
+        self.draft
+            .effects
+            .push(Effect::Tenant(hash("tenant", &tenant.to_string())));
+    }
+
     /// Cancels this entity's activities with this name, if it has any.
     ///
     /// Each gets [`Outcome::Cancelled`], even if another outcome was already on its way. A running
-    /// function is dropped at its next `await`, and what it has done is not undone.
+    /// function is dropped at its next `await`, and what it has done is not undone. It has stopped
+    /// before the outcome is handled, and this entity refuses the calls that it has left behind.
     pub fn cancel_activity(&mut self, name: impl Into<String>) {
         self.draft
             .effects

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::{Admin, AdminError, unavailable};
@@ -257,24 +258,20 @@ pub(super) fn serve(wiring: &mut Wiring) {
         |_, state, (name, is_paused): (String, bool)| async move {
             let is_entity = Deliveries(name.clone()).entity().is_some();
             let has_changed = state.holds.change(|holds| {
-                let paused = &mut holds.stored.paused;
-                match is_paused {
-                    false => Ok(paused.remove(&name)),
-                    true if is_entity && paused.len() >= PAUSED_MAX && !paused.contains(&name) => {
-                        Err(Failure::msg(format!(
-                            "it has {PAUSED_MAX} pauses; pause the type instead"
-                        )))
-                    }
-                    true => Ok(paused.insert(name.clone())),
+                let paused = &holds.stored.paused;
+                if is_paused && is_entity && paused.len() >= PAUSED_MAX && !paused.contains(&name) {
+                    return Err(Failure::msg(format!(
+                        "it has {PAUSED_MAX} pauses; pause the type instead"
+                    )));
                 }
+                Ok(holds.stored.set_paused(&name, is_paused, now_ms()))
             })?;
             let saved = state.holds.save().await;
             // Otherwise the change would be listed, and then end with the next restart.
             if saved.is_err() && has_changed {
-                state.holds.change(|holds| match is_paused {
-                    true => holds.stored.paused.remove(&name),
-                    false => holds.stored.paused.insert(name),
-                });
+                state
+                    .holds
+                    .change(|it| it.stored.set_paused(&name, !is_paused, now_ms()));
             }
             state.resume();
             saved?;

@@ -2,12 +2,14 @@
 //!
 //! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
 
+mod activities;
 mod cancel;
 mod damage;
 mod deliveries;
 mod entity;
 pub(crate) mod formats;
 mod inspect;
+mod interrupt;
 mod purge;
 mod quarantine;
 mod queues;
@@ -60,6 +62,8 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
     inspect::serve(&mut wiring.services);
     purge::serve(&mut wiring.services, admin);
 
+    activities::serve(wiring);
+    interrupt::serve(wiring);
     deliveries::serve(wiring);
     quarantine::serve(wiring);
 }

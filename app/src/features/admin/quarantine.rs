@@ -56,7 +56,8 @@ impl Admin {
 }
 
 pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
-    let lists = "Lists the work that is quarantined or suspected of killing a process.";
+    let lists =
+        "Lists the work that is quarantined or suspected of killing a process. Changes nothing.";
     let releases = "Gives quarantined work one more attempt, which may kill one node.";
     let forgets = "Removes the record of a suspect. If the work still exists, it runs at once, \
                    even if the cluster cannot afford to lose a node.";

@@ -10,13 +10,17 @@ use treewarden_persistence::outbox::plumbing::{DONE, TRIED, count_dead, numbers}
 use treewarden_persistence::outbox::{DeadLetter, Outbox};
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
+use super::activities;
 use crate::base::{RANGES, Range};
 use crate::delivery::kinds::work_of;
 use crate::delivery::monitor::queue_names;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{abbreviated, content};
-use crate::protocol::{ENTITIES, Envelope, Note, OPERATE, QueueOperation, Sender, sender_name};
+use crate::protocol::{
+    ENTITIES, Envelope, Handling, Note, OPERATE, QueueKind, QueueOperation, Sender, sender_name,
+};
+use crate::supervision::hung_after;
 use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
 
 /// The number of entries in a list, and of dead letters that are read at a time.
@@ -62,7 +66,9 @@ pub(super) fn install(wiring: &mut Wiring) {
             match operation {
                 QueueOperation::List => part.list().await,
                 QueueOperation::Retry => Ok((part.retry().await?, Vec::new())),
-                QueueOperation::RetryOne(id) => Ok((part.retry_one(&id).await?, Vec::new())),
+                QueueOperation::RetryOne(id) => {
+                    Ok((part.retry_one(&shared, &id).await?, Vec::new()))
+                }
                 QueueOperation::Discard(wanted) => {
                     Ok((part.discard(&shared, &wanted).await?, Vec::new()))
                 }
@@ -92,11 +98,16 @@ impl QueueActions {
     fn actions(self) -> [Action; 4] {
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
         let (listed, retried) = (self.clone(), self.clone());
-        let lists = "Lists the deliveries that keep failing and the dead letters, on all nodes.";
+        let lists = match QueueKind::Activity.has(&self.name) {
+            true => "Lists the failing and the oldest activities on all nodes. Changes nothing.",
+            false => {
+                "Lists the failing deliveries and the dead letters on all nodes. Changes nothing."
+            }
+        };
         let retries = "Retries the failed deliveries and the dead letters on all nodes now.";
         let discards = "Permanently deletes deliveries, on any node. The ones behind them \
-                        continue. An attempt that is in flight may still take effect.";
-        let retries_one = "Retries one failed delivery or dead letter now.";
+                        continue. A running attempt is interrupted, but may still take effect.";
+        let retries_one = "Retries one delivery or dead letter now, and interrupts its attempt.";
         let one = self.clone();
         let retry_one = move |order: ActionOrder| one.clone().retry_one(order.value);
         let discard = move |order: ActionOrder| self.clone().discard(order.value);
@@ -139,17 +150,17 @@ impl QueueActions {
                 Err(error) => errors.push(error),
             }
         }
-        let missing = errors.first().map(|first| {
-            format!(
-                "\nincomplete: {} of {RANGES} ranges have failed; {first:#}",
-                errors.len()
-            )
-        });
-        (found, missing.unwrap_or_default())
+        (found, incomplete(&errors))
     }
 
     async fn list(self) -> Result<String, Failure> {
-        let ((total, mut lines), missing) = self.ask(QueueOperation::List, TIMEOUT.0).await;
+        let ((total, mut lines), missing) = if QueueKind::Activity.has(&self.name)
+            && let Some((found, errors)) = activities::list(&self.shared, &self.name).await
+        {
+            (found, incomplete(&errors))
+        } else {
+            self.ask(QueueOperation::List, TIMEOUT.0).await
+        };
         lines.insert(
             0,
             format!("listed: {} of {}", lines.len(), total.max(lines.len())),
@@ -201,6 +212,13 @@ impl QueueActions {
         );
         Ok(format!("discarded: {count}{missing}"))
     }
+}
+
+/// Returns a line about the ranges that have failed, or an empty text.
+fn incomplete(errors: &[Failure]) -> String {
+    let count = errors.len();
+    let line = |first| format!("\nincomplete: {count} of {RANGES} ranges have failed; {first:#}");
+    errors.first().map(line).unwrap_or_default()
 }
 
 /// A queue in one range.
@@ -276,14 +294,49 @@ impl Part {
         Ok(count + self.take_all_dead(true).await?)
     }
 
-    async fn retry_one(&self, wanted: &str) -> Result<usize, Failure> {
+    async fn retry_one(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
         let Some((_, id)) = parse_id(wanted).filter(|it| it.0 == self.state.range) else {
             return self.take_one_dead(true, wanted).await;
         };
+        let is_running = self.queue.with(|queue, _| queue.is_running(id));
+        if let Some(handling) = Handling::of(&self.queue, id).await {
+            handling
+                .interrupt(shared)
+                .await
+                .or_else(|error| if is_running { Err(error) } else { Ok(()) })?;
+        } else if is_running && !self.interrupt_call(id) {
+            return Err(Failure::msg(
+                "its call is finishing on the previous owner of its range",
+            ));
+        }
         let now = Instant::now().into_std();
         let is_retried = self.queue.with(|queue, _| queue.retry_one(id, now));
         self.queue.wake();
         Ok(is_retried.into())
+    }
+
+    /// Has an outside call dropped. Returns `false` if it is out of reach.
+    fn interrupt_call(&self, id: u64) -> bool {
+        self.queue.with(|queue, _| {
+            match self.state.holds.read(|it| it.awaits_call(&queue.name, id)) {
+                false if queue.terms.is_external => queue.interrupted.push(id),
+                true if queue.terms.is_long => _ = queue.recalled.insert(id),
+                _ => return false,
+            }
+            true
+        })
+    }
+
+    /// Returns the records whose handlers this node reports as hung, and that are not stuck yet.
+    async fn hung(&self, shared: &Shared) -> Vec<u64> {
+        let mut hung = Vec::new();
+        for id in self.queue.with(|queue, _| Vec::from_iter(queue.unstuck())) {
+            let elapsed = Handling::of(&self.queue, id)
+                .await
+                .and_then(|it| it.elapsed(shared));
+            hung.extend((elapsed >= Some(hung_after(shared))).then_some(id));
+        }
+        hung
     }
 
     async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
@@ -331,11 +384,23 @@ impl Part {
             } else if wanted == ALL {
                 stuck.filter(|&id| !queue.is_waiting(id)).collect()
             } else {
-                stuck
-                    .filter(|id| format!("{range}:{id}") == wanted)
-                    .collect()
+                // The list has all activities, and the other records only if they are stuck.
+                let is_listed = |id: u64| {
+                    queue.terms.is_long
+                        || queue.is_running(id)
+                        || queue.stuck().any(|it| it.0 == id)
+                };
+                let one = parse_id(wanted).filter(|it| it.0 == range).map(|it| it.1);
+                Vec::from_iter(one.filter(|&id| queue.records.contains(id) && is_listed(id)))
             }
         });
+        if wanted == ALL && Arc::ptr_eq(&self.queue, &self.state.timers) {
+            ids.extend(self.hung(shared).await);
+        }
+        let mut handlings = Vec::new();
+        for &id in &ids {
+            handlings.extend(Handling::of(&self.queue, id).await);
+        }
         let (work, mut refusal) = (self.queue.with(|it, _| work_of(it.kind)), None);
         for page in std::mem::take(&mut ids).chunks(PAGE) {
             let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
@@ -356,6 +421,16 @@ impl Part {
         if !ids.is_empty() {
             self.queue.catch_up().await?;
         }
+        self.queue.with(|queue, _| {
+            if queue.terms.is_external {
+                queue.interrupted.extend(&ids);
+            }
+        });
+        if !ids.is_empty() {
+            self.queue.wake();
+        }
+        // A handler that cannot be reached stays in the health of its own node.
+        join_all(handlings.iter().map(|it| it.interrupt(shared))).await;
         if let Some((id, error)) = refusal {
             return Err(Failure::msg(format!(
                 "the entity of {range}:{id} has refused the cancellation: {error}; retry, or discard its timer"

@@ -28,7 +28,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 
 pub(crate) use self::abort::{is_watching, record_aborts, watched};
 pub(crate) use self::growth::start_warning_peers;
-pub(crate) use self::trial::Verdict;
+pub(crate) use self::trial::{Evidence, Verdict};
 use super::Drain;
 use crate::base::Range;
 use crate::node::{Agreement, Shared};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::LONG_TURN_SHARES;
@@ -26,13 +26,20 @@ const WAITING_KEPT: Duration = Duration::from_secs(45);
 /// The permission to run, which a request and its handler share. If all of them drop it, the work
 /// keeps its earlier crashes and gains none.
 #[derive(Default)]
-pub(crate) struct Trial(Option<mpsc::Sender<()>>);
+pub(crate) struct Trial(Option<mpsc::Sender<Evidence>>);
+
+/// What speaks for a suspect during its trial.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    Progress,
+    Survival,
+}
 
 impl Trial {
     /// Clears the work of all suspicion, because the process has survived it.
     pub(crate) fn survived(self) {
         // The trial may have ended.
-        let _ = self.0.map(|verdict| verdict.try_send(()));
+        let _ = self.0.map(|verdict| verdict.try_send(Evidence::Survival));
     }
 }
 
@@ -73,6 +80,18 @@ impl State {
             .iter()
             .filter(|(_, (at, _))| at.elapsed() < WAITING_KEPT);
         recent.map(|(subject, (_, why))| (subject, &**why))
+    }
+
+    /// Counts new progress in favor of an activity, if it is on trial.
+    pub(crate) fn note_progress(&self, subject: &Subject) {
+        let trial = self
+            .on_trial
+            .get(subject)
+            .and_then(mpsc::WeakSender::upgrade);
+        // The last place in the channel is for its survival.
+        let _ = trial
+            .filter(|it| it.capacity() > 1)
+            .map(|it| it.try_send(Evidence::Progress));
     }
 
     /// Allows quarantined work one more trial.
@@ -183,7 +202,7 @@ impl Holds {
         if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
             return Err("the node is stopping".into());
         }
-        let (trial, ended) = mpsc::channel(1);
+        let (trial, ended) = mpsc::channel(2);
         self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
                 return Err("another attempt has started");
@@ -211,42 +230,54 @@ impl Holds {
     async fn conclude(
         self: Arc<Self>,
         mut record: Suspect,
-        before: Option<Suspect>,
-        mut ended: mpsc::Receiver<()>,
+        mut before: Option<Suspect>,
+        mut evidence: mpsc::Receiver<Evidence>,
         mut turn: Option<Turn>,
         _busy: Busy,
         _long_turn: Option<OwnedSemaphorePermit>,
     ) {
-        let full_turn_end = Instant::now() + TURN_MAX;
-        let excuse_at = Instant::now() + ACTIVITY_TRIAL;
-        let mut ended = std::pin::pin!(async {
-            tokio::select! {
-                biased;
-                ended = ended.recv() => ended.is_some(),
-                // The abort has its culprit, and does not count against other work.
-                () = self.quarantine.aborting() => false,
-                // An orderly stop is not a crash.
-                () = self.quarantine.drain.until(|phase| phase == Phase::Cancelling) => false,
-            }
-        });
+        let (started, quarantine) = (Instant::now(), &self.quarantine);
         let alone = match record.is_quarantined() {
             true => TURN_MAX,
-            false => self.quarantine.short_turn,
+            false => quarantine.short_turn,
         };
-        let has_survived = match timeout(alone, &mut ended).await {
-            Ok(has_survived) => has_survived,
-            Err(_) => {
-                let _overrun = self.quarantine.overrun(&record.subject, full_turn_end);
-                Turn::end(turn.take()).await;
-                match timeout_at(excuse_at, &mut ended).await {
-                    Ok(has_survived) => has_survived,
-                    Err(_) => {
-                        record = self.excuse(record).await;
-                        ended.await
+        let (mut overrun, mut has_advanced) = (None, false);
+        let mut may_excuse = record.subject.is_activity();
+        let has_survived = loop {
+            let milder = tokio::select! {
+                biased;
+                evidence = evidence.recv() => match evidence {
+                    Some(Evidence::Progress) if has_advanced => None,
+                    Some(Evidence::Progress) => {
+                        has_advanced = true;
+                        before.take_if(|it| it.advance().is_some());
+                        record.advance()
                     }
+                    last => break last.is_some(),
+                },
+                // The abort has its culprit, and does not count against other work.
+                () = quarantine.aborting() => break false,
+                // An orderly stop is not a crash.
+                () = quarantine.drain.until(|phase| phase == Phase::Cancelling) => break false,
+                () = sleep_until(started + alone), if overrun.is_none() => {
+                    overrun = Some(quarantine.overrun(&record.subject, started + TURN_MAX));
+                    Turn::end(turn.take()).await;
+                    None
+                }
+                () = sleep_until(started + ACTIVITY_TRIAL), if overrun.is_some() && may_excuse => {
+                    may_excuse = false;
+                    record.excuse()
+                }
+            };
+            if let Some(milder) = milder {
+                let verdict = (std::mem::replace(&mut record, milder.clone()), Some(milder));
+                self.change(|state| state.apply(&verdict));
+                if self.save().await.is_err() {
+                    self.forward(&verdict).await;
                 }
             }
         };
+        drop(overrun);
         let verdict = (record, before.filter(|_| !has_survived));
         self.change(|state| {
             if state.on_trial.remove(&verdict.0.subject).is_some() {
@@ -262,19 +293,6 @@ impl Holds {
         if saved.is_err() {
             self.forward(&verdict).await;
         }
-    }
-
-    /// Returns the record with which a long trial continues.
-    async fn excuse(&self, record: Suspect) -> Suspect {
-        let Some(excused) = record.excuse().filter(|it| it.subject.is_activity()) else {
-            return record;
-        };
-        let verdict = (record, Some(excused.clone()));
-        self.change(|state| state.apply(&verdict));
-        if self.save().await.is_err() {
-            self.forward(&verdict).await;
-        }
-        excused
     }
 
     /// Sends a verdict to a range that has moved, or whose store was opened again.

@@ -2,7 +2,8 @@
 
 use tokio::time::{Instant, sleep};
 use treewarden::app::{
-    ActivityContext, ActivityError, ActivityOptions, CallError, Deliveries, Outcome, ProgressError,
+    ActivityContext, ActivityError, ActivityOptions, CallError, Deliveries, NotDelivered, Outcome,
+    ProgressError, SenderOptions,
 };
 use treewarden::resilience::breaker::BreakerConfig;
 use treewarden::testkit::NodeFault;
@@ -10,8 +11,8 @@ use treewarden::testkit::NodeFault;
 use super::*;
 use crate::app::simulate_small;
 
-const SECOND: Duration = Duration::from_secs(1);
-const QUEUE: &str = "activity/work";
+pub(super) const SECOND: Duration = Duration::from_secs(1);
+pub(super) const QUEUE: &str = "activity/work";
 
 /// What an activity does.
 #[derive(Clone, Serialize, Deserialize)]
@@ -26,6 +27,14 @@ pub(super) enum Task {
     /// Saves its progress each second up to this number, and returns the number it has started at.
     Counts(u32),
     ExceedsLimits,
+    /// In this many attempts, it is told to wait for this many seconds.
+    Throttled(u32, u32),
+    /// Saves the next of these values in each attempt, and then fails. It finally takes a minute.
+    Saves(Vec<u32>),
+    /// Keeps calling the entity with this key.
+    Calls(String),
+    /// Sends a heartbeat in each of this many seconds.
+    Beats(u32),
 }
 
 /// What the outside system sees. It outlives the nodes.
@@ -38,16 +47,16 @@ pub(super) struct Outside {
         reason = "only attempts clone the inner one"
     )]
     running: Arc<Arc<()>>,
-    script: Script,
+    pub(super) script: Script,
 }
 
 impl Outside {
-    fn running(&self) -> usize {
+    pub(super) fn running(&self) -> usize {
         Arc::strong_count(&*self.running) - 1
     }
 
     /// Returns the number of attempts, and of their distinct keys.
-    fn attempts(&self) -> (usize, usize) {
+    pub(super) fn attempts(&self) -> (usize, usize) {
         let attempts = self.attempts.lock().unwrap();
         (
             attempts.len(),
@@ -71,6 +80,28 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
         Task::Fails(_) => {}
         Task::Refuses => Err(Failure::permanent("refused"))?,
         Task::Runs(text) => cx.resource::<Script>().run(&text).await,
+        Task::Throttled(times, seconds) if cx.attempt() <= times => {
+            return Err(ActivityError::transient("429").retry_after(seconds * SECOND));
+        }
+        Task::Throttled(..) => {}
+        Task::Beats(seconds) => {
+            for _ in 0..seconds {
+                sleep(SECOND).await;
+                cx.heartbeat();
+            }
+        }
+        Task::Saves(values) => {
+            let value = values.get(cx.attempt() as usize - 1);
+            cx.save_progress(&value.copied()).await?;
+            value.map_or(Ok(()), |_| Err("down"))?;
+            sleep(60 * SECOND).await;
+        }
+        Task::Calls(key) => loop {
+            cx.of::<Probe>(&key).act(vec![note("called")]).await?;
+        },
+        Task::Counts(_) if outside.script.with(|it| it.failing.contains("progress")) => {
+            cx.progress::<String>()?;
+        }
         Task::Counts(end) => {
             let start = cx.progress()?.unwrap_or(0);
             for done in start + 1..=end {
@@ -88,7 +119,7 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
     Ok(format!("attempt {}", cx.attempt()))
 }
 
-fn build(
+pub(super) fn build(
     outside: &Outside,
     options: ActivityOptions,
 ) -> impl Fn(&mut App) -> Result<Entities<Probe>, Failure> + use<> {
@@ -96,11 +127,24 @@ fn build(
     move |app| {
         app.provide(outside.clone());
         app.activity_with("work", options.clone(), work)?;
+        let (script, sender) = (
+            outside.script.clone(),
+            SenderOptions::new().attempts_max(2).concurrency(2),
+        );
+        // A text that is a number is told to wait for that many seconds.
+        app.outbox_with::<Text>("texts", sender, async move |delivery| {
+            sleep(SECOND).await;
+            script.run(&delivery.message.0).await;
+            match delivery.message.0.parse::<u32>() {
+                Ok(seconds) => Err(NotDelivered::transient("429").retry_after(seconds * SECOND)),
+                Err(_) => Ok(()),
+            }
+        })?;
         probes(app, &outside.script)
     }
 }
 
-async fn start(nodes: usize, options: ActivityOptions) -> (Cluster, Outside) {
+pub(super) async fn start(nodes: usize, options: ActivityOptions) -> (Cluster, Outside) {
     let outside = Outside::default();
     (
         TestCluster::start(nodes, build(&outside, options))
@@ -119,7 +163,7 @@ fn cancel(name: &str) -> Step {
 }
 
 /// Returns an entity's notes in sorted order, once nothing is pending.
-async fn outcomes(app: &Cluster, key: &str) -> Vec<String> {
+pub(super) async fn outcomes(app: &Cluster, key: &str) -> Vec<String> {
     let is_busy = |node| metric(app.system(node), "app_queue_pending", "") > 0.0;
     sleep(SECOND).await;
     while app.running().into_iter().any(is_busy) {
@@ -130,7 +174,7 @@ async fn outcomes(app: &Cluster, key: &str) -> Vec<String> {
     notes
 }
 
-async fn until_outcomes(app: &Cluster, keys: usize) {
+pub(super) async fn until_outcomes(app: &Cluster, keys: usize) {
     for key in 0..keys {
         while !app
             .node(0)
@@ -305,9 +349,9 @@ fn next_attempt_has_the_key_and_the_progress_after_a_crash() {
 }
 
 #[test]
-fn paused_activities_wait_time_out_or_are_discarded() {
+fn paused_activities_keep_their_total_timeouts_or_are_discarded() {
     simulate_small(async || {
-        let (app, outside) = start(
+        let (mut app, outside) = start(
             1,
             ActivityOptions::new()
                 .total_timeout(10 * SECOND)
@@ -322,19 +366,21 @@ fn paused_activities_wait_time_out_or_are_discarded() {
         )
         .await
         .unwrap();
-        act(&app, "late", [activity("a", Task::Takes(0))]).await;
-        assert_eq!(outcomes(&app, "late").await, ["a: TimedOut"]);
+        act(&app, "slow", [activity("a", Task::Takes(500))]).await;
         for key in ["resumed", "orphan"] {
             act(&app, key, [activity("a", Task::Takes(0))]).await;
         }
-        sleep(SECOND).await;
+        sleep(90 * SECOND).await;
+        crash(&mut app).await;
+        sleep(90 * SECOND).await;
         // Release 0.1.2 also leaves a letter without its timer when it deletes an entity.
         operate(&app, "timers", "discard", "entities/probes/orphan")
             .await
             .unwrap();
         operate(&app, "deliveries", "resume", QUEUE).await.unwrap();
         assert_eq!(outcomes(&app, "resumed").await, ["a: Done(\"attempt 1\")"]);
-        assert_eq!(outside.attempts(), (1, 1));
+        assert_eq!(notes(&app, "slow").await, ["a: TimedOut"]);
+        assert_eq!(outside.attempts(), (2, 2));
     });
 }
 
@@ -540,7 +586,10 @@ fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
         for key in 0..KEYS {
             act(&app, &key.to_string(), [cancel("b")]).await;
         }
-        sleep(4 * SECOND).await;
+        for key in 0..KEYS {
+            until_notes(&app, &key.to_string(), 2).await;
+        }
+        // No outcome has arrived before its function has stopped.
         assert_eq!((outside.running(), outside.attempts().0), (0, 2 * KEYS));
         for key in 0..KEYS {
             assert_eq!(
@@ -604,5 +653,89 @@ fn hung_entity_keeps_its_results_and_does_not_block_its_range() {
         );
         assert_eq!(outcomes(&app, "k").await, ["a: Done(\"attempt 1\")"; 40]);
         assert_eq!(outside.attempts(), (72, 72));
+    });
+}
+
+#[test]
+fn call_of_an_activity_does_not_bring_its_deleted_entity_back() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Calls("k".into()))]).await;
+        until_notes(&app, "k", 3).await;
+        // The next call waits behind the deletion.
+        act(&app, "k", [Step::Sleep(1), Step::Delete]).await;
+        assert_eq!((outcomes(&app, "k").await.len(), outside.running()), (0, 0));
+    });
+}
+
+#[test]
+fn cleanup_of_a_deleting_command_runs_and_has_no_outcome() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new().total_timeout(30 * SECOND)).await;
+        let tasks = [
+            Task::Takes(0),
+            Task::Fails(3),
+            Task::Throttled(1, 99),
+            Task::Calls("k".into()),
+        ];
+        let mut steps = vec![activity("a", Task::Refuses), cancel("a"), Step::Delete];
+        steps.extend(tasks.map(|task| activity("a", task)));
+        act(&app, "k", steps).await;
+        act(&app, "k", [cancel("a"), Step::Delete]).await;
+        crash(&mut app).await;
+        assert_eq!(
+            (outcomes(&app, "k").await.len(), outside.attempts().1),
+            (0, 4)
+        );
+        assert!(outside.attempts().0 >= 10, "{:?}", outside.attempts());
+    });
+}
+
+#[test]
+fn short_activity_takes_two_commits_and_waits_for_no_timer() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        let appends = || metric(app.system(0), "store_appends_total", "");
+        // The first round also starts the dispatchers.
+        for round in 0..5 {
+            assert_eq!(notes(&app, "k").await.len(), round);
+            let before = appends();
+            act(&app, "k", [activity("a", Task::Fails(0))]).await;
+            let started_at = Instant::now();
+            sleep(SECOND).await;
+            let waited = outside.script.with(|it| it.ended_at).unwrap() - started_at;
+            if round > 0 {
+                assert_eq!((appends() - before, waited), (2.0, Duration::ZERO));
+            }
+        }
+        assert_eq!(
+            metric(app.system(0), "app_activity_outcomes_total", "done"),
+            5.0
+        );
+
+        // If the handler refuses the result, it is stored, and the function does not run again.
+        operate(&app, "deliveries", "pause", "entities/probes")
+            .await
+            .unwrap();
+        act(&app, "paused", [activity("a", Task::Fails(0))]).await;
+        sleep(SECOND).await;
+        assert_eq!(metric(app.system(0), "app_queue_pending", QUEUE), 0.0);
+        operate(&app, "deliveries", "resume", "entities/probes")
+            .await
+            .unwrap();
+        assert_eq!(
+            (outcomes(&app, "paused").await.len(), outside.attempts().0),
+            (1, 6)
+        );
+    });
+}
+
+#[test]
+fn advance_skips_no_time_during_a_short_activity() {
+    simulate_small(async || {
+        let (app, _) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Counts(20))]).await;
+        app.advance(7 * 24 * 3600 * SECOND).await;
+        assert_eq!(notes(&app, "k").await, ["a: Done(\"from 0\")"]);
     });
 }

@@ -1,6 +1,7 @@
 //! Durable messages, idempotency keys, timers and outboxes.
 
 mod activities;
+mod attempts;
 mod bulkheads;
 mod clocks;
 mod damage;
@@ -8,11 +9,13 @@ mod deploys;
 mod distant;
 mod fatal;
 mod idempotency;
+mod interventions;
 mod messages;
 mod outbox;
 mod pauses;
 mod pipelining;
 mod schedules;
+mod shares;
 mod timers;
 
 use std::collections::{BTreeSet, HashMap};
@@ -41,6 +44,8 @@ struct Scripted {
     runs: Vec<String>,
     failing: BTreeSet<String>,
     held: BTreeSet<String>,
+    /// When the last outcome of an activity was handled.
+    ended_at: Option<tokio::time::Instant>,
 }
 
 impl Script {
@@ -94,6 +99,8 @@ enum Step {
     Activity(String, activities::Task),
     ActivityWithoutOutcome,
     CancelActivity(String),
+    Delete,
+    Tenant(String),
 }
 
 fn run(text: &str) -> Step {
@@ -164,11 +171,15 @@ impl Probe {
                 }
                 Step::ActivityWithoutOutcome => activities::start_without_outcome(cx),
                 Step::CancelActivity(name) => cx.cancel_activity(name),
+                Step::Delete => cx.delete(),
+                Step::Tenant(tenant) => cx.set_tenant(tenant),
             }
         }
     }
 
     pub fn ended(&self, outcome: Outcome<String>, name: String, cx: &mut Context<Self>) {
+        cx.resource::<Script>()
+            .with(|it| it.ended_at = Some(tokio::time::Instant::now()));
         cx.persist(Text(format!("{name}: {outcome:?}")));
     }
 

@@ -272,3 +272,72 @@ fn timer_can_have_a_name_that_looks_like_an_internal_one() {
         assert_eq!(report(&app, "k").await["timers"]["total"], 1);
     });
 }
+
+#[test]
+fn setting_an_unchanged_schedule_keeps_its_due_run() {
+    simulate_small(async || {
+        let (mut app, start) = start().await;
+        let [set] = every_minute([Step::NoteTime]);
+        act(&app, "k", [set.clone()]).await;
+        sleep(seconds(55)).await;
+        act(&app, "k", [Step::Sleep(10), set.clone(), set]).await;
+        sleep(seconds(5)).await;
+        assert_eq!(due(&app, start).await, [60]);
+
+        // So many distant timers move to disk.
+        act(&app, "k", [Step::Cancel("s".into())]).await;
+        let daily =
+            |name: u32| Step::Schedule(name.to_string(), cron("0 18 * * *"), vec![note("ran")]);
+        act(&app, "daily", Vec::from_iter((0..40).map(daily))).await;
+        until_metric(&app, "app_timers_on_disk", "", 40).await;
+        app.inject(0, NodeFault::ClockJump(24 * 3600));
+        act(&app, "daily", Vec::from_iter((0..40).map(daily))).await;
+        sleep(seconds(70)).await;
+        assert_eq!(notes(&app, "daily").await.len(), 40);
+    });
+}
+
+#[test]
+fn schedule_that_keeps_skipping_runs_is_named_until_its_activity_ends() {
+    simulate_small(async || {
+        let (app, _) = start().await;
+        act(&app, "k", every_minute([activity("s", Task::Takes(200))])).await;
+        sleep(seconds(245)).await;
+        let named = problem(app.system(0), "schedules").unwrap();
+        assert!(named.contains(r#""s" of "probes/k""#), "{named}");
+        sleep(seconds(20)).await;
+        assert_eq!(problem(app.system(0), "schedules"), None);
+    });
+}
+
+#[test]
+fn weekdays_can_have_full_names_and_wrap_around() {
+    let runs = |days: &str| {
+        let schedule = cron(&format!("0 9 * * {days}"));
+        Vec::from_iter(
+            std::iter::successors(Some(UNIX_EPOCH), |at| schedule.next_after(*at)).take(9),
+        )
+    };
+    for (days, same) in [
+        ("FRI-MON", "5,6,0,1"),
+        ("Monday-friday", "1-5"),
+        ("wednesday,Saturday-1", "0,1,3,6"),
+        ("FRI-TUE/2", "5,0,2"),
+        ("Sunday#2", "0#2"),
+    ] {
+        assert_eq!(runs(days), runs(same), "{days}");
+    }
+}
+
+#[test]
+fn step_that_exceeds_its_field_causes_a_warning() {
+    let log = treewarden::testkit::LogCapture::start(tracing::Level::WARN);
+    for (expression, warnings) in [
+        ("*/90 * * * *", 1),
+        ("0 0 */36 * * *", 1),
+        ("*/30 */12 * * *", 0),
+    ] {
+        cron(expression);
+        assert_eq!(log.take().len(), warnings, "{expression}");
+    }
+}

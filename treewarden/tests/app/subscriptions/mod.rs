@@ -62,6 +62,11 @@ impl Auction {
         std::panic::resume_unwind(Box::new("a bug"));
     }
 
+    pub fn visit_and_fail(&self, cx: &mut Context<Self>) {
+        self.visit(cx);
+        self.bid_and_fail(cx);
+    }
+
     pub fn here(&self, cx: &mut Context<Self>, user: &str) -> Vec<String> {
         let presence = cx.transient::<Presence>();
         presence.touch(user.into(), 3 * SECOND);

@@ -24,6 +24,8 @@ fn transient_state_lasts_for_the_activation_and_writes_nothing() {
         assert_eq!(lot.visit().await, Ok(3));
 
         lot.bid_and_fail().await.unwrap_err();
+        assert_eq!(lot.visit().await, Ok(4));
+        lot.visit_and_fail().await.unwrap_err();
         assert_eq!(lot.visit().await, Ok(1));
         auctions.delete("lot").await.unwrap();
         assert_eq!(lot.visit().await, Ok(1));

@@ -72,7 +72,10 @@ fn listing(app: &str, listing: &Listing) -> Value {
     {
         let path = format!("app/{app}/{queue}");
         let mut actions = Vec::new();
-        if matches!(stage, Stage::Failing | Stage::Dead | Stage::Retrying) {
+        if matches!(
+            stage,
+            Stage::Failing | Stage::Dead | Stage::Retrying | Stage::Running
+        ) {
             actions.push(action(&path, "retry-one", id));
         }
         if *stage == Stage::Paused && QueueKind::parse(queue).is_some() {
@@ -140,6 +143,13 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
             }
         }
         let listed = listing.iter().flat_map(|it| &it.listed);
+        let mut running = listed.clone().filter(|it| it.stage == Stage::Running);
+        if let Some((name, error)) = running.find_map(|it| Some((&it.name, it.error.as_ref()?))) {
+            add(
+                format!("The activity {name:?} has failed, and is running again: {error}"),
+                None,
+            );
+        }
         let pending = listed.filter(|it| {
             it.stage == Stage::Waiting
                 || (it.stage == Stage::Running && !QueueKind::Activity.has(&it.queue))

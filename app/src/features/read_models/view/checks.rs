@@ -1,5 +1,7 @@
 //! Finds the indexes whose functions have changed, and the rows that an index has set aside.
 
+use std::collections::BTreeSet;
+
 use futures_util::TryStreamExt;
 use treewarden_runtime::{Failure, HealthProblem};
 
@@ -46,15 +48,13 @@ impl Journals {
             }
         }
         let mut rows = std::pin::pin!(self.read_rows(generation, self.ids(None, limit).await?));
-        while let Some(row) = rows.try_next().await? {
-            if !self
-                .has_entries(&entries(std::slice::from_ref(index), row.as_ref())?)
-                .await?
-            {
-                return Ok(false);
-            }
+        let mut expected = BTreeSet::new();
+        while expected.len() < SAMPLE.1
+            && let Some(row) = rows.try_next().await?
+        {
+            expected.extend(entries(std::slice::from_ref(index), row.as_ref())?);
         }
-        Ok(true)
+        self.has_entries(&expected).await
     }
 
     /// Describes the first row that an index has set aside.

@@ -57,7 +57,7 @@ function confirmAction(action, token) {
   };
   showDialog(`${action.verb} ${action.path}`, form);
   form.querySelector("input").focus();
-  if (action.effect.endsWith("Changes nothing.") && !action.input && !token) {
+  if (action.effect.endsWith("Changes nothing.") && !action.input && action.value == null && !token) {
     form.querySelector(".do").disabled = true;
     act(action, { by: localStorage.getItem("name") || ANONYMOUS });
   }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use treewarden::app::{
     ActivityContext, ActivityError, ActivityOptions, Admin, App, Context, Entities, EntityOptions,
-    Index, Outcome, Schedule, Stored, View,
+    Index, NotDelivered, Outcome, Schedule, Stored, View,
 };
 use treewarden::runtime::{Failure, System};
 
@@ -19,6 +19,8 @@ pub(super) const HEARTBEAT: Duration = Duration::from_millis(500);
 const REMINDERS: usize = 8;
 /// No fault sets a clock this far ahead.
 pub(super) const MATURITY: Duration = Duration::from_secs(3650 * 24 * 3600);
+/// The delay that the outside systems request of some first attempts.
+const THROTTLED: Duration = Duration::from_secs(2);
 /// How long a review occupies its entity.
 pub(super) const REVIEW: Duration = Duration::from_millis(250);
 
@@ -70,6 +72,7 @@ impl Account {
                 cx.myself().mature(amount),
             );
         }
+        cx.set_tenant(cx.key() % 3);
         cx.deliver_in_order(transfer);
         cx.activity(amount.to_string(), screen, amount, |account, outcome| {
             account.screened(amount, outcome)
@@ -140,15 +143,22 @@ pub(super) fn is_withdrawn(amount: i64) -> bool {
     amount % 3 == 0
 }
 
-/// Returns the amount. For an even one, a first attempt saves it and fails.
+/// Returns the amount, sometimes at once. For an even one, a first attempt saves it and fails.
 async fn screen(cx: ActivityContext, amount: i64) -> Result<i64, ActivityError> {
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    if amount % 4 != 1 {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
     match (amount % 2, cx.attempt()) {
         (0, 1) => cx.save_progress(&amount).await?,
         (0, _) => return Ok(cx.progress()?.unwrap_or_default()),
         _ => return Ok(amount),
     }
-    Err("try again".into())
+    let error = ActivityError::transient("try again");
+    Err(if amount % 4 == 0 {
+        error.retry_after(THROTTLED)
+    } else {
+        error
+    })
 }
 
 /// A state-stored entity that is often deleted. It is also the row of the view.
@@ -219,6 +229,9 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
         )?;
         let deliveries = deliveries.clone();
         app.outbox::<Transfer>("receipts", async move |delivery| {
+            if delivery.message.amount % 16 == 5 && delivery.attempt == 1 {
+                return Err(NotDelivered::transient("busy").retry_after(THROTTLED));
+            }
             // A later delivery would overtake a slow one, unless the outbox keeps their order.
             let is_slow = delivery.message.amount % 4 == 0;
             tokio::time::sleep(Duration::from_secs(2) * u32::from(is_slow)).await;

@@ -1,0 +1,123 @@
+//! The timeouts and the cancellation of an activity: what must happen before its timer fires.
+
+use std::time::Duration;
+
+use tokio::time::timeout;
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_runtime::Failure;
+
+use super::attempt::Attempt;
+use crate::base::DELAY_MAX;
+use crate::client::ask_or_fail;
+use crate::entity::{Function, Functions};
+use crate::protocol::{ActivityStage, ActivityTimer, Origin, Outcome, Record, Report};
+use crate::tables::{Holds, Queue};
+
+/// How long an attempt whose range has moved continues without a response from the new owner.
+pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
+/// The start of the error of an attempt that has timed out.
+pub(super) const NO_RESULT: &str = "no result within the";
+/// During a pause, a timeout is put off by at least this time.
+const EXTENSION_MIN: Duration = Duration::from_secs(60);
+
+/// Returns the time that an activity has left because its function was paused.
+pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
+    let (queue, now_ms) = (&*function.queue, now_ms());
+    let (paused_ms, is_paused) = holds.read(|it| {
+        (
+            it.stored.paused_ms(queue, started_ms, now_ms),
+            it.stored.paused.contains(queue),
+        )
+    });
+    let used = Duration::from_millis(now_ms.saturating_sub(started_ms + paused_ms));
+    let left = function
+        .options
+        .total_timeout
+        .saturating_sub(used)
+        .min(DELAY_MAX);
+    match paused_ms {
+        _ if is_paused => left.max(EXTENSION_MIN),
+        0 => Duration::ZERO,
+        _ => left,
+    }
+}
+
+/// Returns the outcome at the total timeout, given the error of the last attempt.
+pub(super) fn timed_out(error: Option<String>) -> Report {
+    match error.filter(|it| !it.starts_with(NO_RESULT)) {
+        Some(error) => {
+            let error = format!("the total_timeout has passed; the last error was: {error}");
+            Report::Outcome(ActivityStage::Failed, Outcome::Failed(error).encoded())
+        }
+        None => Report::Outcome(ActivityStage::TimedOut, Outcome::TimedOut.encoded()),
+    }
+}
+
+/// Prepares the `attempt` of an activity's timer. Returns `false` if the timer was replaced instead.
+pub(super) async fn may_fire(
+    attempt: &Attempt,
+    queue: &Queue,
+    entity: &str,
+    timer: ActivityTimer<'_>,
+) -> Result<bool, Failure> {
+    let function = attempt.shared.get::<Functions>().named(&timer.queue());
+    if timer.stage == ActivityStage::Cancelled {
+        // A moved attempt has stopped by then, and a function that blocks its thread may never stop.
+        let _ = timeout(MOVED_LEASE, stopped(&attempt.holds, queue, function, timer)).await;
+    }
+    // An unreadable queue is reported, and must not keep its activities from timing out.
+    if timer.stage != ActivityStage::Running
+        || (queue.catch_up().await.is_err() && !timer.is_cleanup())
+    {
+        return Ok(true);
+    }
+    let (started_ms, error) = queue.with(|queue, _| match queue.id_of_key(timer.key) {
+        Some(id) => (queue.records.queued_ms(id), queue.attempt_error(id)),
+        None => (None, None),
+    });
+    let left = function
+        .zip(started_ms)
+        .map(|(it, at)| extension(&attempt.holds, it, at));
+    let report = match left.filter(|it| !it.is_zero()) {
+        Some(left) => Report::Extend(left),
+        None if error.is_some() || timer.is_cleanup() => timed_out(error),
+        None => return Ok(true),
+    };
+    let origin = Origin::Report {
+        timer: timer.to_string(),
+    };
+    ask_or_fail(&attempt.shared, entity, report.encode().into(), &origin).await?;
+    Ok(false)
+}
+
+/// Waits until a cancelled activity has no attempt, here or on an earlier owner of its range.
+async fn stopped(
+    holds: &Holds,
+    queue: &Queue,
+    function: Option<&Function>,
+    timer: ActivityTimer<'_>,
+) {
+    let name = timer.queue();
+    if let Some(function) = function {
+        drop(
+            function
+                .attempted
+                .subscribe()
+                .wait_for(|keys| !keys.contains(&timer.key))
+                .await,
+        );
+    }
+    let mut moved = holds.read(|it| {
+        let handovers = it.stored.handovers.iter().filter(|it| *it.outbox == *name);
+        Vec::from_iter(handovers.map(|it| it.id))
+    });
+    // The ID of a record that has ended is unknown, so this waits for all such records.
+    if !moved.is_empty() && queue.catch_up().await.is_ok() {
+        queue.with(|it, _| {
+            moved.retain(|&id| !it.records.contains(id) || it.id_of_key(timer.key) == Some(id))
+        });
+    }
+    holds
+        .until(|it| !moved.iter().any(|&id| it.awaits_call(&name, id)))
+        .await;
+}

@@ -1,0 +1,119 @@
+//! Lists the activities of one function on all nodes: the failing ones, and then the oldest.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, timeout_at};
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_runtime::Failure;
+
+use crate::base::Range;
+use crate::deployment::Wiring;
+use crate::node::Shared;
+use crate::protocol::inspection::{Listed, Listing, Stage, abbreviated};
+use crate::protocol::{ACTIVITIES, RangeErrorKind};
+use crate::tables::{Queue, RangeState, serve_range};
+
+const LINES_MAX: usize = 100;
+const CONTENT_BYTES: usize = 256;
+/// How long a range has to respond.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) fn serve(wiring: &mut Wiring) {
+    serve_range(
+        wiring,
+        ACTIVITIES,
+        |shared, state, name: String| async move {
+            of_range(&state, &state.added_queue(shared.get(), &name.into())).await
+        },
+    );
+}
+
+async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure> {
+    let deadline = Instant::now() + TIMEOUT / 2;
+    queue.catch_up().await?;
+    let (mut total, ids) = queue.with(|queue, _| {
+        let others = queue
+            .records
+            .ids()
+            .filter(|&id| queue.stage(id) != Stage::Failing);
+        let ids = queue.stuck().map(|it| it.0).chain(others);
+        (queue.records.len(), Vec::from_iter(ids.take(LINES_MAX)))
+    });
+    let mut listed = Vec::new();
+    for id in ids {
+        let described = timeout_at(deadline, state.describe(queue, id, true)).await;
+        match described.unwrap_or_else(|_| Err(Failure::msg("the store is too slow"))) {
+            Ok(Some(it)) => listed.push(it),
+            Ok(None) => total -= 1,
+            // The operator needs its ID to discard it.
+            Err(error) => listed.push(queue.with(|queue, _| Listed {
+                id: format!("{}:{id}", state.range),
+                stage: queue.stage(id),
+                at: queue.records.queued_ms(id).unwrap_or_default(),
+                from: queue.sender(id).map(|it| it.from.clone()),
+                attempts: queue.records.attempts(id),
+                error: queue.last_error(id),
+                content: Some(format!("unreadable: {:?}", error.to_string())),
+                ..Listed::default()
+            })),
+        }
+    }
+    Ok(Listing { total, listed })
+}
+
+/// Returns the number of activities and their lines, and the errors of ranges. Returns `None` while
+/// a node runs release 0.1.3, which lists only failing activities.
+pub(super) async fn list(
+    shared: &Shared,
+    queue: &str,
+) -> Option<((usize, Vec<String>), Vec<Failure>)> {
+    let ask = |range| shared.call_range_within::<Listing>(range, ACTIVITIES, &queue, TIMEOUT);
+    let (mut all, mut errors) = (Listing::default(), Vec::new());
+    for response in join_all(Range::all().map(ask)).await {
+        match response {
+            Ok(listing) => {
+                all.total += listing.total;
+                all.listed.extend(listing.listed);
+            }
+            Err(error) if RangeErrorKind::UnknownService.matches(&error) => return None,
+            Err(error) => errors.push(error),
+        }
+    }
+    all.listed
+        .sort_by_key(|it| (it.stage != Stage::Failing, it.at));
+    Some((
+        (
+            all.total,
+            all.listed.iter().take(LINES_MAX).map(line).collect(),
+        ),
+        errors,
+    ))
+}
+
+fn line(it: &Listed) -> String {
+    let ago = |at: u64| format!("{} s ago", now_ms().saturating_sub(at) / 1000);
+    let stage = serde_json::json!(it.stage);
+    let mut facts = vec![
+        format!(
+            "{} {:?} {}",
+            it.id,
+            it.name,
+            stage.as_str().unwrap_or_default()
+        ),
+        format!("attempt {}", it.attempts + 1),
+        format!("started {}", ago(it.at)),
+    ];
+    facts.extend(
+        it.progress_at
+            .map(|at| format!("last progress {}", ago(at))),
+    );
+    facts.extend(it.error.as_ref().map(|it| format!("last error: {it:?}")));
+    facts.extend(it.from.as_ref().map(|it| format!("from {it:?}")));
+    facts.extend(
+        it.content
+            .as_ref()
+            .map(|it| format!("content: {}", abbreviated(it, CONTENT_BYTES))),
+    );
+    facts.join(", ")
+}

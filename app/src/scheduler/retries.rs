@@ -1,0 +1,176 @@
+//! Counts the failures of outside calls, and keeps what their next owner needs in order to continue.
+//!
+//! Messages and timers have no limit and no requested delay, so nothing is stored about their retries.
+
+use std::time::{Duration, Instant};
+
+use treewarden_persistence::actor::cbor;
+use treewarden_persistence::outbox::plumbing::{AfterFailure, numbers};
+
+use super::Pending;
+use crate::base::{DELAY_MAX, Now};
+use crate::protocol::{Cause, Retry};
+
+/// The longest delay that a receiver can request.
+const REQUESTED_MAX: Duration = Duration::from_secs(24 * 3600);
+/// An outbox has no total timeout, so further requested delays count as failures.
+const OUTBOX_DELAYS_MAX: u32 = 1000;
+/// A record is stuck once stops have interrupted this many attempts in a row.
+const INTERRUPTIONS_MAX: u32 = 3;
+
+#[derive(Default)]
+pub(super) struct Retrying {
+    /// Its times are set only when it is encoded.
+    pub(super) stored: Retry,
+    pub(super) due: Option<Instant>,
+}
+
+impl Pending {
+    /// Returns the number of failed attempts that count toward the limit.
+    pub(crate) fn failures(&self, id: u64) -> u32 {
+        let excused = self.retries.get(&id).map_or(0, |it| it.stored.excused);
+        self.records.attempts(id).saturating_sub(excused)
+    }
+
+    /// Returns the error of an activity's last attempt, unless it has made progress since.
+    pub(crate) fn attempt_error(&self, id: u64) -> Option<String> {
+        self.retries.get(&id)?.stored.error.clone()
+    }
+
+    /// Returns the state of a record for a change, which the dispatcher then writes.
+    pub(super) fn change_retry(&mut self, id: u64) -> &mut Retrying {
+        self.unsaved.insert(id);
+        self.retries.entry(id).or_default()
+    }
+
+    /// Counts a failed outside call, and schedules the next one.
+    pub(super) fn call_failed(
+        &mut self,
+        id: u64,
+        cause: Cause,
+        requested: Option<Duration>,
+        now: Instant,
+        random: u64,
+    ) -> AfterFailure {
+        let (attempts, before) = (
+            self.records.attempts(id).saturating_add(1),
+            self.failures(id),
+        );
+        let is_excused =
+            requested.is_some() && (self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX);
+        let failures = before.saturating_add(u32::from(!is_excused));
+        if cause == Cause::Permanent || failures >= self.rules.attempts_max {
+            return self
+                .records
+                .failed(id, Cause::Permanent.failed(None), now, random);
+        }
+        let mut delays = self.rules.backoff.delays();
+        let backoff = (0..failures.max(1)).fold(Duration::ZERO, |_, _| delays.next(random));
+        let due = now + requested.unwrap_or_default().min(REQUESTED_MAX) + backoff;
+        self.records.tried(id, attempts);
+        self.records.retry_at(id, due);
+        let retry = self.change_retry(id);
+        (retry.due, retry.stored.excused, retry.stored.interruptions) =
+            (Some(due), attempts - failures, 0);
+        AfterFailure::Retry { attempts }
+    }
+
+    /// Notes that an activity has saved new progress. Returns whether the dispatcher must write that.
+    pub(crate) fn note_progress(&mut self, id: u64, now: Instant) -> bool {
+        if let Some(tried) = self.tried.get_mut(&id) {
+            self.stuck -= usize::from(tried.stuck.take().is_some());
+            tried.since = now;
+        }
+        let cleared = Retry {
+            excused: self.records.attempts(id),
+            ..Retry::default()
+        };
+        let has_changed = self
+            .retries
+            .get(&id)
+            .map_or(cleared.excused > 0, |it| it.stored != cleared);
+        if has_changed {
+            self.change_retry(id).stored = cleared;
+        }
+        has_changed
+    }
+
+    /// Notes that a stop has cancelled an outside call.
+    pub(crate) fn note_interruption(&mut self, id: u64) {
+        if !self.terms.is_external || !self.records.contains(id) {
+            return;
+        }
+        let retry = &mut self.change_retry(id).stored;
+        retry.interruptions += 1;
+        if let count @ INTERRUPTIONS_MAX.. = retry.interruptions {
+            let error =
+                format!("stops have interrupted {count} attempts in a row, without progress");
+            let error = retry.stuck.insert(error.into()).clone();
+            if let Some(tried) = self.tried.get_mut(&id) {
+                self.stuck += usize::from(tried.stuck.replace(error).is_none());
+            }
+        }
+    }
+
+    /// Returns the payload of a record's `tried` event, if it needs one.
+    pub(crate) fn tried_event(&self, id: u64, now: Now) -> Option<Vec<u8>> {
+        let Retrying { stored, due } = self.retries.get(&id)?;
+        let wait = due.map_or(Duration::ZERO, |due| {
+            due.saturating_duration_since(now.instant)
+        });
+        let wait_ms = wait.as_millis() as u64;
+        let retry = Retry {
+            wait_ms,
+            due_ms: now.unix_ms + wait_ms,
+            ..stored.clone()
+        };
+        let mut bytes = numbers(&[id, self.records.attempts(id).into()]);
+        cbor::encode(&retry, &mut bytes).expect("plain data can be encoded");
+        Some(bytes)
+    }
+
+    /// Takes the `tried` events of the records that have changed.
+    pub(crate) fn take_unsaved(&mut self, now: Now) -> Vec<Vec<u8>> {
+        let ids = std::mem::take(&mut self.unsaved).into_iter();
+        ids.filter_map(|id| self.tried_event(id, now)).collect()
+    }
+
+    /// Applies the rest of a `tried` event of an earlier owner. Release 0.1.3 writes none.
+    pub(super) fn inherit_retry(&mut self, id: u64, rest: &[u8], now: Now) {
+        if !self.is_loaded()
+            && self.records.contains(id)
+            && let Ok(stored) = cbor::decode::<Retry>(rest)
+        {
+            let wait_ms = stored
+                .due_ms
+                .saturating_sub(now.unix_ms)
+                .min(stored.wait_ms);
+            let due = Some(now.instant + Duration::from_millis(wait_ms).min(DELAY_MAX));
+            self.retries.insert(id, Retrying { stored, due });
+        }
+    }
+
+    /// Puts a record off that has just begun, if it has inherited a later time. Returns whether it has.
+    pub(super) fn continue_wait(&mut self, id: u64, now: Instant) -> bool {
+        let due = self
+            .retries
+            .get(&id)
+            .and_then(|it| it.due)
+            .filter(|due| *due > now);
+        let Some((due, tried)) = due.zip(self.tried.get_mut(&id)) else {
+            return false;
+        };
+        (tried.is_in_flight, tried.is_suspect) = (false, false);
+        self.shares.remove(id);
+        self.records.retry_at(id, due);
+        true
+    }
+
+    /// Makes a record that has failed ready at once.
+    pub(super) fn end_wait(&mut self, id: u64, now: Instant) {
+        if self.retries.contains_key(&id) {
+            self.change_retry(id).due = None;
+        }
+        self.records.schedule(id, now);
+    }
+}

@@ -1,0 +1,221 @@
+//! Which attempts of activities and outboxes count, and what survives a deploy.
+
+use tokio::time::sleep;
+use treewarden::app::ActivityOptions;
+
+use super::activities::{Outside, QUEUE, SECOND, Task, activity, build, outcomes, start};
+use super::*;
+use crate::app::simulate_small;
+
+async fn deploy(app: &mut Cluster) {
+    app.stop(0).await;
+    app.restart(0).await.unwrap();
+}
+
+#[test]
+fn requested_delay_survives_restarts_and_compaction_and_uses_no_attempt() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new().attempts_max(2)).await;
+        let mails = ["100", "next"].map(|it| Step::DeliverInOrder(it.into()));
+        act(&app, "k", [activity("a", Task::Throttled(4, 100))]).await;
+        act(&app, "k", mails).await;
+        let counts = || (outside.attempts().0, outside.script.runs("100"));
+        sleep(10 * SECOND).await;
+        deploy(&mut app).await;
+        sleep(10 * SECOND).await;
+        let purge = app
+            .system(0)
+            .actions()
+            .all()
+            .into_iter()
+            .find(|it| it.verb == "purge");
+        purge.unwrap().act(ActionOrder::by("test")).await.unwrap();
+        crash(&mut app).await;
+        sleep(60 * SECOND).await;
+        assert_eq!(counts(), (1, 1));
+        sleep(30 * SECOND).await;
+        assert_eq!(counts(), (2, 2));
+        crash(&mut app).await;
+        sleep(SECOND).await;
+        assert!(
+            problem(app.system(0), "outbox/texts")
+                .unwrap()
+                .contains("429")
+        );
+        assert_eq!(
+            operate(&app, QUEUE, "retry", "").await.unwrap(),
+            "retried: 1"
+        );
+        sleep(210 * SECOND).await;
+        assert_eq!(notes(&app, "k").await, ["a: Done(\"attempt 5\")"]);
+        assert_eq!((counts(), outside.script.runs("next")), ((5, 4), 0));
+    });
+}
+
+#[test]
+fn only_new_progress_resets_the_count_of_attempts() {
+    simulate_small(async || {
+        let (mut app, _) = start(1, ActivityOptions::new().attempts_max(3)).await;
+        let tasks = [("a", vec![1, 1, 2, 2, 3, 3, 4]), ("b", vec![1, 2, 2, 2])];
+        act(
+            &app,
+            "k",
+            tasks.map(|(name, values)| activity(name, Task::Saves(values))),
+        )
+        .await;
+        sleep(4 * SECOND).await;
+        deploy(&mut app).await;
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Done(\"attempt 8\")", "b: Failed(\"down\")"]
+        );
+    });
+}
+
+#[test]
+fn progress_makes_a_failing_activity_healthy() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Saves(vec![1; 7]))]).await;
+        for (attempts, is_failing) in [(7, true), (8, false)] {
+            while outside.attempts().0 < attempts {
+                sleep(SECOND).await;
+            }
+            sleep(SECOND).await;
+            let named = problem(app.system(0), QUEUE).map(|it| it.contains("probes/k"));
+            assert_eq!(named, is_failing.then_some(true));
+        }
+    });
+}
+
+#[test]
+fn undecodable_progress_waits_for_a_rollback() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new().attempts_max(1)).await;
+        act(&app, "k", [activity("a", Task::Counts(10))]).await;
+        sleep(SECOND * 9 / 2).await;
+        outside
+            .script
+            .with(|it| it.failing.insert("progress".into()));
+        crash(&mut app).await;
+        sleep(10 * SECOND).await;
+        assert!(problem(app.system(0), QUEUE).unwrap().contains("progress"));
+        outside.script.with(|it| it.failing.clear());
+        deploy(&mut app).await;
+        sleep(10 * SECOND).await;
+        assert_eq!(notes(&app, "k").await, ["a: Done(\"from 4\")"]);
+    });
+}
+
+#[test]
+fn total_timeout_has_the_last_error_also_after_a_restart() {
+    simulate_small(async || {
+        let (mut app, _) = start(1, ActivityOptions::new().total_timeout(20 * SECOND)).await;
+        act(&app, "k", [activity("a", Task::Throttled(1, 99))]).await;
+        sleep(SECOND).await;
+        crash(&mut app).await;
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Failed(\"the total_timeout has passed; the last error was: 429\")"]
+        );
+    });
+}
+
+#[test]
+fn activity_that_every_deploy_interrupts_is_reported() {
+    simulate_small(async || {
+        let (mut app, _) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Takes(500))]).await;
+        act(&app, "advancing", [activity("a", Task::Counts(500))]).await;
+        for _ in 0..3 {
+            sleep(5 * SECOND).await;
+            assert_eq!(problem(app.system(0), QUEUE), None);
+            deploy(&mut app).await;
+        }
+        sleep(5 * SECOND).await;
+        let problem = problem(app.system(0), QUEUE).unwrap();
+        assert!(
+            problem.contains("probes/k") && problem.contains("interrupted"),
+            "{problem}"
+        );
+        assert_eq!(metric(app.system(0), "app_queue_stuck", QUEUE), 1.0);
+    });
+}
+
+#[test]
+fn progress_between_kills_prevents_a_quarantine_but_not_forever() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, ActivityOptions::new()).await;
+        act(&app, "k", [activity("a", Task::Counts(500))]).await;
+        let mut kills = 0;
+        sleep(3 * SECOND).await;
+        while outside.running() == 1 && kills < 30 {
+            crash(&mut app).await;
+            kills += 1;
+            sleep(3 * SECOND).await;
+        }
+        assert_eq!(
+            (kills, metric(app.system(0), "app_quarantined", "")),
+            (20, 1.0)
+        );
+    });
+}
+
+#[test]
+fn activities_continue_if_a_node_is_lost_just_after_a_deploy() {
+    simulate_small(async || {
+        let outside = Outside::default();
+        let builder = TestClusterBuilder::new(3).configure(|it| it.drain_timeout(SECOND));
+        let mut app = builder
+            .start(build(&outside, ActivityOptions::new()))
+            .await
+            .unwrap();
+        let until_all_run = async || {
+            // A cancelled attempt waits up to a minute for a restarted node.
+            for _ in 0..70 {
+                sleep(SECOND).await;
+                if outside.running() == 12 {
+                    return;
+                }
+            }
+            panic!("only {} activities are running", outside.running());
+        };
+        for key in 0..12 {
+            act(&app, &key.to_string(), [activity("a", Task::Takes(500))]).await;
+        }
+        let owner = app.owner(0).unwrap();
+        app.stop(owner).await;
+        app.restart(owner).await.unwrap();
+        until_all_run().await;
+        app.kill(app.owner(0).unwrap());
+        until_all_run().await;
+    });
+}
+
+#[test]
+fn heartbeat_timeout_ends_only_a_silent_attempt() {
+    simulate_small(async || {
+        let (app, outside) = start(
+            1,
+            ActivityOptions::new()
+                .heartbeat_timeout(2 * SECOND)
+                .attempts_max(2),
+        )
+        .await;
+        let tasks = [
+            ("a", Task::Beats(9)),
+            ("b", Task::Counts(9)),
+            ("c", Task::Takes(9)),
+        ];
+        act(&app, "k", tasks.map(|(name, task)| activity(name, task))).await;
+        assert_eq!(
+            outcomes(&app, "k").await,
+            [
+                "a: Done(\"attempt 1\")",
+                "b: Done(\"from 0\")",
+                "c: TimedOut"
+            ]
+        );
+        assert_eq!(outside.attempts(), (4, 3));
+    });
+}
