@@ -122,6 +122,34 @@ fn one_survivor_is_enough_and_no_call_through_it_fails() {
 }
 
 #[test]
+fn calls_outlive_replicas_that_die_while_ranges_move() {
+    Simulation::new().ranges(&[16]).run(async || {
+        let mut cluster = start(1).await;
+        for _ in 0..3 {
+            cluster.add().await.unwrap();
+        }
+        let (tallies, is_done) = (cluster.node(3).clone(), Cell::new(false));
+        sleep(2 * SECOND).await;
+        let calls = async |key: u32| {
+            for total in (1..).take_while(|_| !is_done.get()) {
+                assert_eq!(tallies.of(key).count().await, Ok(total), "key {key}");
+                sleep(Duration::from_millis(Simulation::random(0..200))).await;
+            }
+        };
+        let kills = async {
+            while !(0..KEYS).any(|key| cluster.owner(key) == Some(3)) {
+                sleep(SECOND / 500).await;
+            }
+            sleep(Duration::from_millis(Simulation::random(0..60))).await;
+            (0..3).for_each(|node| cluster.kill(node));
+            sleep(SECOND / 4).await;
+            is_done.set(true);
+        };
+        tokio::join!(join_all((0..KEYS).map(calls)), kills);
+    });
+}
+
+#[test]
 fn replica_needs_no_working_disk() {
     simulate_small(async || {
         let mut cluster = start(1).await;
