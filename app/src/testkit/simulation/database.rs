@@ -20,7 +20,7 @@ use treewarden_persistence::storage::{
 
 use super::database_storage::DatabaseStorage;
 use super::database_table::ClusterTable;
-use super::process::machine_name;
+use super::process::{machine_name, now};
 use super::world::World;
 use crate::deployment::schema::{Schema, SchemaStatus};
 
@@ -180,7 +180,7 @@ impl Schema for Connection {
             let execute = |request| {
                 let mut server = self.world.database.locked();
                 let table = server.contents.1.entry(self.schema.clone()).or_default();
-                table.execute(request, timeline, highest)
+                table.execute(now(), request, timeline, highest)
             };
             let replies = requests.into_iter().map(execute).collect();
             sleep(latency()).await;

@@ -20,7 +20,13 @@ struct Row {
 pub(super) struct ClusterTable(BTreeMap<String, Row>);
 
 impl ClusterTable {
-    pub(super) fn execute(&mut self, request: Request, timeline: u64, highest: u64) -> Vec<Entry> {
+    pub(super) fn execute(
+        &mut self,
+        now: Duration,
+        request: Request,
+        timeline: u64,
+        highest: u64,
+    ) -> Vec<Entry> {
         let Request {
             verb,
             name,
@@ -28,7 +34,6 @@ impl ClusterTable {
             revision,
             ttl,
         } = request;
-        let now = super::process::now();
         let ends = (verb != Verb::Write).then_some(now + ttl);
         let entry = |name: &str, revision, value: &[u8]| Entry {
             name: name.into(),

@@ -86,8 +86,9 @@ impl Process {
             .env(MARK, "1")
             .env("TREEWARDEN__LISTEN", format!("127.0.0.1:{http}"))
             .env("TREEWARDEN__OPERATE", format!("127.0.0.1:{operate}"))
-            // Unoptimized processes on a busy machine would lose shorter sessions.
+            // Unoptimized processes on a busy machine would exceed the defaults.
             .env("TREEWARDEN__SESSION", "6s")
+            .env("TREEWARDEN__CALL_TIMEOUT", "110s")
             .envs(
                 settings
                     .iter()
