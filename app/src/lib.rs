@@ -13,7 +13,11 @@
 //! | `node_file` | three or more | Raft volumes on the nodes' own disks |
 //! | `node_file` and `database_url` | three or more | PostgreSQL |
 //!
-//! See `docs/concepts/app.md` for an example, and for the guarantees.
+//! [The book][book] has an example and the guarantees. The detailed rules are on [`Context`]
+//! (messages and timers), [`DurableEntity`] (stored values), [`EntityOptions`] (overload),
+//! [`ActivityOptions`], [`ReadModel`] and [`Subscription`].
+//!
+//! [book]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
 //!
 //! `database_url` needs the feature `postgres`, and clusters need `cluster`. In the crate
 //! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.

@@ -33,6 +33,8 @@ use crate::tuning::{Equal, Tune};
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../docs/supervisors.md")]
 #[derive(Clone, Debug)]
 #[must_use = "a supervisor does nothing until it is started"]
 pub struct Supervisor {

@@ -81,6 +81,8 @@ impl Drop for StopOnDrop {
 ///
 /// Calls wait while the supervisor starts or stops a child, as in OTP. They are cancel safe: a
 /// dropped call takes effect completely or not at all.
+///
+#[doc = include_str!("../docs/trees.md")]
 #[derive(Clone)]
 pub struct Tree {
     pub(crate) cell: Arc<SupervisorCell>,

@@ -1,11 +1,14 @@
-//! An actor runtime with supervision trees for tokio, modeled on Erlang/OTP.
+//! Supervised actors and durable services for tokio.
+//!
+//! - **[Supervised actors](#a-supervised-actor)** keep their state in memory, handle one message at
+//!   a time, and restart after a failure, as in Erlang/OTP.
+//! - **[Durable services](#a-durable-service)** store their state, messages and timers. The same
+//!   program runs alone, on PostgreSQL or as a cluster.
+//!
+//! Their [building blocks](#building-blocks) are public too.
 //!
 //! **Maturity: stable.** This applies to the default build. Each optional feature has the maturity
 //! of its own crate.
-//!
-//! - **Actors** own their state and handle one message at a time, from a bounded mailbox.
-//! - **Supervisors** restart actors, tasks and threads that fail, by the rules you set.
-//! - **Clusters** are optional: gossip membership, and references to actors on other nodes.
 //!
 //! # A supervised actor
 //!
@@ -55,12 +58,51 @@
 //!
 //! The same actor can be written as methods: see [With the macro](#with-the-macro).
 //!
-//! # What to know
+//! # A durable service
+//!
+//! With the feature `app`, this is a complete HTTP service with one stored counter for each key. A
+//! reply means that the new total survives a crash. Start with the module [`app`](app/index.html).
+//!
+#![cfg_attr(feature = "app-local", doc = "```no_run")]
+#![cfg_attr(not(feature = "app-local"), doc = "```ignore")]
+//! use axum::{Json, Router, extract::Path, routing::post};
+//! use serde::{Deserialize, Serialize};
+//! use treewarden::app::{App, IdempotencyKey, Stored};
+//!
+//! #[derive(Clone, Default, Serialize, Deserialize, Stored)]
+//! #[stored(name = "counter", version = 1)]
+//! struct Counter {
+//!     total: u64,
+//! }
+//!
+//! #[treewarden::entity(name = "counters", key = String, rollback_on_err)]
+//! impl Counter {
+//!     /// Returns the new total once it is stored.
+//!     pub(crate) fn add(&mut self, n: u64) -> u64 {
+//!         self.total += n;
+//!         self.total
+//!     }
+//! }
+//!
+//! #[tokio::main]
+//! async fn main() -> std::process::ExitCode {
+//!     App::run("counter", async |app| {
+//!         let counters = app.entities::<Counter>()?;
+//!         let add = async move |Path(key): Path<String>, id: IdempotencyKey| {
+//!             counters.of(key).add(1).idempotency_key(id).await.map(Json)
+//!         };
+//!         Ok(Router::new().route("/counters/{key}", post(add)))
+//!     })
+//!     .await
+//! }
+//! ```
+//!
+//! # What to know about actors
 //!
 //! - **References survive restarts.** If the counter above crashes, `counter` stays valid. Queued
 //!   messages wait for the next incarnation. An ask that was being handled fails with an error.
 //! - **State does not survive restarts by default.** The factory given to `Child::actor` builds each
-//!   incarnation from scratch. A persistent actor (feature `persistence`) recovers its state, even
+//!   incarnation from scratch. A durable entity (feature `app`) recovers its state, even
 //!   after a crash of the process.
 //! - **Mailboxes are bounded.** `tell` waits for capacity, and `try_tell` returns the message. The
 //!   receiver's [`Overflow`](runtime::Overflow) policy decides what a full mailbox does.
@@ -86,7 +128,7 @@
 //! | handle several reads concurrently | [`Shared`](runtime::Shared) |
 //! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
 //! | send a message later or periodically | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
-//! | have one actor per user or order | entities (feature `entities`); see `docs/concepts/entities.md` |
+//! | have one actor per user or order | [durable entities](#a-durable-service), or the feature `entities` for state in memory |
 //! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
 //! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
 //! | finish an operation after its client disconnects | [`steps`] |
@@ -221,11 +263,21 @@
 //! | [`resilience`] | | Circuit breakers, retries, budgets and limits, also without actors |
 //! | [`protection`] | | Monitoring for the policies of `resilience` |
 //! | [`steps`] | | Multi-step operations that must not stop halfway |
-//! | [`lease`] | | The lease trait and fencing tokens |
 //! | `actor` | `macros` | The macro shown above |
 //! | `http` | `http`, `axum`, `tonic` | Status codes for actor errors, and deadline propagation |
 //! | `config` | `config` | Typed configuration from TOML and the environment |
 //! | `app` | `app` | Durable entities that run unchanged in one process or on a cluster |
+//! | `operate` | `operate` | A dashboard, metrics, health checks, logs, traces and alerts |
+//! | `testkit` | `testkit` | Probes, injected faults and seeded schedules for tests |
+//!
+//! # Building blocks
+//!
+//! An app assembles most of these modules. Use them directly only for a design that an app does not
+//! offer.
+//!
+//! | Module | Feature | Contents |
+//! |---|---|---|
+//! | [`lease`] | | The lease trait and fencing tokens |
 //! | `persistence` | `persistence` | Event sourcing, an outbox, durable timers, read models and backups |
 //! | `Stored` | `serde`, `macros` | A trait and its derive that give a serde type a versioned format |
 //! | `entities` | `entities` | Virtual actors that are addressed by key and passivated when idle |
@@ -238,9 +290,7 @@
 //! | `volumes` | `volumes` | Raft-replicated storage for stores |
 //! | `standby` | `standby` | A hot standby that takes over a store |
 //! | `regions` | `regions` | Active-active entities built from CRDTs |
-//! | `operate` | `operate` | A dashboard, metrics, health checks, logs, traces and alerts |
 //! | `chaos` | `chaos` | Fault injection and chaos experiments |
-//! | `testkit` | `testkit` | Probes, injected faults and seeded schedules for tests |
 
 #![forbid(unsafe_code)]
 

@@ -35,6 +35,8 @@
 //! └─ protections [group] 1 of 1 degraded
 //!    └─ card provider [breaker] forced open for 0 s, calls 0, failed 0, slow 0, opened 0
 //! ```
+//!
+#![doc = include_str!("../docs/protection.md")]
 
 mod adjust;
 

@@ -41,6 +41,8 @@ impl<E: DurableEntity> AnyEntity for Identity<E> {
 ///
 /// Its effects are collected, and committed in one transaction after the handler has returned. If
 /// one of them is invalid, none takes place, and the caller gets an error.
+///
+#[doc = include_str!("../../docs/deliveries.md")]
 pub struct Context<E: DurableEntity> {
     pub(crate) identity: Arc<Identity<E>>,
     pub(crate) events: Vec<E::Event>,

@@ -15,6 +15,8 @@ use crate::client::Repeatable;
 ///
 /// `#[treewarden::entity]` implements this trait from the methods of a type. An entity starts as
 /// its default value, and handles one command at a time.
+///
+#[doc = include_str!("../../docs/formats.md")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a durable entity",
     note = "put `#[treewarden::entity(name = \"..\", key = ..)]` on its `impl` block",

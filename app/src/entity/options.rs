@@ -6,6 +6,8 @@ use treewarden_entities::{Entity, Kind};
 
 /// The limits of an entity type on each node, for [`App::entities_with`](crate::App::entities_with).
 /// The defaults are those of [`Kind`].
+///
+#[doc = include_str!("../../docs/entities.md")]
 #[derive(Clone, Debug, Default)]
 #[must_use = "pass them to App::entities_with"]
 pub struct EntityOptions {

@@ -14,6 +14,8 @@ const EXPRESSION_BYTES_MAX: usize = 255;
 
 /// A cron expression in a time zone, for [an entity](crate::Context::schedule) or
 /// [the app](crate::App::schedule). It can be an argument of a command, or part of a state.
+///
+#[doc = include_str!("../../docs/schedules.md")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Cron", into = "Cron")]
 pub struct Schedule(pub(crate) Cron);

@@ -3,6 +3,11 @@
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
+//! This is a building block. In a cluster with voters, [`treewarden::app`][app-guide] starts it,
+//! and returns it from `App::consensus`.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! ```no_run
 //! use std::{sync::Arc, time::Duration};
 //! use treewarden_cluster::Node;
@@ -29,7 +34,8 @@
 //!
 //! Start with [`Consensus`]. On Unix, the module `control` manages the voters of a running store.
 //! [`engine`] and [`state`] are for programs that run a voter on their own network.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 pub mod engine;

@@ -17,7 +17,8 @@
 //!
 //! All providers enforce the same [`limits`] and pass the test suite in `conformance`, which needs
 //! the feature of that name. The features `servers` and `http` are internal.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 #[cfg(any(feature = "http", feature = "zookeeper"))]

@@ -3,6 +3,11 @@
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
+//! This is a building block. For one stateful actor per key, use [`treewarden::app`][app-guide],
+//! which starts its node itself.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! An application starts a [`Node`]. The node takes part in its cluster's gossip, exposes local
 //! actors to other nodes, and creates references to their actors.
 //!

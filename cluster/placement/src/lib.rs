@@ -40,7 +40,8 @@
 //!
 //! Use replicas for capacity and redundancy. Work that must never run twice needs an [exclusive
 //! singleton](treewarden_cluster::singleton::SingletonConfig::exclusive) or a fencing token.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod host;

@@ -58,6 +58,8 @@
 //! - If a region loses its store or restores it from a backup, the other regions notice and send
 //!   all states again.
 //! - If a region is lost permanently, so are its changes that no other region had received.
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod config;

@@ -24,7 +24,8 @@
 //!
 //! Messages are not stored. Only [`RemoteRef::deliver`] resends a message, until it is acknowledged
 //! or its deadline passes.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod acknowledged;

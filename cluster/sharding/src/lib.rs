@@ -5,6 +5,11 @@
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
+//! This is a building block, which [`treewarden::app`][app-guide] sets up for its durable entities.
+//! Use it directly for entities without stored state, or for another lease provider.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! ```no_run
 //! use std::sync::Arc;
 //!
@@ -85,7 +90,8 @@
 //!
 //! The feature `simulation` exports the cluster simulation for the tests of other crates. It is not
 //! part of the stable API.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod actions;

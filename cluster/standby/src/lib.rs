@@ -5,6 +5,11 @@
 //!
 //! **Maturity: experimental.** It is maintained, but not being extended.
 //!
+//! For a new service, prefer [`treewarden::app`][app-guide], which replicates with Raft or stores
+//! its data in PostgreSQL.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! ```no_run
 //! use std::{sync::Arc, time::Duration};
 //! use treewarden_cluster::{Node, singleton::SingletonConfig};
@@ -38,7 +43,8 @@
 //!
 //! A node that returns with events that no other node has renames its directory, logs an error, and
 //! replicates the store again.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod follow;

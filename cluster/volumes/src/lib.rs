@@ -2,6 +2,11 @@
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
+//! This is a building block, which [`treewarden::app`][app-guide] sets up in a cluster without a
+//! database.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! By default, a write is acknowledged once two of three replicas have it on disk.
 //!
 //! ```no_run
@@ -38,7 +43,8 @@
 //! | The Raft log of a node is corrupt or missing | The node does not vote until its replicas are rebuilt. |
 //! | The disk of a node is full, hangs or fails | Other replicas lead, and the node returns when its disk does. |
 //! | Two writers open one folder | The later one writes, and the earlier one is fenced. |
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod client;

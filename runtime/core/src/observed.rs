@@ -78,6 +78,8 @@ pub(crate) mod own_parent;
 /// greeter.tell("world".to_owned()).await?;
 /// # Ok(()) }
 /// ```
+///
+#[doc = include_str!("../docs/metrics.md")]
 pub struct Observed<A: Actor> {
     actor: A,
     /// Set when the actor starts.

@@ -96,7 +96,8 @@
 //!
 //! This crate spawns nothing, logs nothing, has no global state, and reads the clock only in the
 //! async methods.
-
+//!
+#![doc = include_str!("../docs/policies.md")]
 #![forbid(unsafe_code)]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]

@@ -124,7 +124,8 @@
 //! per turn. It does not preempt code between awaits, as threads do. Use loom or shuttle for that.
 //! A run replays only if it depends on nothing but the seed, so it must not use other threads, I/O,
 //! the real clock or hash map order. A failure that does not replay is reported as such.
-
+//!
+#![doc = include_str!("../docs/helpers.md")]
 #![forbid(unsafe_code)]
 // A struct with public fields can gain fields only if users cannot construct it as a literal.
 #![warn(clippy::exhaustive_structs)]

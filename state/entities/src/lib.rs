@@ -2,6 +2,11 @@
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
+//! This is a building block. For durable state and timers, prefer [`treewarden::app`][app-guide] to
+//! the persistent entities and reminders of this crate.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! Use one entity per user, order or device. An entity is activated by its first message, handles
 //! one message at a time, and is passivated (removed from memory) when it is idle. Entities
 //! correspond to virtual actors in Orleans and to sharded entities in Akka.
@@ -28,7 +33,8 @@
 //!
 //! `persistence` adds entities with durable state, and reminders. `admin` is internal to
 //! sharding and `App`.
-
+//!
+#![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
 mod actors;

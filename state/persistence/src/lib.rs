@@ -2,6 +2,11 @@
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
+//! This is a building block. For a new durable service, use [`treewarden::app`][app-guide], which
+//! opens its stores itself.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
+//!
 //! A [`Store`] writes all its [`Journal`]s to one log on one [`Storage`](storage::Storage), usually
 //! a directory. Appends that arrive while the disk is busy share the next sync, so thousands of
 //! small journals are as fast as one.

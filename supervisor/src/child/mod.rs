@@ -61,6 +61,8 @@ type Blueprint =
 ///     .shutdown(Shutdown::Timeout(Duration::from_secs(1)))
 ///     .backoff(Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10)));
 /// ```
+///
+#[doc = include_str!("../../docs/children.md")]
 #[derive(Clone)]
 #[must_use = "a child does nothing until a supervisor starts it"]
 pub struct Child {

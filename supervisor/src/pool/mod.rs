@@ -82,6 +82,8 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/pools.md")]
 #[derive(Clone, Debug)]
 #[must_use = "a pool does nothing until a supervisor starts it"]
 pub struct Pool {

@@ -15,6 +15,8 @@ const CONCURRENCY_MAX: usize = 1_000_000;
 const CLUSTER_CONCURRENCY_MAX: usize = 1000;
 
 /// The retries, timeouts and limits of an [activity's function](crate::App::activity_with).
+///
+#[doc = include_str!("../../../docs/activities.md")]
 #[derive(Clone, Debug)]
 #[must_use = "options do nothing until an activity is registered with them"]
 pub struct ActivityOptions {

@@ -23,6 +23,8 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// A read model of an app, on all nodes. Clones are cheap.
+///
+#[doc = include_str!("../../../docs/read-models.md")]
 #[derive(Clone)]
 pub struct ReadModel {
     pub(super) shared: Arc<Shared>,

@@ -226,6 +226,8 @@ impl<E: DurableEntity> Replica<E> {
 /// A stream of the committed events or states of one entity. See [`Subscribe`].
 ///
 /// It starts when it is first polled, and ends only after an error. Drop it to unsubscribe.
+///
+#[doc = include_str!("../../../docs/subscriptions.md")]
 #[must_use = "a subscription does nothing until it is polled"]
 pub struct Subscription<T> {
     unopened: Option<Result<(Box<Reader>, Open<T>)>>,

@@ -78,6 +78,8 @@ pub fn simulate(test: impl AsyncFn() + Sync) {
 /// | `TREEWARDEN_SEEDS=100..200` | Runs the seeds from 100 to 199 |
 /// | `TREEWARDEN_TEST_COMMAND` | Replaces `cargo test` and its options in the command that replays a failure |
 /// | `TREEWARDEN_SIMULATION_LOG=info` | Prints the nodes' logs; `trace` adds packets and writes |
+///
+#[doc = include_str!("../../../docs/simulation.md")]
 #[derive(Clone, Debug)]
 #[must_use = "call `run`"]
 pub struct Simulation {

@@ -10,6 +10,8 @@
 //! The task stops when the member has left, on [`AgentHandle::shutdown`], or when the last handle
 //! is dropped. In the last two cases, the other members find this node unreachable, as after a
 //! crash.
+//!
+#![doc = include_str!("../../docs/guide.md")]
 
 mod config;
 mod error;

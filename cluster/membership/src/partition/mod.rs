@@ -31,6 +31,8 @@
 //! joined. It waits four times as long, so that the members that saw the loss decide first, and
 //! then counts all members that it knows. Otherwise members that joined through a side that then
 //! went down would have no votes for each other, and would go down and rejoin in turns forever.
+//!
+#![doc = include_str!("../../docs/partitions.md")]
 
 mod advisory;
 mod down_after;

@@ -20,6 +20,8 @@
 //! * During a partition, each side keeps its known entries and can add new ones. The side that goes
 //!   down rejoins under new boots, and publishes its entries again.
 //! * A name has one holder. If two claims conflict, the older one wins.
+//!
+#![doc = include_str!("../../docs/groups.md")]
 
 mod ask;
 mod change;

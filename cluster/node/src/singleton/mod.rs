@@ -55,6 +55,8 @@
 //! No member confirms its suspicions, and Lifeguard makes it doubt itself first. A margin that
 //! covered this delay would slow down every failover. In contrast, a holder knows immediately
 //! whether a majority responds, and its own clock bounds how long it can be wrong.
+//!
+#![doc = include_str!("../../docs/singletons.md")]
 
 mod claim;
 mod election;

@@ -68,6 +68,8 @@ type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 ///
 /// A node refuses to open a range that has had a store if it finds no store, an outdated copy or
 /// another store. See [`Sharding::accept_store_loss`](crate::Sharding::accept_store_loss).
+///
+#[doc = include_str!("../../docs/stores.md")]
 pub struct Stores(Arc<Inner>);
 
 struct Inner {

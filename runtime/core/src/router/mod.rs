@@ -95,6 +95,8 @@ pub use self::{
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/routers.md")]
 pub struct Router<M> {
     inner: Arc<Inner<M>>,
 }

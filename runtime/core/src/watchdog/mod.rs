@@ -38,6 +38,8 @@ pub(crate) use thread::{WatchTarget, Watchdog};
 /// How long one handler of an actor may take, in real time, and what happens if it takes longer.
 ///
 /// Detection can be late by a quarter of the limit, or a millisecond if that is more.
+///
+#[doc = include_str!("../../docs/watchdog.md")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HandlerBudget {
     pub(crate) limit: Duration,

@@ -86,6 +86,8 @@ use crate::insertion_map::InsertionMap;
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/work-queues.md")]
 pub struct WorkQueue<T> {
     inner: Arc<Inner<T>>,
 }

@@ -111,6 +111,8 @@ use crate::key::Key;
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/reminders.md")]
 pub struct Reminders<K, R> {
     scheduler: Arc<OnceLock<ActorRef<Command>>>,
     check: ReminderCheck,

@@ -1,6 +1,11 @@
 //! Persistent actors: event-sourced or state-stored children whose state survives a crash of the
 //! process.
 //!
+//! For a new service, prefer the durable entities of [`treewarden::app`][app-guide], which are
+//! simpler to write and also run on a cluster.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/guides/durable-entities.md
+//!
 //! An [`EventSourced`] actor handles commands like any other actor, and records each change as an
 //! event. After a restart, it recovers its state by replaying these events. Its address, mailbox
 //! and supervision are those of an ordinary child.
@@ -79,6 +84,8 @@
 //! [`TooMany`](treewarden_runtime::AskError::TooMany) or
 //! [`NotEncoded`](treewarden_runtime::AskError::NotEncoded), and the actor logs a warning. The
 //! writes of one message are limited to 16 MiB, and names to 1024 bytes.
+//!
+#![doc = include_str!("../../docs/actors.md")]
 
 #[cfg(feature = "serde")]
 pub mod cbor;

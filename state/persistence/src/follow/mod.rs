@@ -1,6 +1,11 @@
 //! Read models and event feeds. A reader follows the events of many journals in order, and resumes
 //! from its position after a crash.
 //!
+//! With [`treewarden::app`][app-guide], use its views and read models instead, which cover all
+//! ranges.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/read-models.md
+//!
 //! A [`Follower`] returns events in batches, each with the [`Cursor`] after it. Save the cursor in
 //! the same database transaction as the results of the batch. Each event then takes effect exactly
 //! once, despite crashes.
@@ -30,7 +35,7 @@
 //! # Projections
 //!
 //! With the feature `actors`, a [`Projection`] runs as a child of a supervisor, receives typed
-//! events, and retries after failures. See `docs/concepts/read-models.md` for an example.
+//! events, and retries after failures. See `docs/concepts/projections.md` for an example.
 //!
 //! # Guarantees
 //!
@@ -42,6 +47,8 @@
 //! - Journals that hold a state instead of events are selected by [`Follow::with_states`].
 //! - A reader never blocks writers. A slow reader falls behind, and the log is
 //!   [retained](Follow::keep) for it up to a limit.
+//!
+#![doc = include_str!("../../docs/projections.md")]
 
 mod batch;
 mod cursor;

@@ -1,5 +1,9 @@
 //! A transactional outbox, which stores messages durably and then delivers them at least once.
 //!
+//! With [`treewarden::app`][app-guide], use `App::outbox` instead, which runs the sender for you.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/outbox.md
+//!
 //! A call to another service or machine cannot be part of a transaction. Instead, the message is
 //! written to an [`Outbox`], atomically with the related events. A *sender* then delivers it, and
 //! retries if necessary. Every attempt carries the same idempotency key, so the receiver can
@@ -48,6 +52,8 @@
 //! A message can have up to 4 MiB. The number of pending messages is limited by the disk. Each
 //! takes about 200 bytes of memory, and their payloads take up to 16 MiB in total. Dead letters
 //! take no memory.
+//!
+#![doc = include_str!("../../docs/outbox.md")]
 
 #[doc(hidden)]
 mod attempt;

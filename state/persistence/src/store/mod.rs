@@ -105,6 +105,8 @@ use treewarden_base::sync::MutexExt;
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/store.md")]
 #[derive(Clone)]
 pub struct Store {
     pub(crate) inner: Arc<Inner>,

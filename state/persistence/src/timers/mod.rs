@@ -1,5 +1,10 @@
 //! Durable timers, which survive a restart of the process.
 //!
+//! With [`treewarden::app`][app-guide], use `Context::timer` instead, which also activates its
+//! entity.
+//!
+//! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/durable-messages.md
+//!
 //! A persistent actor sets them through its [`Effects`](crate::actor::Effects), atomically with its
 //! events. A timer that becomes due while the process is down fires once at the next start, and
 //! reports how late it is.
@@ -74,6 +79,8 @@
 //! An actor has at most 1000 timers, whose names total at most 16 MiB. A message that changes a
 //! timer rewrites all of them, which takes a few dozen bytes each. Delays are rounded up to
 //! milliseconds.
+//!
+#![doc = include_str!("../../docs/timers.md")]
 
 mod effects;
 mod error;

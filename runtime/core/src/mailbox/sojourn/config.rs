@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The load-shedding policy of a mailbox that receives more than its actor can handle. See
 /// [`Mailbox::shed`](crate::Mailbox::shed).
 ///
-/// `docs/concepts/overload.md` says when not to use each, and `benches/README.md` has measurements.
+/// `docs/concepts/overload.md` compares the policies, and `benches/README.md` has measurements.
 ///
 /// ```
 /// use std::time::Duration;
@@ -15,6 +15,8 @@ use std::time::Duration;
 /// let patient = Mailbox::bounded(4096).shed(Shedding::adaptive().interval(Duration::from_millis(500)));
 /// # let _ = (front_door, patient);
 /// ```
+///
+#[doc = include_str!("../../../docs/shedding.md")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Shedding {
     pub(super) discipline: Discipline,

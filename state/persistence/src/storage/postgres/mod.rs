@@ -82,6 +82,8 @@ const NAME_MAX: usize = 255;
 ///
 /// While the server is unavailable, appends wait and then resume automatically. See
 /// `docs/guides/postgresql.md` for privileges, connection options, limits and failover.
+///
+#[doc = include_str!("../../../docs/postgres.md")]
 pub struct Postgres {
     url: String,
     schema: String,
