@@ -99,6 +99,8 @@ impl LinkCount {
 }
 
 /// The counters of a node's links since the node started.
+///
+#[doc = include_str!("counters.md")]
 #[derive(Default)]
 pub struct LinkCounters {
     counts: [AtomicU64; LinkCount::ALL.len()],

@@ -29,6 +29,8 @@ use crate::{actions, admin, backups, cycles, health, metrics, service};
 ///
 /// Every node runs the same setup: it adds all [entity types](Self::kind), and then starts the
 /// [child](Self::child) in its supervision tree.
+///
+#[doc = include_str!("kind/upgrades.md")]
 #[derive(Clone)]
 pub struct Sharding {
     pub(crate) shared: Arc<Shared>,

@@ -34,7 +34,8 @@
 //! - `tls` serves the dashboard over TLS; see [`Listen::tls`].
 //! - `webhook` sends [alerts] to a URL.
 //! - `api-client` is internal. It adds the HTTP client of the `treewarden` command.
-
+//!
+#![doc = include_str!("http/api.md")]
 #![forbid(unsafe_code)]
 
 mod abort;

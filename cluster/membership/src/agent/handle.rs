@@ -15,6 +15,8 @@ use crate::datagram::{Key, Refusals};
 use crate::swim::{Event, Machine, MemberInfo, Metadata, NodeId, NodeName, Notice, State, Stats};
 
 /// The counters of an agent. They never decrease.
+///
+#[doc = include_str!("counters.md")]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AgentStats {
     /// The counters of the membership state machine.

@@ -53,6 +53,8 @@ const CONCURRENT_LISTS: usize = 32;
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("deleting.md")]
 #[derive(Clone)]
 pub struct Admin(Arc<Shared>);
 

@@ -11,8 +11,9 @@ use crate::pattern::Pattern;
 
 /// A fault to inject, with its target and duration.
 ///
-/// Parse it from a line such as `slow path=/app/mail by=200ms for=60s`. `docs/operations/chaos.md`
-/// lists all kinds and their fields.
+/// Parse it from a line such as `slow path=/app/mail by=200ms for=60s`.
+///
+#[doc = include_str!("faults.md")]
 #[derive(Clone, Debug, PartialEq)]
 pub struct Order {
     pub(crate) fault: Fault,

@@ -9,6 +9,8 @@
 //! metrics of several nodes.
 //!
 //! Each alert has a section with its name in `docs/RUNBOOK.md`.
+//!
+#![doc = include_str!("webhooks.md")]
 
 mod eval;
 mod expr;

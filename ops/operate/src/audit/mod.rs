@@ -3,6 +3,8 @@
 //! The audit applies rules to the [setup](treewarden_runtime::Setup) that components report. It
 //! changes nothing. A finding names the component, the reason, the consequence and a remedy.
 //! Missing information never produces a finding.
+//!
+#![doc = include_str!("coverage.md")]
 
 mod load;
 mod picture;

@@ -37,6 +37,8 @@
 //! [`MessageContext`](treewarden_runtime::MessageContext), which all asks in its handler inherit.
 //! The context has a request ID, and the trace from the `traceparent` and `tracestate` headers. The
 //! response has the ID in `x-request-id`. [`trace_headers`] propagates the trace to other services.
+//!
+#![doc = include_str!("servers.md")]
 
 mod attached;
 mod clients;

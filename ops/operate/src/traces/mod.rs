@@ -11,6 +11,8 @@
 //!
 //! Tracing costs nothing without the layer. With it, spans outside a trace cost one pass over their
 //! fields.
+//!
+#![doc = include_str!("propagation.md")]
 
 mod context;
 mod layer;

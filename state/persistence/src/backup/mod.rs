@@ -12,11 +12,13 @@
 //! # }
 //! ```
 //!
-//! The command `treewarden store` offers the same operations. See `docs/operations/store-backup.md`
-//! for schedules and procedures. The module `service` backs up all stores of an app or a sharding.
+//! The command `treewarden store` offers the same operations. See `docs/operations/backup.md`
+//! for the recovery procedure. The module `service` backs up all stores of an app or a sharding.
 //!
 //! All functions in this module block, except [`Store::backup`]. In an async program, call them in
 //! `spawn_blocking`. New files and directories are [owner-only](Files::mode) by default.
+//!
+#![doc = include_str!("guide.md")]
 
 mod check;
 pub(crate) mod copy;

@@ -79,6 +79,8 @@ pub enum Output {
 ///
 /// let child = Child::process("database", database).shutdown(Shutdown::Timeout(Duration::from_secs(30)));
 /// ```
+///
+#[doc = include_str!("signals.md")]
 #[derive(Clone)]
 #[must_use = "a process does nothing until a supervisor starts it"]
 pub struct Process {

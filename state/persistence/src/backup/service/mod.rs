@@ -18,6 +18,8 @@
 //! # Ok(())
 //! # }
 //! ```
+//!
+#![doc = include_str!("resources.md")]
 
 mod ages;
 mod archive;
