@@ -15,32 +15,37 @@ fn run(args: &[&str]) -> (String, Option<i32>) {
     run_in(&temp_dir(), args)
 }
 
-/// Appends the help of a command and of its subcommands.
-fn document(command: &clap::Command, words: &[&str], page: &mut String) {
+/// Returns the first line of a command's help.
+fn summary(words: &[&str]) -> String {
     let (help, code) = run(&[words, &["--help"]].concat());
     assert_eq!(code, Some(0), "{help}");
-    let title = [&["treewarden"], words].concat().join(" ");
-    let level = "#".repeat(words.len().max(1) + 1);
-    let help: Vec<_> = help.lines().map(str::trim_end).collect();
-    *page += &format!("\n{level} {title}\n\n```text\n{}\n```\n", help.join("\n"));
-    for subcommand in command.get_subcommands() {
-        document(
-            subcommand,
-            &[words, &[subcommand.get_name()]].concat(),
-            page,
-        );
+    help.lines().next().unwrap().trim_end().to_owned()
+}
+
+/// Appends a section for each command, with a list of its subcommands.
+fn document(program: &clap::Command, page: &mut String) {
+    for command in program.get_subcommands() {
+        let name = command.get_name();
+        *page += &format!("\n## treewarden {name}\n\n{}.\n", summary(&[name]));
+        if command.has_subcommands() {
+            page.push('\n');
+        }
+        for subcommand in command.get_subcommands() {
+            let verb = subcommand.get_name();
+            *page += &format!("- `{verb}`: {}.\n", summary(&[name, verb]));
+        }
     }
 }
 
 #[test]
-fn the_reference_page_has_the_help_of_every_command() {
+fn the_reference_page_lists_every_command() {
     const MARKER: &str = "<!-- The rest of this page is generated; see CONTRIBUTING.md. -->\n";
     treewarden_cli::definition().debug_assert();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/cli.md");
     let page = fs::read_to_string(path).unwrap();
     let (introduction, _) = page.split_once(MARKER).expect("the page has the marker");
     let mut expected = format!("{introduction}{MARKER}");
-    document(&treewarden_cli::definition(), &[], &mut expected);
+    document(&treewarden_cli::definition(), &mut expected);
     if std::env::var_os("TREEWARDEN_UPDATE_DOCS").is_some() {
         return fs::write(path, expected).unwrap();
     }
