@@ -37,18 +37,18 @@ transfers: moves money between accounts while their nodes are killed, drained an
   --rounds N     number of nodes to kill or drain, one at a time, 0 to 1000 (default: 6)
   --storms N     number of simultaneous failures after the rounds, 0 to 1000 (default: 0)
   --seed N       seed for the choice of nodes (default: random)
-  --gate         fail if callers wait more than 5 s after a kill, or 100 ms in most drains
+  --budget       fail if callers wait more than 5 s after a kill, or 100 ms in most drains
   --dir DIR      parent of the temporary data directory (default: this program's directory)";
 
 /// The undisturbed time between two steps.
 const CALM: Duration = Duration::from_secs(2);
 
-/// The limits of `--gate`, in milliseconds.
+/// The limits of `--budget`, in milliseconds.
 const AFTER_KILL_MAX: u64 = 5000;
 const IN_DRAIN_MAX: u64 = 100;
 
 struct Plan {
-    has_gate: bool,
+    has_budget: bool,
     accounts: u64,
     rate: u32,
     storms: u64,
@@ -85,7 +85,7 @@ fn main() -> ExitCode {
 fn parse() -> Outcome<Option<Plan>> {
     let program = std::env::current_exe()?;
     let mut plan = Plan {
-        has_gate: false,
+        has_budget: false,
         accounts: 10_000,
         rate: 200,
         storms: 0,
@@ -102,7 +102,7 @@ fn parse() -> Outcome<Option<Plan>> {
             Long("storms") => plan.storms = args.value()?.parse()?,
             Long("rounds") => plan.rounds = args.value()?.parse()?,
             Long("seed") => plan.seed = args.value()?.parse()?,
-            Long("gate") => plan.has_gate = true,
+            Long("budget" | "gate") => plan.has_budget = true,
             Long("dir") => plan.parent = args.value()?.into(),
             other => return Err(other.unexpected().into()),
         }
@@ -198,26 +198,27 @@ fn run(plan: &Plan) -> Outcome {
     if total != expected {
         return Err(format!("the total should be {expected}").into());
     }
-    match plan.has_gate {
-        true => check_gate(&waits),
+    match plan.has_budget {
+        true => check_budget(&waits),
         false => Ok(()),
     }
 }
 
-/// Applies the gate. Only most drains must pass, because a stalled disk delays callers just as
+/// Applies the budget. Only most drains must pass, because a stalled disk delays callers just as
 /// much.
-fn check_gate([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
+fn check_budget([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
     if kills.iter().any(|wait| *wait > AFTER_KILL_MAX) {
         return Err(format!(
-            "after kills callers waited {kills:?} ms; the gate is {AFTER_KILL_MAX}"
+            "after kills callers waited {kills:?} ms; the budget is {AFTER_KILL_MAX}"
         )
         .into());
     }
     let slow = drains.iter().filter(|wait| **wait > IN_DRAIN_MAX);
     if 2 * slow.count() > drains.len() {
-        return Err(
-            format!("in drains callers waited {drains:?} ms; the gate is {IN_DRAIN_MAX}").into(),
-        );
+        return Err(format!(
+            "in drains callers waited {drains:?} ms; the budget is {IN_DRAIN_MAX}"
+        )
+        .into());
     }
     Ok(())
 }

@@ -32,7 +32,7 @@ Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT
   counter  commands of 1000 callers to state-stored entities on three nodes, under App and assembled by hand
   regions  changes of 1000 callers, until another region has them all on its disk
 
-`live` checks the gates of an app's subscriptions and indexed views. A count of 0 leaves its part out.
+`live` checks the budgets of an app's subscriptions and indexed views. A count of 0 leaves its part out.
 
   --nodes 1|3          a single process, or a cluster on volumes (default 1)
   --subscribers COUNT  the subscribers of one entity (default 10000)
@@ -42,7 +42,7 @@ Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT
 phases are fill, start, serve, recover, backup, restore, purge and rebuild. For PostgreSQL, set
 TREEWARDEN__DATABASE_URL to an empty database, and omit restore and rebuild.
 
-Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 the flags make no sense
+Exit codes: 0 done, 1 a budget was exceeded or something could not be measured, 2 the flags make no sense
 ";
 
 /// A parsed command line.

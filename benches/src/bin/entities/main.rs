@@ -12,9 +12,9 @@
 //! - `measure`: the workloads, shared by all systems
 //! - `systems`, `persistent`: the systems
 //! - `cluster`, `regions`: the multi-node workloads, whose nodes share one process with two workers
-//! - `live`: the gates of subscriptions and indexed views
+//! - `live`: the budgets of subscriptions and indexed views
 //! - `growth`: an app with many inactive keys
-//! - `report`: the processes, the table and the gates
+//! - `report`: the processes, the table and the budgets
 
 use std::process::ExitCode;
 
@@ -34,8 +34,8 @@ mod regions;
 mod report;
 mod systems;
 
-fn exit_code(has_met_gates: bool) -> ExitCode {
-    ExitCode::from(u8::from(!has_met_gates))
+fn exit_code(has_met_budgets: bool) -> ExitCode {
+    ExitCode::from(u8::from(!has_met_budgets))
 }
 
 fn main() -> ExitCode {

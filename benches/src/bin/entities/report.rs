@@ -1,4 +1,4 @@
-//! Runs the measurement processes, prints their results, and checks the gates.
+//! Runs the measurement processes, prints their results, and checks the budgets.
 
 use std::io;
 use std::process::Command;
@@ -10,11 +10,11 @@ use crate::measure::Workload;
 use crate::systems::System;
 
 /// The factor by which entities must be smaller, and faster to start, than the best peer's actors.
-const GATE: f64 = 4.0;
+const BUDGET: f64 = 4.0;
 /// The most bytes that an idle persistent entity may take beyond its state.
 const PERSISTENT_BYTES_MAX: f64 = 500.0;
 
-/// Runs the measurements, and prints each row as it completes. Returns `false` if a gate is missed.
+/// Runs the measurements, and prints each row as it completes. Returns `false` if a budget is exceeded.
 pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
     println!(
         "| workload | unit | {} |",
@@ -66,7 +66,7 @@ fn passes(workload: Workload, medians: &[(System, f64)]) -> bool {
         && *bytes > PERSISTENT_BYTES_MAX
     {
         eprintln!(
-            "bytes: a persistent entity takes {bytes:.0}, and the gate is {PERSISTENT_BYTES_MAX}"
+            "bytes: a persistent entity takes {bytes:.0}, and the budget is {PERSISTENT_BYTES_MAX}"
         );
         return false;
     }
@@ -81,15 +81,15 @@ fn passes(workload: Workload, medians: &[(System, f64)]) -> bool {
     let (Some((_, ours)), Some(best)) = (of(System::Entities), best) else {
         return true;
     };
-    let is_gate = matches!(workload, Workload::Bytes | Workload::First);
+    let has_budget = matches!(workload, Workload::Bytes | Workload::First);
     let times = best / ours;
-    if is_gate && times < GATE {
+    if has_budget && times < BUDGET {
         eprintln!(
-            "{}: {times:.1} times better than the best peer, and the gate is {GATE}",
+            "{}: {times:.1} times better than the best peer, and the budget is {BUDGET}",
             workload.name()
         );
     }
-    !is_gate || times >= GATE
+    !has_budget || times >= BUDGET
 }
 
 fn run(system: System, workload: Workload, keys: u64) -> io::Result<f64> {

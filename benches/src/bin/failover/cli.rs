@@ -18,7 +18,7 @@ failover: the failover time of a cluster singleton
   --only SERIES           killed, cut or stopped
   --lease                 the singleton is exclusive: its host needs a lease of 4 s from a server in memory, which a node that is cut off can't reach
   --json FILE             writes one object for each series, a line each
-  --gate                  exit code 3 unless a killed node is replaced within 5 s and one that is cut off within 12.5 s (15 s with a lease),
+  --budget                exit code 3 unless a killed node is replaced within 5 s and one that is cut off within 12.5 s (15 s with a lease),
                           in every run, and two instances never overlap in these series";
 
 pub(crate) enum Request {
@@ -74,7 +74,7 @@ pub(crate) struct Plan {
     pub(crate) faults: Vec<Fault>,
     pub(crate) lease: bool,
     pub(crate) json: JsonFile,
-    pub(crate) gate: bool,
+    pub(crate) budget: bool,
 }
 
 pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
@@ -85,7 +85,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
         faults: Fault::ALL.to_vec(),
         lease: false,
         json: JsonFile::default(),
-        gate: false,
+        budget: false,
     };
     let mut lease = None;
     while let Some(arg) = args.next_arg()? {
@@ -95,7 +95,7 @@ pub(crate) fn parse(args: &mut Args) -> Result<Request, Usage> {
             "--hosts" => plan.places = vec![args.one_of(&Place::ALL, Place::name)?],
             "--only" => plan.faults = vec![args.one_of(&Fault::ALL, Fault::name)?],
             "--json" => plan.json = args.json_file()?,
-            "--gate" => plan.gate = true,
+            "--budget" | "--gate" => plan.budget = true,
             "--lease" => plan.lease = true,
             // The benchmark starts its nodes with these two options.
             "--lease-at" => lease = Some(args.value()?),

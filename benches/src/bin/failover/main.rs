@@ -2,7 +2,7 @@
 //! nodes ever run the singleton at the same time.
 //!
 //! ```sh
-//! cargo run --release -p treewarden-benches --bin failover -- [--runs N] [--nodes N] [--hosts loopback|netns] [--lease] [--json FILE] [--gate]
+//! cargo run --release -p treewarden-benches --bin failover -- [--runs N] [--nodes N] [--hosts loopback|netns] [--lease] [--json FILE] [--budget]
 //! ```
 //!
 //! Every node is a process with the library's default settings: LAN timing, the keep-majority
@@ -35,9 +35,9 @@ fn main() -> ExitCode {
             PROGRAM.finish(treewarden_tests::nodes::run_node_by_lease(&settings, lease))
         }
         Request::Measure(plan) => {
-            let missed = series::run(&plan).and_then(|rows| report::write(&rows, &plan));
-            let code = |missed| ExitCode::from(if plan.gate && missed > 0 { 3 } else { 0 });
-            PROGRAM.finish(missed.map(code))
+            let exceeded = series::run(&plan).and_then(|rows| report::write(&rows, &plan));
+            let code = |exceeded| ExitCode::from(if plan.budget && exceeded > 0 { 3 } else { 0 });
+            PROGRAM.finish(exceeded.map(code))
         }
     }
 }

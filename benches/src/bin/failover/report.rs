@@ -67,8 +67,8 @@ impl Row {
         }
     }
 
-    /// Describes each gate that this series missed.
-    fn broken_gates(&self) -> Vec<String> {
+    /// Describes each budget that this series exceeded.
+    fn broken_budgets(&self) -> Vec<String> {
         let mut broken = Vec::new();
         let limit = match self.series {
             "killed" => KILLED_MAX_S,
@@ -93,7 +93,7 @@ impl Row {
     }
 }
 
-/// Writes the results, and returns the number of missed gates.
+/// Writes the results, and returns the number of exceeded budgets.
 pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<usize, Box<dyn Error>> {
     println!(
         "{:<9} {:<9} {:>5} {:>5}  {:>15} {:>15} {:>15} {:>15} {:>15}",
@@ -120,9 +120,9 @@ pub(crate) fn write(rows: &[Row], plan: &Plan) -> Result<usize, Box<dyn Error>> 
         false => "without a lease",
     };
     println!("p50 / max in seconds; {right}");
-    let broken: Vec<String> = rows.iter().flat_map(Row::broken_gates).collect();
-    for gate in &broken {
-        println!("gate: {gate}");
+    let broken: Vec<String> = rows.iter().flat_map(Row::broken_budgets).collect();
+    for budget in &broken {
+        println!("budget: {budget}");
     }
     plan.json.write_lines(rows)?;
     Ok(broken.len())

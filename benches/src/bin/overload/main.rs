@@ -10,7 +10,7 @@
 //! - `request`: the requests, and the ledger that records their outcomes
 //! - `drive`: measures the capacity and then offers a multiple of it, in virtual or real time
 //! - `systems`: one file for each system
-//! - `app`: the same test for durable entities behind HTTP, with gates
+//! - `app`: the same test for durable entities behind HTTP, with budgets
 //! - `cli`, `report`: the command line and the results
 
 use std::process::ExitCode;

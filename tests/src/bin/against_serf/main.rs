@@ -42,7 +42,7 @@ usage: against_serf [options]
   --partitions N     how often a quarter of the nodes is cut off (default 1)
   --treewarden PATH  the command (default: beside this program)
   --json FILE        writes one object for each system, a line each
-  --gate             exit code 3 unless crashes are found sooner than by serf, with at most 1.2 times its bytes, and with no more
+  --budget           exit code 3 unless crashes are found sooner than by serf, with at most 1.2 times its bytes, and with no more
                      false accusations
 ";
 
@@ -56,7 +56,7 @@ struct Plan {
     partitions: usize,
     treewarden: PathBuf,
     json: Option<PathBuf>,
-    gate: bool,
+    budget: bool,
 }
 
 fn main() -> ExitCode {
@@ -78,11 +78,11 @@ fn main() -> ExitCode {
     match compare(&plan) {
         Ok([ours, serfs]) => {
             print!("{}", report::table(&plan, [&ours, &serfs]));
-            let broken = report::broken_gates(&ours, &serfs);
-            for gate in &broken {
-                println!("gate: {gate}");
+            let broken = report::broken_budgets(&ours, &serfs);
+            for budget in &broken {
+                println!("budget: {budget}");
             }
-            if plan.gate && !broken.is_empty() {
+            if plan.budget && !broken.is_empty() {
                 return ExitCode::from(3);
             }
             ExitCode::SUCCESS
@@ -105,7 +105,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
         partitions: 1,
         treewarden: beside.with_file_name("treewarden"),
         json: None,
-        gate: false,
+        budget: false,
     };
     let mut args = lexopt::Parser::from_env();
     while let Some(arg) = args.next()? {
@@ -118,7 +118,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
             Long("partitions") => plan.partitions = args.value()?.parse()?,
             Long("treewarden") => plan.treewarden = args.value()?.into(),
             Long("json") => plan.json = Some(args.value()?.into()),
-            Long("gate") => plan.gate = true,
+            Long("budget" | "gate") => plan.budget = true,
             other => return Err(other.unexpected()),
         }
     }

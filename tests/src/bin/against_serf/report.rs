@@ -83,8 +83,8 @@ impl Spread {
     }
 }
 
-/// Returns the gates that our results fail.
-pub(crate) fn broken_gates(ours: &Findings, serfs: &Findings) -> Vec<String> {
+/// Returns the budgets that our results exceed.
+pub(crate) fn broken_budgets(ours: &Findings, serfs: &Findings) -> Vec<String> {
     let mut broken = Vec::new();
     let sooner = |a: Option<f64>, b: Option<f64>| match (a, b) {
         (Some(a), Some(b)) => a < b,

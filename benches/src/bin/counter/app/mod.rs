@@ -121,7 +121,7 @@ async fn report(plan: &Plan) -> io::Result<()> {
         );
     }
     let [http, keyed, calls, sending, serial, stream] = medians;
-    println!("\n| ratio | result | gate |\n|---|---|---|");
+    println!("\n| ratio | result | budget |\n|---|---|---|");
     println!(
         "| HTTP rate with an idempotency key, as a share of plain calls | {:.2} | at least 0.7 |",
         keyed.per_second / http.per_second

@@ -28,7 +28,7 @@ Usage: counter storage [--postgres URL]
   --postgres URL    a scratch database on loopback, in which the benchmark creates schemas
 
 It uses the ports 24000 to 24011, and counts all traffic on loopback. The exit code is 1 if the
-run fails or a result misses its gate.
+run fails or a result exceeds its budget.
 ";
 
 const PORT: u16 = 24_000;
@@ -66,11 +66,13 @@ pub(crate) fn main() -> ExitCode {
 
 fn report(url: Option<&str>) -> io::Result<ExitCode> {
     let (rows, mut code) = (measure(url)?, ExitCode::SUCCESS);
-    println!("| Measurement | MB | Gate |\n|---|---|---|");
-    for (name, value, gate) in rows {
-        let shown = gate.map(|gate| format!("{gate:.1}")).unwrap_or_default();
+    println!("| Measurement | MB | Budget |\n|---|---|---|");
+    for (name, value, budget) in rows {
+        let shown = budget
+            .map(|budget| format!("{budget:.1}"))
+            .unwrap_or_default();
         println!("| {name} | {value:.1} | {shown} |");
-        if gate.is_some_and(|gate| value > gate) {
+        if budget.is_some_and(|budget| value > budget) {
             code = ExitCode::FAILURE;
         }
     }
@@ -139,7 +141,7 @@ async fn reads(url: &str) -> io::Result<[Row; 3]> {
     ])
 }
 
-async fn failover(url: &str, pages: u64, gate: Option<f64>) -> io::Result<Row> {
+async fn failover(url: &str, pages: u64, budget: Option<f64>) -> io::Result<Row> {
     let mut cluster = Deployment::start(3, PORT, Some(url)).await?;
     cluster.apply("replace", 0..pages).await?;
     // The ranges spread evenly in this time.
@@ -151,7 +153,7 @@ async fn failover(url: &str, pages: u64, gate: Option<f64>) -> io::Result<Row> {
         "Traffic of a failover with {} MB of state",
         megabytes(pages, STATE_BYTES)
     );
-    Ok((name, traffic()? - before, gate))
+    Ok((name, traffic()? - before, budget))
 }
 
 fn megabytes(count: u64, bytes: usize) -> f64 {

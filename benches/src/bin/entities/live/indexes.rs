@@ -99,6 +99,6 @@ pub(super) async fn measure(sizes: Sizes, report: &mut Report) -> Result<(), Fai
         report.result(&format!("query for {PAGE} of {rows} rows, µs"), time);
         stop(&app.nodes).await;
     }
-    report.gate("ratio of the two", times[1] / times[0], 2.0);
+    report.budget("ratio of the two", times[1] / times[0], 2.0);
     Ok(())
 }

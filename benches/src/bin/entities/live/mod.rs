@@ -1,4 +1,4 @@
-//! The gates of subscriptions and indexed views. All nodes share this process and its two workers.
+//! The budgets of subscriptions and indexed views. All nodes share this process and its two workers.
 
 mod indexes;
 mod subscriptions;
@@ -96,7 +96,7 @@ fn median(mut times: Vec<Duration>) -> f64 {
 /// Prints the results as they arrive.
 #[derive(Default)]
 struct Report {
-    has_missed: bool,
+    is_over_budget: bool,
 }
 
 impl Report {
@@ -104,14 +104,14 @@ impl Report {
         println!("{name:<62} {value:>10.1}");
     }
 
-    fn gate(&mut self, name: &str, value: f64, most: f64) {
-        let verdict = if value <= most { "met" } else { "MISSED" };
+    fn budget(&mut self, name: &str, value: f64, most: f64) {
+        let verdict = if value <= most { "met" } else { "EXCEEDED" };
         println!("{name:<62} {value:>10.1}   at most {most:.1}: {verdict}");
-        self.has_missed |= value > most;
+        self.is_over_budget |= value > most;
     }
 }
 
-/// Returns whether all gates were met.
+/// Returns whether all budgets were met.
 pub(crate) fn run(sizes: Sizes) -> Result<bool, Failure> {
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.worker_threads(2).enable_all().build()?;
@@ -123,7 +123,7 @@ pub(crate) fn run(sizes: Sizes) -> Result<bool, Failure> {
         if sizes.rows > 0 {
             indexes::measure(sizes, &mut report).await?;
         }
-        Ok(!report.has_missed)
+        Ok(!report.is_over_budget)
     });
     runtime.block_on(measuring)?
 }

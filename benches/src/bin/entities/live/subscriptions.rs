@@ -124,14 +124,14 @@ pub(super) async fn measure(sizes: Sizes, report: &mut Report) -> Result<(), Fai
     let (watched, delay) = audience.bid(&auction, BIDS.0, 1).await?;
     report.result("command without a subscriber, µs", command);
     report.result("command with one subscriber, µs", watched);
-    report.gate("delay to that subscriber, µs", delay, command);
+    report.budget("delay to that subscriber, µs", delay, command);
 
     let bytes = audience.grow(&nodes, &vec![key; count]).await?;
     let name = "idle subscription with its task, bytes";
-    report.gate(name, bytes, IDLE_BYTES_MAX);
+    report.budget(name, bytes, IDLE_BYTES_MAX);
     let streams = per_node(&nodes, "app_subscription_streams");
     let name = format!("streams per node for {count} subscribers");
-    report.gate(&name, streams, 1.0);
+    report.budget(&name, streams, 1.0);
     let others: Vec<_> = (key + 1..).take(count).collect();
     let bytes = audience.grow(&nodes, &others).await?;
     report.result(
@@ -143,7 +143,7 @@ pub(super) async fn measure(sizes: Sizes, report: &mut Report) -> Result<(), Fai
     let before = sent();
     let (command, delay) = audience.bid(&auction, BIDS.1, count + 1).await?;
     let copies = (sent() - before).round() / BIDS.1 as f64;
-    report.gate("copies of an event sent to each node", copies, 1.0);
+    report.budget("copies of an event sent to each node", copies, 1.0);
     report.result(&format!("command with {count} subscribers, µs"), command);
     report.result("delay to those subscribers, µs", delay);
     audience.tasks.shutdown().await;

@@ -2,7 +2,7 @@
 //! minutes, some members have their input and output blocked at intervals, and false accusations of
 //! healthy members are counted. The blocking then continues while ten healthy members crash one by
 //! one, and their detection times are measured. Finally, one line per cell and other system reports
-//! whether the gate is met.
+//! whether the budget is met.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -15,7 +15,7 @@ use super::client::{Client, Status};
 use super::service::Service;
 
 pub(super) const HEADER: &str = "\
-| nodes | work | keys | load | capacity per s | goodput | refused after | errors | normal after | neighbor's failures | expired sessions | gates |
+| nodes | work | keys | load | capacity per s | goodput | refused after | errors | normal after | neighbor's failures | expired sessions | budgets |
 |---|---|---|---|---|---|---|---|---|---|---|---|";
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -221,7 +221,7 @@ impl fmt::Display for Row {
             self.neighbor_failures
                 .map_or("-".into(), |it| it.to_string()),
             self.expired_sessions,
-            if self.passes() { "hold" } else { "MISSED" },
+            if self.passes() { "hold" } else { "EXCEEDED" },
         )
     }
 }

@@ -30,7 +30,7 @@ Usage: overload app [--nodes 1|3] [--work wait|compute] [--millis N] [--seconds 
   --seconds S   the duration of each overload (default 10)
   --port N      the first of 30 free ports on loopback (default 21400)
 
-Exit codes: 0 all gates hold, 1 a gate or the run has failed, 2 invalid arguments
+Exit codes: 0 within all budgets, 1 outside a budget or the run has failed, 2 invalid arguments
 ";
 
 struct Plan {
@@ -77,10 +77,10 @@ pub(crate) async fn main() -> ExitCode {
     }
 }
 
-/// Prints the results, and fails if a row misses a gate.
+/// Prints the results, and fails if a row is outside a budget.
 async fn run(plan: &Plan) -> Result<(), Failure> {
     println!("{}", measure::HEADER);
-    let mut missed = 0;
+    let mut exceeded = 0;
     for &nodes in &plan.nodes {
         let service = Service::start(nodes, plan.port).await?;
         for &work in &plan.works {
@@ -98,12 +98,12 @@ async fn run(plan: &Plan) -> Result<(), Failure> {
                 };
                 let row = measure::run(&service, load).await?;
                 println!("| {nodes} {row}");
-                missed += usize::from(!row.passes());
+                exceeded += usize::from(!row.passes());
             }
         }
     }
-    match missed {
+    match exceeded {
         0 => Ok(()),
-        rows => Err(Failure::msg(format!("rows that miss a gate: {rows}"))),
+        rows => Err(Failure::msg(format!("rows outside a budget: {rows}"))),
     }
 }
