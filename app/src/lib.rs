@@ -26,6 +26,10 @@
 
 #![forbid(unsafe_code)]
 #![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "unit tests are not simulated")
+)]
+#![cfg_attr(
     not(all(feature = "cluster", feature = "cron", feature = "postgres")),
     allow(dead_code, reason = "the full build checks for unused code")
 )]

@@ -24,6 +24,7 @@ pub(crate) fn default_index_cache() -> u64 {
 }
 
 /// Returns the memory that this process uses, on Linux.
+#[allow(clippy::disallowed_methods, reason = "measures the real process")]
 pub(crate) fn resident() -> Option<u64> {
     field(&fs::read_to_string("/proc/self/status").ok()?, "VmRSS:")
 }

@@ -90,6 +90,7 @@ impl OwnRuntime {
         }
     }
 
+    #[allow(clippy::disallowed_methods, reason = "stops a real runtime")]
     fn kill(&mut self) {
         match self {
             Self::Real(runtime) => {

@@ -103,6 +103,7 @@ pub(super) fn polled_work() -> Vec<Arc<Work>> {
 }
 
 /// Returns the work whose current poll does not end.
+#[allow(clippy::disallowed_methods, reason = "only a real process aborts")]
 fn stopped_work() -> Vec<Arc<Work>> {
     let current = |slot: &Weak<Slot>| {
         let slot = slot.upgrade()?;

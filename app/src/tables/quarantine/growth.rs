@@ -27,6 +27,7 @@ struct Sampled {
 }
 
 /// Starts the thread if the process records aborts, unless it already has one.
+#[allow(clippy::disallowed_methods, reason = "watches the real process")]
 pub(crate) fn start_warning_peers() -> io::Result<()> {
     if !is_watching() {
         return Ok(());
@@ -49,6 +50,7 @@ pub(crate) fn start_warning_peers() -> io::Result<()> {
     Ok(())
 }
 
+#[allow(clippy::disallowed_methods, reason = "runs on a real thread")]
 fn keep_sampling() {
     let mut sampled: Vec<Sampled> = Vec::new();
     loop {

@@ -4,6 +4,10 @@
 //! needs little stack. The last pipe is full, so the aborting thread blocks until it is read. That
 //! thread may hold any lock, including the allocator's. A thread that needs none therefore ends the
 //! process after [`DELAY_MAX`] in any case.
+#![allow(
+    clippy::disallowed_methods,
+    reason = "only a real process gets signals"
+)]
 
 use std::io::{self, ErrorKind, PipeReader, Read, Write};
 use std::os::fd::OwnedFd;

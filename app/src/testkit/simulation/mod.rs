@@ -177,6 +177,7 @@ impl Simulation {
     }
 
     #[track_caller]
+    #[allow(clippy::disallowed_methods, reason = "starts the simulator itself")]
     fn run_erased(&self, test: Test<'_>) -> Vec<SimulationRun> {
         let name = std::thread::current().name().unwrap_or("").to_owned();
         let mut runs = Vec::new();
