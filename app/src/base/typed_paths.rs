@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use treewarden_base::env::fs;
+
 use super::AppError;
 
 /// Fails if the path would name a new directory by mistake. A directory that is in use is accepted.
@@ -21,7 +23,7 @@ pub(crate) fn check(setting: &str, path: &Path, allows_url: bool) -> Result<(), 
     } else {
         return Ok(());
     };
-    match path.read_dir().is_ok_and(|mut all| all.next().is_some()) {
+    match fs::read_dir(path).is_ok_and(|mut all| all.next().is_some()) {
         true => Ok(()),
         false => Err(AppError::Invalid(format!(
             "the setting {setting} is invalid; {remedy}"

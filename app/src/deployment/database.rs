@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use treewarden_base::env::fs;
 use treewarden_persistence::rows::RowOptions;
 use treewarden_persistence::storage::Storage;
 
@@ -85,7 +86,7 @@ impl Database {
     /// process has opened before.
     pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
         let names = self.store_names().await?;
-        if mode == Mode::Postgres && names.is_empty() && dir.record_file().exists() {
+        if mode == Mode::Postgres && names.is_empty() && fs::exists(&dir.record_file()) {
             return Err(AppError::OtherData(format!(
                 "the PostgreSQL schema {} has no store, but this app has had one; correct \
                  database_url, restore a backup, or delete {} to start with no entities",
