@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use tokio::runtime::Handle;
 use tokio::sync::{oneshot, watch};
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::{Action, ExitReason, Root, RootAttachment, Setup, System, TotalsByGroup};
@@ -61,6 +62,8 @@ pub(crate) struct SupervisorCell {
     /// The number of handler budget overruns among the children. It is atomic because the watchdog
     /// increments it without locking the core.
     pub(crate) overruns: AtomicU64,
+    /// When this incarnation was first asked to shut down.
+    pub(crate) shutdown_at: Mutex<Option<Instant>>,
 }
 
 impl SupervisorCell {
@@ -95,6 +98,7 @@ impl SupervisorCell {
             incarnation: AtomicU64::new(0),
             attachment: Mutex::new(None),
             overruns: AtomicU64::new(0),
+            shutdown_at: Mutex::default(),
         });
         let view = place.and_then(|place| place.view.as_ref());
         let added = cell
@@ -195,6 +199,7 @@ impl SupervisorCell {
     // Commands and requests.
 
     pub(crate) fn order_shutdown(&self) {
+        self.shutdown_at.locked().get_or_insert_with(Instant::now);
         self.inbox.send(Message::Shutdown);
     }
 

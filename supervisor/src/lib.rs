@@ -97,6 +97,7 @@
 //! | `cancellation` | tokio-util's `CancellationToken`, for tasks and to shut down a tree |
 //! | `process` | OS processes as children (Unix) |
 //! | `config` | [settings](crate::config) of a program and its tree, from TOML and the environment |
+//! | `console` | names the tasks for tokio-console |
 //! | `ractor` | actors of the ractor crate as children |
 //! | `unstable-machines` | the sans-I/O state machine as public items, for tests. It may change with any version |
 

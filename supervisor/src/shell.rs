@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
 use crate::cell::{State, SupervisorCell};
@@ -36,13 +37,16 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     if !cell.core.locked().begin(&cell) {
         return;
     }
+    *cell.shutdown_at.locked() = None;
     cell.set_state(State::Starting);
-    let (system, runtime) = (cell.system.clone(), cell.runtime.clone());
-    let mut incarnation = Incarnation { cell: Some(cell) };
-    system.spawn_task(&runtime, async move {
-        let end = incarnation.run().await;
-        incarnation.finish(end);
-    });
+    let mut incarnation = Incarnation {
+        cell: Some(cell.clone()),
+    };
+    cell.system
+        .spawn_named_task(&cell.runtime, &cell.path, async move {
+            let end = incarnation.run().await;
+            incarnation.finish(end);
+        });
 }
 
 /// Handles a message in the caller's task if the supervisor is free, and otherwise queues it.

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{ExitReason, Failure};
-use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_supervisor::{Child, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -158,6 +158,66 @@ async fn join_set_can_await_a_handle_and_is_dropped_with_a_child() {
     tree.shutdown().await;
     settle().await;
     assert_eq!(Arc::strong_count(&alive), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn loop_with_its_own_token_finishes_its_cleanup() {
+    for delay in [None, Some(2 * SECOND)] {
+        let (token, flushed) = (Arc::new(Notify::new()), Arc::new(AtomicU32::new(0)));
+        let shared = (token.clone(), flushed.clone());
+        let relay = move || {
+            let (token, flushed) = shared.clone();
+            async move {
+                token.notified().await;
+                sleep(3 * SECOND).await;
+                flushed.fetch_add(1, Ordering::Relaxed);
+            }
+        };
+        let listed =
+            start(Supervisor::one_for_one("app").child(Child::spawned("relay", relay.clone())))
+                .await;
+        let dynamic = start(Supervisor::dynamic("app")).await;
+        dynamic.spawn("relay", relay);
+        sleep(60 * SECOND).await;
+        token.notify_waiters();
+        if let Some(delay) = delay {
+            sleep(delay).await;
+        }
+        let reports = tokio::join!(listed.shutdown(), dynamic.shutdown());
+        assert!(reports.0.is_clean() && reports.1.is_clean());
+        assert_eq!(flushed.load(Ordering::Relaxed), 2);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_busy_loops_delay_a_shutdown_and_only_once() {
+    for (period, delay) in [(SECOND, 5), (60 * SECOND, 0)] {
+        let tree = start(Supervisor::one_for_one("app")).await;
+        let [aborted, ..] = [(); 4].map(|()| {
+            tree.spawn("loop", move || async move {
+                loop {
+                    sleep(period).await;
+                }
+            })
+        });
+        sleep(90 * SECOND).await;
+        let begun = Instant::now();
+        aborted.abort();
+        aborted.await;
+        assert!(tree.shutdown().await.is_clean());
+        assert_eq!(begun.elapsed().as_secs(), delay);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn listed_closure_restarts_with_backoff_until_the_intensity() {
+    let failing = Child::spawned("prices", || async {
+        Err::<(), Box<dyn Error + Send + Sync>>("the database is down".into())
+    });
+    let begun = Instant::now();
+    let tree = Supervisor::one_for_one("app").intensity(4, 60 * SECOND);
+    start(tree.child(failing)).await.wait().await;
+    assert!((SECOND / 2..3 * SECOND).contains(&begun.elapsed()));
 }
 
 #[cfg(feature = "cancellation")]

@@ -24,6 +24,7 @@
 //! | `tower` | an ask as a tower `Service` |
 //! | `http` | a tower layer that propagates the deadline, criticality and trace of a request; includes `tower` |
 //! | `axum`, `tonic` | errors of actors as axum responses, and as a status of tonic; include `http` |
+//! | `console` | names each task by its path for tokio-console; needs `--cfg tokio_unstable` |
 //! | `metrics` | reports what [`Observed`] measures, and the state of [`protection`]s, to a recorder of the `metrics` crate |
 
 mod action;

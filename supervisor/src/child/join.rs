@@ -47,7 +47,10 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
         let (spawner, orders) = (self.spawner.clone(), self.orders.renew());
-        self.child.system.spawn_task(&runtime, async move {
+        let ChildContext {
+            system, path: name, ..
+        } = &self.child;
+        system.spawn_named_task(&runtime, name, async move {
             let reason = run(&spawner, orders, &mut reporter).await;
             reporter.report(reason);
         });

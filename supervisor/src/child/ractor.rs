@@ -56,7 +56,10 @@ impl ChildKind for RactorKind {
         let orders = self.orders.renew();
         let factory = self.factory.clone();
         let drain = self.child.options.drain;
-        self.child.system.spawn_task(&runtime, async move {
+        let ChildContext {
+            system, path: name, ..
+        } = &self.child;
+        system.spawn_named_task(&runtime, name, async move {
             let reason = run(&factory, orders, drain, &mut reporter).await;
             reporter.report(reason);
         });

@@ -184,11 +184,6 @@ impl TaskKind {
         Self::new(child, factory, Style::Task)
     }
 
-    /// Creates a kind whose future is unaware of the supervisor.
-    pub(crate) fn future(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
-        Self::new(child, factory, Style::Future)
-    }
-
     /// How the latest incarnation ended.
     pub(crate) fn last_exit(&self) -> Option<ExitReason> {
         self.last_exit.locked().clone()
@@ -235,7 +230,10 @@ impl ChildKind for TaskKind {
             style: self.style,
         };
         let (factory, style) = (self.factory.clone(), self.style);
-        self.child.system.spawn_task(&runtime, async move {
+        let ChildContext {
+            system, path: name, ..
+        } = &self.child;
+        system.spawn_named_task(&runtime, name, async move {
             let reason = run(&factory, context, orders, style, &readiness).await;
             reporter.report(reason);
         });

@@ -55,7 +55,6 @@ impl Drop for Ending {
 #[track_caller]
 pub(super) fn child(
     name: Arc<str>,
-    is_told: bool,
     make: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
     ending: Ending,
     address: Arc<Address>,
@@ -70,10 +69,7 @@ pub(super) fn child(
         // The child is built only once, so the path is not set yet.
         let _ = address.path.set(context.path().clone());
         let make = Arc::new(Mutex::new(make));
-        let task = match is_told {
-            true => TaskKind::task(context, make),
-            false => TaskKind::future(context, make),
-        };
+        let task = TaskKind::task(context, make);
         Ok(Box::new(SpawnedKind { task, ending }))
     })
 }

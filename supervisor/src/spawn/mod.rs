@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `mod` | the public methods, and the [`Spawned`] handle |
 //! | `outcome` | the permitted output types |
+//! | `grace` | the time for a cleanup at a shutdown |
 //! | `kind` | the child kind, which reports its exit to the handle |
 //!
 //! It is meant for existing programs, so a spawned child must not stop anything that a tokio task
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
 //! is removed from the tree.
 
+mod grace;
 mod kind;
 mod outcome;
 
@@ -20,18 +22,82 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
 use self::kind::Ending;
 pub use self::outcome::Outcome;
-use crate::child::{TaskContext, TaskFuture};
+use crate::child::{Child, TaskContext, TaskFuture};
 use crate::core::Message;
-use crate::machine::{Backoff, Restart};
+use crate::machine::{Backoff, Restart, Shutdown};
 use crate::tree::Tree;
 
 /// The delays between restarts of a child that keeps failing.
 const FIRST_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_DELAY: Duration = Duration::from_secs(30);
+/// It outlasts the grace period, so that dropping an endless loop counts as a clean stop.
+const AFTER_GRACE: Shutdown =
+    Shutdown::Timeout(grace::GRACE.saturating_add(Duration::from_secs(1)));
+
+/// Starts one incarnation of a future that is unaware of its supervisor.
+fn start<Fut: Future<Output: Outcome> + Send + 'static>(
+    cx: TaskContext,
+    make: impl FnOnce() -> Fut,
+    grace_since: impl FnOnce() -> Option<Instant> + Send + 'static,
+) -> TaskFuture {
+    // Otherwise a panic in `make` would be a failed start, which is not retried.
+    cx.ready();
+    let future = make();
+    let future = Box::pin(async move { future.await.into_result() });
+    Box::pin(grace::run(cx, future, grace_since))
+}
+
+impl Child {
+    /// Creates a child from the closure that [`Tree::spawn`] takes, with the same backoff and the
+    /// same time for a cleanup: `Child::spawned("prices", move || refresh(db.clone()))`.
+    ///
+    /// It counts as started immediately, and is not restarted after it has returned `Ok`. Its
+    /// failures follow the supervisor's strategy and count toward its restart intensity.
+    #[track_caller]
+    pub fn spawned<F, Fut>(id: impl Into<Arc<str>>, mut make: F) -> Self
+    where
+        F: FnMut() -> Fut + Send + 'static,
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        Self::task(id, move |cx| start(cx, &mut make, || Some(Instant::now())))
+            .restarted_like_spawned()
+            .shutdown(AFTER_GRACE)
+    }
+
+    /// Like [`spawned`](Self::spawned), for the closure that [`Tree::spawn_with_token`] takes
+    /// (feature `cancellation`).
+    #[cfg(feature = "cancellation")]
+    #[track_caller]
+    pub fn spawned_with_token<F, Fut>(id: impl Into<Arc<str>>, make: F) -> Self
+    where
+        F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        Self::task(id, with_token(make)).restarted_like_spawned()
+    }
+
+    fn restarted_like_spawned(self) -> Self {
+        self.restart(Restart::Transient)
+            .backoff(Backoff::exponential(FIRST_DELAY, LONGEST_DELAY))
+    }
+}
+
+#[cfg(feature = "cancellation")]
+fn with_token<Fut: Future<Output: Outcome> + Send + 'static>(
+    mut make: impl FnMut(tokio_util::sync::CancellationToken) -> Fut,
+) -> impl FnMut(TaskContext) -> TaskFuture {
+    move |cx| {
+        cx.ready();
+        let future = make(cx.cancellation_token());
+        Box::pin(async move { future.await.into_result() })
+    }
+}
 
 impl Tree {
     /// Runs a future as a child. It replaces `tokio::spawn`, and likewise returns immediately. The
@@ -61,21 +127,25 @@ impl Tree {
     ///   delays that double up to 30 s, for as long as it fails. No sibling is restarted, and the
     ///   supervisor does not give up. For other rules there is [`start_child`](Tree::start_child).
     /// - **When it returns**, it is done and leaves the tree.
-    /// - **When the tree stops**, it is dropped at its next await. To let it finish something
-    ///   first, see `spawn_with_token` (feature `cancellation`).
+    /// - **When the tree shuts down**, an idle future is dropped. One that was woken in the last five
+    ///   seconds, for example by your own cancellation token, has five seconds to return. It is then
+    ///   dropped with a warning. See also `spawn_with_token` (feature `cancellation`).
     ///
-    /// Several children may have the same name, and the later ones get a number. If the supervisor
-    /// has exited or is [full](crate::Supervisor::children_max), nothing is started, and both the
-    /// log and [`Spawned`] report that.
+    /// Several children may have the same name. A dynamic supervisor numbers all its children, and
+    /// any other supervisor numbers the later ones. If the supervisor has exited or is
+    /// [full](crate::Supervisor::children_max), nothing is started, and both the log and
+    /// [`Spawned`] report that.
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
         F: FnMut() -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        self.spawn_task(name.into(), false, move |_| {
-            let future = make();
-            Box::pin(async move { future.await.into_result() })
+        let cell = Arc::downgrade(&self.cell);
+        // All futures share one grace period, and an abort has none.
+        let since = move || *cell.upgrade()?.shutdown_at.locked();
+        self.spawn_task(name.into(), Some(AFTER_GRACE), move |cx| {
+            start(cx, &mut make, since.clone())
         })
     }
 
@@ -103,27 +173,19 @@ impl Tree {
     /// ```
     #[cfg(feature = "cancellation")]
     #[track_caller]
-    pub fn spawn_with_token<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
+    pub fn spawn_with_token<F, Fut>(&self, name: impl Into<Arc<str>>, make: F) -> Spawned
     where
         F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        self.spawn_task(name.into(), true, move |cx| {
-            // Report readiness first. Otherwise a panic in `make` would be a failed start, which is
-            // not retried.
-            cx.ready();
-            let future = make(cx.cancellation_token());
-            Box::pin(async move { future.await.into_result() })
-        })
+        self.spawn_task(name.into(), None, with_token(make))
     }
 
-    /// If `is_told` is set, the task is notified of a stop and may finish, instead of being
-    /// dropped.
     #[track_caller]
     fn spawn_task(
         &self,
         name: Arc<str>,
-        is_told: bool,
+        shutdown: Option<Shutdown>,
         make: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
     ) -> Spawned {
         let (told, end) = oneshot::channel();
@@ -131,10 +193,10 @@ impl Tree {
             path: OnceLock::new(),
         });
         let ending = Ending::new(told, self.path().clone(), name.clone());
-        let backoff = Backoff::exponential(FIRST_DELAY, LONGEST_DELAY);
-        let mut child = kind::child(name, is_told, make, ending, address.clone())
-            .restart(Restart::Transient)
-            .backoff(backoff);
+        let mut child = kind::child(name, make, ending, address.clone()).restarted_like_spawned();
+        if let Some(shutdown) = shutdown {
+            child = child.shutdown(shutdown);
+        }
         let extras = child.spec.extras_mut();
         (extras.leaves, extras.stands_alone) = (true, true);
         // If the supervisor has exited, the message and the child are dropped, and the handle

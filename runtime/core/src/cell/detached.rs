@@ -146,7 +146,7 @@ impl<M: Send + 'static> DetachedAddress<M> {
         };
         let cell = self.cell.clone();
         let task = host_in(phase, cell, running, Factory(factory), Unwatched);
-        self.cell.core.system.spawn_task_here(task);
+        self.cell.core.system.spawn_task_here(&self.cell, task);
     }
 }
 

@@ -137,7 +137,7 @@ impl System {
         let cell = self.cell(id, None, queue, order::START);
         let reference = self.attach_cell(&cell);
         let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
-        self.spawn_task_here(host);
+        self.spawn_task_here(&reference.cell, host);
         reference
     }
 
@@ -285,9 +285,33 @@ impl System {
         }
     }
 
-    /// Like `spawn_task`, on the caller's runtime. It avoids a `Handle`, whose reference count all
-    /// workers share.
-    pub(crate) fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
+    /// Like `spawn_task`, with a name for tokio-console.
+    #[doc(hidden)]
+    #[cfg_attr(not(all(tokio_unstable, feature = "console")), allow(unused_variables))]
+    pub fn spawn_named_task(
+        &self,
+        runtime: &Handle,
+        name: &str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        #[cfg(all(tokio_unstable, feature = "console"))]
+        if self.inner.task_scheduler.is_none() {
+            let builder = tokio::task::Builder::new().name(name);
+            return drop(builder.spawn_on(SpendsCoopBudget { task }, runtime));
+        }
+        self.spawn_task(runtime, task);
+    }
+
+    /// Spawns the task of an address on the caller's runtime. It avoids a `Handle`, whose reference
+    /// count all workers share.
+    pub(crate) fn spawn_task_here<M: Send + 'static>(
+        &self,
+        cell: &Cell<M>,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        if cfg!(all(tokio_unstable, feature = "console")) {
+            return self.spawn_named_task(&Handle::current(), &cell.core.path(), task);
+        }
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(tokio::spawn(scheduler.pass(Box::pin(task)))),
@@ -301,7 +325,12 @@ impl System {
         host: impl Future<Output = ()> + Send + 'static,
     ) -> Result<(), SpawnError> {
         match dispatcher {
-            ResolvedDispatcher::Here => self.spawn_task_here(host),
+            ResolvedDispatcher::Here => self.spawn_task_here(cell, host),
+            #[cfg(feature = "console")]
+            ResolvedDispatcher::Task(runtime) => {
+                self.spawn_named_task(&runtime, &cell.core.path(), host)
+            }
+            #[cfg(not(feature = "console"))]
             ResolvedDispatcher::Task(runtime) => self.spawn_task(&runtime, host),
             ResolvedDispatcher::Thread(runtime) => {
                 let cell = cell.clone();

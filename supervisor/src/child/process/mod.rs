@@ -188,7 +188,10 @@ impl ChildKind for ProcessKind {
             id: self.id.clone(),
         };
         let id = self.id.clone();
-        self.child.system.spawn_task(&runtime, async move {
+        let ChildContext {
+            system, path: name, ..
+        } = &self.child;
+        system.spawn_named_task(&runtime, name, async move {
             let reason = run(begin, &mut reporter).await;
             *id.locked() = None;
             reporter.report(reason);
