@@ -57,7 +57,7 @@ mod transaction;
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
 #[cfg(feature = "postgres")]
 pub use tokio_postgres;
-pub use treewarden_macros::Stored;
+pub use treewarden_macros::{EntityKey, Stored};
 pub use treewarden_operate::edge::ShutdownSignal;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
@@ -71,17 +71,24 @@ pub use self::client::Repeatable;
 pub use self::entity::Returned;
 pub use self::entity::{
     ActivityContext, ActivityError, ActivityFn, ActivityOptions, Call, Context, DurableEntity,
-    Entities, EntityOptions, EntityRef, IntoKey, OutboxHandler, Presence, ProgressError,
+    Entities, EntityOptions, EntityRef, IntoKey, OutboxHandler, Presence, ProgressError, Selection,
 };
 pub use self::features::admin::formats::FormatStatus;
 pub use self::features::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent};
+pub use self::features::history::{History, HistoryPage};
 pub use self::features::read_models::{
     Index, IndexQuery, Page, PageRequest, ReadModel, ReadModelOptions, ReadModelStatus, View,
 };
 #[cfg(feature = "postgres")]
 pub use self::features::read_models::{PostgresReadModel, PostgresTarget};
-pub use self::features::subscriptions::{ServerSentEvents, Subscribe, Subscription, Update};
+pub use self::features::subscriptions::{
+    Broadcasts, ServerSentEvents, Subscribe, Subscription, Update,
+};
+pub use self::protocol::broadcasts::Broadcast;
 #[cfg(feature = "cron")]
 pub use self::protocol::cron::{Schedule, ScheduleError};
 pub use self::protocol::inspection::Suspect;
-pub use self::protocol::{IdempotencyKey, IndexKey, Outcome, Position, WriteToken};
+#[doc(hidden)]
+pub use self::protocol::key_parts;
+pub use self::protocol::key_parts::KeyError;
+pub use self::protocol::{BulkCounts, IdempotencyKey, IndexKey, Outcome, Position, WriteToken};

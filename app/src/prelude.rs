@@ -8,8 +8,9 @@ pub use treewarden_runtime::Failure;
 #[cfg(feature = "cron")]
 pub use crate::Schedule;
 pub use crate::{
-    ActivityContext, ActivityError, ActivityOptions, App, AppConfig, CallError, Context, Delivery,
-    Entities, EntityOptions, IdempotencyKey, Index, NotDelivered, Outcome, Page, PageRequest,
-    Position, Presence, ServerSentEvents, ShutdownSignal, StdErrorExt, Stored, Subscribe,
-    SubscriptionError, View, WriteToken,
+    ActivityContext, ActivityError, ActivityOptions, App, AppConfig, Broadcast, BulkCounts,
+    CallError, Context, Delivery, Entities, EntityKey, EntityOptions, History as _, IdempotencyKey,
+    Index, NotDelivered, Outcome, Page, PageRequest, Position, Presence, Selection,
+    ServerSentEvents, ShutdownSignal, StdErrorExt, Stored, Subscribe, SubscriptionError, View,
+    WriteToken,
 };

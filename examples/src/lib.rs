@@ -11,6 +11,8 @@
 //! - `cargo run --example counter`: a durable counter that runs alone, on PostgreSQL or as a
 //!   cluster
 //! - `cargo run --example orders`: durable orders with a saga, an expiry timer and a read model
+//! - `cargo run --example assistant`: a multi-tenant AI chat with streamed answers, quotas, billing
+//!   and erasure.
 //! - `cargo run --example auction`: live bids in a browser, a slow job, a nightly report and an
 //!   indexed view
 //! - `cargo run --release --example transfers`: money that stays exact while the nodes of a cluster

@@ -149,7 +149,7 @@ impl App {
         admin::formats::install(&mut wiring);
         subscriptions::install(&mut wiring, &types);
         supervision::install(&mut wiring, self.supervision);
-        self.read_models.release_others(&mut wiring);
+        self.read_models.install(&mut wiring);
         wiring.finish()
     }
 

@@ -97,6 +97,18 @@ impl App {
         self.program.functions.add(name, options, function)
     }
 
+    /// Registers a [bulk operation](crate::Context::bulk), which sends at most `per_second` commands
+    /// each second. Each node runs up to 32 operations of one name, each at that rate.
+    ///
+    /// Operators find it as the queue `activity/NAME`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the rate is 0, or if the name is invalid or is that of an activity.
+    pub fn bulk(&mut self, name: &str, per_second: u32) -> Result<(), AppError> {
+        crate::features::bulk::add(&mut self.program.functions, name, per_second)
+    }
+
     /// Runs a command on a cron schedule, once for the whole app:
     /// `app.schedule("nightly", &schedule, reports.of("sales").run())`.
     ///

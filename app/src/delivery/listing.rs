@@ -10,8 +10,8 @@ use treewarden_runtime::Failure;
 use super::kinds::work_of;
 use crate::protocol::inspection::{LISTED_MAX, Listed, Listing, Stage, content};
 use crate::protocol::{
-    Envelope, Message, QueueKind, Record, Sender, Started, decode_dead_letter, envelope, id_of,
-    name_of, sender_name,
+    BulkProgress, Envelope, Message, QueueKind, Record, Saved, Sender, Started, decode_dead_letter,
+    envelope, id_of, name_of, sender_name,
 };
 use crate::tables::{Queue, RangeState, payload, stored_timer};
 
@@ -246,13 +246,13 @@ impl RangeState {
         Ok(Listing { total, listed })
     }
 
-    /// Returns when an activity has last saved its progress.
-    async fn progress_at(&self, queued: &[u8]) -> Result<Option<u64>, Failure> {
+    /// Returns the progress that an activity has last saved.
+    async fn progress(&self, queued: &[u8]) -> Result<Option<Saved>, Failure> {
         let started = envelope(queued)
             .and_then(|it| Started::of_envelope(&it))
             .map_err(Failure::boxed)?;
         let timer = stored_timer(&self.timers, &started.entity, &started.timer).await?;
-        Ok(timer.and_then(|it| it.activity?.progress?.at_ms))
+        Ok(timer.and_then(|it| it.activity?.progress))
     }
 
     /// Returns `None` if the record has ended.
@@ -269,8 +269,11 @@ impl RangeState {
         let listed = envelope(&queued)
             .and_then(|record| describe(kind, &name, &record, sender.as_deref(), has_content));
         let mut listed = listed.map_err(Failure::boxed)?;
-        if kind == QueueKind::Activity {
-            listed.progress_at = self.progress_at(&queued).await?;
+        if kind == QueueKind::Activity
+            && let Some(saved) = self.progress(&queued).await?
+        {
+            let bulk = BulkProgress::decode(BulkProgress::NAME, 1, &saved.value);
+            (listed.progress_at, listed.counts) = (saved.at_ms, bulk.ok().map(|it| it.to_string()));
         }
         let is_paused = self.holds.read(|it| it.stored.paused.contains(&*name));
         Ok(queue.with(|queue, _| {

@@ -140,7 +140,7 @@ pub struct Call<E, R> {
     command: Result<Bytes, CallError>,
     /// Whether this release can handle the command.
     is_known: bool,
-    options: CallOptions,
+    pub(super) options: CallOptions,
     reply: PhantomData<fn() -> R>,
 }
 

@@ -13,6 +13,7 @@ use treewarden_persistence::outbox::{Outgoing, plumbing};
 
 use super::{Call, Draft, DurableEntity, EntityRef, IntoKey, Outboxes, Transients};
 use crate::node::{AnyEntity, Shared};
+use crate::protocol::broadcasts::encode_value;
 use crate::protocol::{TIMER_NAME_BYTES_MAX, Timer};
 use crate::transaction::Effect;
 
@@ -167,10 +168,19 @@ impl<E: DurableEntity> Context<E> {
     /// one entity to another are handled in order. A message whose handler fails is retried until
     /// it succeeds or an operator discards it, so the call's own timeout does not apply.
     ///
-    /// Only a command without a result can be sent, because no caller would see an error. To report
-    /// an outcome, the receiver sends a message back. A command can have up to 1 MiB.
+    /// Only a command without a result can be sent, because no caller would see an error. To get
+    /// a reply, use [`request`](Self::request). A command can have up to 1 MiB.
     pub fn send<T: DurableEntity>(&mut self, call: Call<T, ()>) {
         self.draft.send(T::NAME, call.into_stored());
+    }
+
+    /// Sends a value of up to 64 KiB to this entity's [subscribers](crate::Subscribe::broadcasts) on
+    /// any node, once this command has committed. It writes nothing.
+    pub fn broadcast(&mut self, value: &impl Serialize) {
+        match encode_value(value) {
+            Ok(item) => self.draft.broadcasts.push(item),
+            Err(cause) => self.draft.reject(cause),
+        }
     }
 
     /// Sets a durable timer: `cx.timer("expire", delay, cx.myself().expire())`.

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use treewarden_persistence::actor::CodecError;
 
 use super::Transients;
+use crate::protocol::broadcasts::Item;
 use crate::protocol::{
     ADDRESS_BYTES_MAX, NO_REPLY, PAYLOAD_BYTES_MAX, Refusal, Response, TIMER_NAME_BYTES_MAX,
 };
@@ -21,6 +22,7 @@ pub(crate) struct Draft {
     pub(crate) has_used_transients: bool,
     pub(super) reply: Option<Result<Vec<u8>, CodecError>>,
     pub(crate) effects: Vec<Effect>,
+    pub(crate) broadcasts: Vec<Item>,
     pub(crate) deletes: bool,
     pub(crate) rolls_back: bool,
     /// When the timer that has sent this command was due.
@@ -102,6 +104,7 @@ impl Draft {
     pub(crate) fn finish(&mut self) -> Response {
         if self.rolls_back {
             self.effects.clear();
+            self.broadcasts.clear();
             (self.deletes, self.rejection) = (false, None);
         }
         let reply = self.reply.take().transpose().unwrap_or_else(|error| {

@@ -4,6 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::future::OptionFuture;
 use treewarden_entities::internal::AnyPersistent;
 use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
@@ -17,9 +18,11 @@ use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, undecodable}
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
 use crate::protocol::{
-    DELETE, NO_REPLY, Names, Origin, Refusal, Request, Trace, decode_origin, split_activity,
+    DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, decode_origin,
+    split_activity,
 };
 use crate::supervision::{Command, Running, Source};
+use crate::tables::publish;
 use crate::transaction::{Admission, Commit, Handled, Writes};
 
 struct Hosted<E: DurableEntity> {
@@ -131,10 +134,11 @@ impl<E: DurableEntity> Hosted<E> {
     /// Takes a request through its steps, and returns its reply.
     async fn respond(
         &mut self,
-        request: Incoming,
+        mut request: Incoming,
         state: &E,
         effects: &mut Effects<'_, Self>,
     ) -> Result<Bytes, Abort> {
+        let mut asker = ReturnAddress::take(&mut request.command);
         let (entity, steps, command) = (&*self.identity, &mut self.incarnation, &request.command);
         let caller = split_activity(&request.headers);
         let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
@@ -154,6 +158,19 @@ impl<E: DurableEntity> Hosted<E> {
         if let Some((activity, _)) = caller {
             let checking = steps.check_caller(entity, &|| store_of(effects), activity);
             checking.await?;
+        }
+        let bypassing = steps.bypass(entity, &|| store_of(effects), command, &mut asker);
+        if let Some(effect) = OptionFuture::from(bypassing).await.transpose()?.flatten() {
+            let handled = Handled {
+                command,
+                names: &[],
+                reply: &NO_REPLY,
+                trace: None,
+            };
+            let recording =
+                steps.record(entity, &|| store_of(effects), origin, handled, vec![effect]);
+            write(recording.await?, effects);
+            return Ok(NO_REPLY);
         }
         steps.check_failure(&request)?;
         let (decoded, names) = decode::<E>(command, origin.as_ref())?;
@@ -176,6 +193,8 @@ impl<E: DurableEntity> Hosted<E> {
         let writes =
             origin.as_ref().is_some_and(Origin::is_always_recorded) || !cx.events.is_empty();
         let reply = steps.finish(entity, &mut cx.draft, writes)?;
+        let answer = asker.map(|it| it.answer(&reply, cx.draft.rolls_back).into());
+        cx.draft.effects.extend(answer);
         if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
             let handled = Handled {
                 command,
@@ -196,7 +215,13 @@ impl<E: DurableEntity> Hosted<E> {
         if let Some(state) = cx.transient {
             effects.apply_transient(state);
         }
+        if !cx.draft.broadcasts.is_empty() {
+            let (entity, store) = (cx.identity.clone(), store_of(effects));
+            let items = cx.draft.broadcasts;
+            effects.then(move || publish(&*entity, &store, items));
+        }
         if cx.draft.deletes || !cx.events.is_empty() {
+            self.incarnation.exists = Some(!cx.draft.deletes);
             let commit = Commit::new(cx.identity, cx.draft.deletes, store_of(effects));
             effects.then(move || commit.finish());
         }

@@ -11,7 +11,9 @@ use treewarden_runtime::{Failure, Severity, SystemEvent};
 
 use crate::entity::{Draft, Transients};
 use crate::node::AnyEntity;
-use crate::protocol::{DELETE, Origin, Recode, Refusal, identity};
+use crate::protocol::{
+    Answer, Answered, DELETE, Origin, Part, Recode, Refusal, ReturnAddress, identity,
+};
 use crate::supervision::{Supervision, UNREADABLE_FOR};
 use crate::transaction::{Admission, Effect, Handled, Recorder, Writes};
 
@@ -55,6 +57,8 @@ pub(super) struct Incarnation {
     recorder: Option<Recorder>,
     pub(super) failure: Option<Box<LastFailure>>,
     transients: Option<Box<Transients>>,
+    /// Whether the entity is stored, if this incarnation has written or deleted it.
+    pub(super) exists: Option<bool>,
 }
 
 impl Incarnation {
@@ -96,6 +100,35 @@ impl Incarnation {
             let checked = recorder.check_caller(&entity.address(), activity).await;
             checked.map_err(|it| abort(recorder, it))
         })
+    }
+
+    /// Returns the only effect of a message that needs no handler: an answer, or the command of a bulk
+    /// operation for an entity that no longer exists.
+    pub(super) fn bypass<'a>(
+        &self,
+        entity: &dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        command: &[u8],
+        asker: &'a mut Option<Box<ReturnAddress>>,
+    ) -> Option<BoxFuture<'a, Result<Option<Effect>, Refusal>>> {
+        if let Some(answer) = Answer::of_command(command) {
+            return Some(Box::pin(async { Ok(Some(Effect::TakeAnswer(answer))) }));
+        }
+        asker
+            .as_ref()
+            .filter(|it| matches!(it.part, Part::Bulk(_)))?;
+        let (known, journal) = (self.exists, store().journal(entity.address()));
+        Some(Box::pin(async move {
+            let last = journal
+                .load()
+                .await
+                .map_err(|it| Refusal::overload(it.to_string()))?;
+            let (skipped, result) = (
+                asker.take_if(|_| !known.unwrap_or(last > 0)),
+                Answered::Skipped,
+            );
+            Ok(skipped.map(|to| Answer { to: *to, result }.into()))
+        }))
     }
 
     /// Refuses a request if the entity is unreadable, or if it has joined an attempt that has

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
 
-use super::{QueueKind, Record, Timer, internal, is_internal, text_of};
+use super::{Answer, Batch, QueueKind, Record, Timer, internal, is_internal, text_of};
 
 const TIMER_PREFIX: &str = "$activity/";
 /// The start of the last header of an activity's call to its own entity. Its key follows. No text
@@ -203,6 +203,9 @@ pub(crate) enum Report {
     Outcome(ActivityStage, Bytes),
     /// The new time until the total timeout, after a pause. Only the owner sends it.
     Extend(Duration),
+    /// The answer to a message that an operator has discarded.
+    Answer(Answer),
+    Batch(Batch),
 }
 
 impl Record for Report {

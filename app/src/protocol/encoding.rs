@@ -5,6 +5,8 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 
+use super::answers::split_request;
+
 /// The payload of a `queued` event: a record with its ID, key, time and ordering key.
 pub(crate) type Envelope<'a> = treewarden_persistence::outbox::plumbing::Letter<'a>;
 
@@ -92,6 +94,7 @@ pub(crate) fn encode_command<C: Serialize + DeserializeOwned>(
 
 /// Returns the name of an encoded command: that of its method, or of its variant.
 pub(crate) fn command_name(command: &[u8]) -> &str {
+    let command = split_request(command).map_or(command, |it| it.1);
     match command.strip_prefix(&[0xa1]).unwrap_or(command) {
         [] => "delete",
         named => short_text(named).map_or("command", |(name, _)| name),

@@ -42,6 +42,8 @@ pub(crate) struct Listed {
     pub(crate) error: Option<String>,
     /// When an activity has last saved its progress, in Unix milliseconds.
     pub(crate) progress_at: Option<u64>,
+    /// The progress of a bulk operation.
+    pub(crate) counts: Option<String>,
     pub(crate) trace: Option<String>,
     pub(crate) content: Option<String>,
 }

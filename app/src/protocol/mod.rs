@@ -18,6 +18,8 @@
 //! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. |
 
 mod activity;
+mod answers;
+pub(crate) mod broadcasts;
 mod call_id;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
@@ -25,6 +27,7 @@ mod encoding;
 mod holds;
 mod idempotency_key;
 pub(crate) mod inspection;
+pub mod key_parts;
 mod keys;
 mod lanes;
 mod lineage;
@@ -51,7 +54,7 @@ mod trace;
 mod view;
 mod write_token;
 
-pub use self::{activity::*, idempotency_key::*, position::*, view::*, write_token::*};
+pub use self::{activity::*, answers::*, idempotency_key::*, position::*, view::*, write_token::*};
 pub(crate) use self::{
     call_id::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*,
     progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*,

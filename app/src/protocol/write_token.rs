@@ -10,7 +10,7 @@ use std::str::FromStr;
 
 use axum::extract::{FromRequestParts, Query};
 use axum::http::request::Parts;
-use axum::response::{IntoResponseParts, ResponseParts};
+use axum::response::{IntoResponse, IntoResponseParts, Response, ResponseParts};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::{RANGES, Range, ReadModelError};
@@ -79,6 +79,12 @@ impl<'de> Deserialize<'de> for WriteToken {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         text.parse().map_err(serde::de::Error::custom)
+    }
+}
+
+impl IntoResponse for WriteToken {
+    fn into_response(self) -> Response {
+        (self, ()).into_response()
     }
 }
 

@@ -14,6 +14,7 @@
 //! | `holds` | [`holds`]: pauses, [`quarantine`] and handovers |
 
 mod calls;
+mod channels;
 pub(crate) mod damage;
 mod disk_timers;
 mod drain;
@@ -35,7 +36,7 @@ use std::sync::Arc;
 use treewarden_persistence::Store;
 
 pub(crate) use self::{
-    calls::*, disk_timers::*, drain::*, followed::*, holds::*, keys::*, messaging::*,
+    calls::*, channels::*, disk_timers::*, drain::*, followed::*, holds::*, keys::*, messaging::*,
     quarantine::*, queue::*, range::*, receipts::*, schedules::*, watchers::*,
 };
 use crate::base::DELAY_MAX;

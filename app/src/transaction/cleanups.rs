@@ -1,7 +1,7 @@
 //! Lets the activities that a deleting command starts outlive their entity.
 
 use super::Effect;
-use crate::protocol::{ActivityTimer, Record, Started, declared_name, envelope, internal};
+use crate::protocol::{ActivityTimer, REQUEST, Record, Started, declared_name, envelope, internal};
 
 /// Turns the activities of a command into [cleanups](ActivityTimer::is_cleanup) if it deletes its
 /// entity, except for those that it cancels.
@@ -16,6 +16,7 @@ pub(super) fn with_cleanups(mut effects: Vec<Effect>) -> Vec<Effect> {
             later @ ..,
         ] = &mut effects[at..]
             && let Some(activity) = ActivityTimer::parse(timer)
+            && activity.function != REQUEST
             && !later
                 .iter()
                 .any(|it| matches!(it, Effect::CancelActivities(name) if name == activity.name))

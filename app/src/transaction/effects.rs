@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use treewarden_persistence::Journal;
 
-use crate::protocol::{Lineage, Origin, Refusal, Timer, Trace, flow};
+use crate::protocol::{Answer, Lineage, Origin, Refusal, Timer, Trace, flow};
 use crate::scheduler::Sending;
 use crate::tables::{Followed, Messaging, Table, Writing};
 
@@ -16,6 +16,8 @@ pub(crate) enum Effect {
         receiver: String,
         command: Bytes,
     },
+    /// Takes the answer to one of the entity's own messages.
+    TakeAnswer(Box<Answer>),
     /// Sets or cancels the timer with this name.
     Timer(String, Option<Timer>),
     /// Cancels all timers of the entity, including those that this command sets. The
@@ -111,6 +113,7 @@ pub(super) fn admit_effects(
             Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
             Effect::Deliver(outbox, _) => (&**outbox, 0),
             Effect::Timer(..)
+            | Effect::TakeAnswer(_)
             | Effect::CancelTimers
             | Effect::CancelActivities(_)
             | Effect::Tenant(_) => continue,

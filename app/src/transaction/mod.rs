@@ -1,5 +1,6 @@
 //! What one command commits beside its events: its effects, and the proof that it has run.
 
+mod answers;
 mod cleanups;
 mod commit;
 mod effects;

@@ -316,6 +316,9 @@ impl Recorder {
                     }
                     drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
                 }
+                Effect::TakeAnswer(answer) => {
+                    Box::pin(self.take_answer(*answer, &mut timers)).await?
+                }
                 Effect::CancelTimers => cancels_all = true,
                 Effect::CancelActivities(name) => {
                     Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;

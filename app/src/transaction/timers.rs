@@ -7,8 +7,8 @@ use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
-    ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, Record, Refusal, Report,
-    Subject, Timer, TimerEnded,
+    ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, REQUEST, Record, Refusal,
+    Report, Subject, Timer, TimerEnded,
 };
 use crate::tables::{Messaging, stored_timer};
 
@@ -20,7 +20,7 @@ const ROUNDING: Duration = Duration::from_micros(1500);
 pub(crate) type TimerChanges = BTreeMap<String, Option<Timer>>;
 
 /// Replaces an activity's timer with one that delivers `outcome` at once.
-fn conclude(
+pub(super) fn conclude(
     changes: &mut TimerChanges,
     name: ActivityTimer<'_>,
     timer: Timer,
@@ -152,6 +152,10 @@ impl Recorder {
                 }
                 changes.insert(name.into(), None);
             }
+            Report::Answer(answer) => self.take_answer(answer, &mut changes).await?,
+            Report::Batch(batch) => {
+                return Box::pin(self.admit_batch(messaging, entity, parsed, timer, batch)).await;
+            }
             Report::Extend(delay) => {
                 drop(changes.insert(name.into(), Some(Timer { delay, ..timer })))
             }
@@ -177,7 +181,7 @@ impl Recorder {
     }
 
     /// Clears the failures and the crashes of an activity.
-    fn note_progress(&self, messaging: &Messaging, activity: ActivityTimer<'_>) {
+    pub(super) fn note_progress(&self, messaging: &Messaging, activity: ActivityTimer<'_>) {
         let (name, now) = (activity.queue(), tokio::time::Instant::now().into_std());
         let queue = self.state.added_queue(messaging, &name);
         if queue.with(|it, _| {
@@ -218,8 +222,8 @@ impl Recorder {
         writes: &mut Writes,
     ) -> Result<(), Refusal> {
         for (name, _) in changes.iter().filter(|(_, timer)| timer.is_none()) {
-            if let Some(activity) =
-                ActivityTimer::parse(name).filter(|it| it.stage == ActivityStage::Running)
+            if let Some(activity) = ActivityTimer::parse(name)
+                .filter(|it| it.stage == ActivityStage::Running && it.function != REQUEST)
             {
                 let queue = self.state.added_queue(messaging, &activity.queue());
                 let ended = Ended {

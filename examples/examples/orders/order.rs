@@ -84,13 +84,13 @@ impl Order {
             return self.purchase == purchase;
         }
         let stock = cx.of::<Stock>(&purchase.item);
-        cx.send(stock.reserve(*cx.key(), purchase.quantity));
+        cx.request(stock.reserve(purchase.quantity), OrderClient::reserved);
         cx.persist(OrderEvent::Placed(purchase));
         true
     }
 
-    pub(crate) fn reserved(&self, cx: &mut Context<Self>, is_reserved: bool) {
-        if !is_reserved {
+    pub(crate) fn reserved(&self, cx: &mut Context<Self>, outcome: Outcome<bool>) {
+        if outcome != Outcome::Done(true) {
             return cx.persist(OrderEvent::Became(Status::OutOfStock));
         }
         cx.persist(OrderEvent::Became(Status::AwaitingPayment));

@@ -1,9 +1,7 @@
 //! The stock of one item.
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{Context, Stored};
-
-use crate::order::Order;
+use treewarden::app::Stored;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "stock", version = 1)]
@@ -17,10 +15,10 @@ impl Stock {
         self.available += u64::from(quantity);
     }
 
-    pub(crate) fn reserve(&mut self, cx: &mut Context<Self>, order: u64, quantity: u32) {
+    pub(crate) fn reserve(&mut self, quantity: u32) -> bool {
         let rest = self.available.checked_sub(quantity.into());
         self.available = rest.unwrap_or(self.available);
-        cx.send(cx.of::<Order>(order).reserved(rest.is_some()));
+        rest.is_some()
     }
 
     pub(crate) fn available(&self) -> u64 {

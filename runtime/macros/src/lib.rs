@@ -64,6 +64,7 @@ mod entity;
 mod errors;
 mod expand;
 mod input;
+mod key;
 mod method;
 mod stored;
 mod types;
@@ -228,4 +229,32 @@ pub fn entity(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_derive(Stored, attributes(stored))]
 pub fn stored(item: TokenStream) -> TokenStream {
     stored::expand(item.into()).into()
+}
+
+/// Implements `Display` and `FromStr` for an entity key that is a struct with named fields.
+///
+/// The text has the fields in order, with slashes between them. Within a field, `%` is written as
+/// `%25` and `/` as `%2F`. Entities are stored under that text, so do not add or reorder fields later.
+///
+/// Each field but the last gets a function `FIELD_prefix`, which takes the fields up to it. It returns
+/// the start that exactly the keys with those values have.
+///
+/// ```
+/// #[derive(treewarden::app::EntityKey)]
+/// struct ChatKey {
+///     tenant: String,
+///     user: u64,
+///     chat: u64,
+/// }
+///
+/// let key = ChatKey { tenant: "a/b".into(), user: 7, chat: 1 };
+/// assert_eq!(key.to_string(), "a%2Fb/7/1");
+/// assert_eq!(ChatKey::tenant_prefix("a"), "a/");
+/// assert_eq!(ChatKey::user_prefix("a", 7), "a/7/");
+/// ```
+#[proc_macro_derive(EntityKey)]
+pub fn entity_key(item: TokenStream) -> TokenStream {
+    key::expand(item.into())
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }

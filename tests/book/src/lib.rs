@@ -32,6 +32,7 @@ pages! {
     operations_backup: "operations/backup.md",
     overload: "concepts/overload.md",
     partitions: "concepts/partitions.md",
+    patterns: "guides/patterns.md",
     persistence: "concepts/persistence.md",
     postgresql: "guides/postgresql.md",
     projections: "concepts/projections.md",

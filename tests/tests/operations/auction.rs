@@ -9,7 +9,7 @@ use super::{Counter, treewarden};
 
 const TITLE: &str = "<b>lamp</b>";
 
-async fn submit(page: &Browser, field: &str, value: &str) {
+pub(super) async fn submit(page: &Browser, field: &str, value: &str) {
     let script = format!(
         "const field = document.getElementById({field:?});
          field.value = {value:?};
@@ -23,12 +23,10 @@ async fn bid(page: &Browser, euros: u32) {
     page.until_text("#bids", &format!("€{euros} ")).await;
 }
 
-fn owner(id: &str, asked: &Counter) -> usize {
-    let (command, mut owner) = (
-        format!("entity auctions {id} --at {}", asked.dashboard),
-        None,
-    );
-    until_blocking("the auction has an owner", || {
+/// `entity` is a type and a key.
+pub(super) fn owner(entity: &str, asked: &Counter) -> usize {
+    let (command, mut owner) = (format!("entity {entity} --at {}", asked.dashboard), None);
+    until_blocking("the entity has an owner", || {
         let report = treewarden(&command, &Vec::new()).1;
         owner = NAMES
             .iter()
@@ -59,7 +57,7 @@ async fn two_pages_see_every_bid_once_while_the_owner_is_killed() {
     let id = id.as_str().unwrap();
 
     // One page loses its own node. The other page's node loses its stream from the owner.
-    let owner = owner(id, &nodes[0]);
+    let owner = owner(&format!("auctions {id}"), &nodes[0]);
     near.open(&format!("{}?auction={id}", urls[owner])).await;
     far.open(&format!("{}?auction={id}", urls[(owner + 1) % 3]))
         .await;

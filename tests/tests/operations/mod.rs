@@ -1,6 +1,7 @@
 //! The procedures of an operator, with the `treewarden` command and real processes of the example
 //! `counter`.
 
+mod assistant;
 mod auction;
 mod deploys;
 mod formats;

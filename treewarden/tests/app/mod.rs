@@ -15,6 +15,7 @@ mod large_values;
 mod live_upgrade;
 mod macros;
 mod messaging;
+mod patterns;
 mod read_models;
 mod simulation;
 mod subscriptions;

@@ -6,16 +6,19 @@ use std::time::Instant;
 
 use treewarden_persistence::actor::CodecError;
 
-use super::{Attempting, Described, Work};
+use super::{Attempting, Cancelling, Described, Work};
 use crate::base::Range;
+use crate::client::ask_or_fail;
 use crate::delivery::attempt::{Attempt, EntityRequest};
+use crate::node::Shared;
 use crate::protocol::inspection::Listed;
 use crate::protocol::{
-    Cause, Envelope, Lineage, Message, Origin, Progress, Record, Sent, Tag, command_name, envelope,
-    failure,
+    Answer, Answered, Cause, Envelope, Lineage, Message, Origin, Progress, Record, Report,
+    ReturnAddress, Sent, Tag, command_name, envelope, failure, internal,
 };
 use crate::scheduler::{Pending, Policy, Round, Terms};
-use crate::tables::RangeState;
+use crate::supervision::has_type_of;
+use crate::tables::{Queue, RangeState, payload};
 
 /// The most unfinished receivers that a message names. With more, the receiving range keeps one
 /// entry for each further receiver until the backlog has cleared.
@@ -38,12 +41,41 @@ impl Work for MessageWork {
     }
 
     fn describe(&self, record: &Envelope<'_>, listed: &mut Listed) -> Described {
-        let message = Message::of_envelope(record)?;
+        let mut message = Message::of_envelope(record)?;
         (listed.from, listed.to) = (Some(message.from), Some(record.order.into()));
         listed.name = command_name(&message.command).into();
         listed.set_trace(message.trace);
+        ReturnAddress::take(&mut message.command);
         Ok(Some(message.command))
     }
+
+    /// Tells an entity that waits for the message's answer.
+    fn cancel<'a>(&self, shared: &'a Shared, queue: &'a Queue, id: u64) -> Cancelling<'a> {
+        Box::pin(async move {
+            // An unreadable message can still be discarded.
+            let queued = payload(queue, id).await.ok().flatten();
+            let Some(answer) = queued
+                .and_then(|it| last_answer(&it))
+                .filter(|it| has_type_of(shared, &it.to.entity))
+            else {
+                return Ok(());
+            };
+            let (entity, timer) = (answer.to.entity.clone(), internal(&answer.to.timer));
+            let report = Report::Answer(answer).encode().into();
+            ask_or_fail(shared, &entity, report, &Origin::Report { timer }).await
+        })
+    }
+}
+
+/// Returns the answer that replaces a discarded request or answer.
+fn last_answer(queued: &[u8]) -> Option<Answer> {
+    let mut command = Message::of_envelope(&envelope(queued).ok()?).ok()?.command;
+    let to = match ReturnAddress::take(&mut command) {
+        Some(to) => *to,
+        None => Answer::of_command(&command)?.to,
+    };
+    let result = Answered::Discarded;
+    Some(Answer { to, result })
 }
 
 fn request(attempt: &mut Attempt) -> Result<EntityRequest, CodecError> {

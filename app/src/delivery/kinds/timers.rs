@@ -8,8 +8,8 @@ use crate::delivery::endings::may_fire;
 use crate::node::Shared;
 use crate::protocol::inspection::Listed;
 use crate::protocol::{
-    ActivityTimer, Attempted, Cause, Envelope, Origin, Record, Tick, TimerSet, command_name,
-    declared_name, envelope, failure,
+    ActivityTimer, Attempted, Cause, Envelope, Origin, REQUEST, Record, Tick, TimerSet,
+    command_name, declared_name, envelope, failure,
 };
 use crate::scheduler::{Policy, Timers};
 use crate::supervision::has_type_of;
@@ -24,7 +24,11 @@ impl Work for TimerWork {
 
     fn attempt(&self, attempt: Attempt, state: &RangeState) -> Attempting {
         let request = request(&attempt);
-        let activity = request.as_ref().ok().and_then(activity_of);
+        let activity = request
+            .as_ref()
+            .ok()
+            .and_then(activity_of)
+            .filter(|it| it.function != REQUEST);
         let queue = activity.map(|it| state.added_queue(attempt.shared.get(), &it.queue()));
         Box::pin(async move {
             let request = match request {

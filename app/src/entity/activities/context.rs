@@ -13,15 +13,18 @@ use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::IdempotencyKey;
 
-use super::{Reporter, encode_any};
+use super::broadcaster::Broadcaster;
+use super::{ActivityError, Reporter, encode_any};
 use crate::entity::{DurableEntity, Entities, IntoKey};
+use crate::protocol::broadcasts::{Item, encode_value};
 use crate::protocol::{Report, Saved};
 
 const PROGRESS_BYTES_MAX: usize = 64 << 10;
 
 /// The context of one attempt of an [activity](crate::Context::activity).
 pub struct ActivityContext {
-    reporter: Arc<Reporter>,
+    pub(crate) reporter: Arc<Reporter>,
+    broadcaster: tokio::sync::Mutex<Broadcaster>,
     key: u128,
     attempt: u32,
     progress: Option<Bytes>,
@@ -56,6 +59,7 @@ impl ActivityContext {
     ) -> Self {
         Self {
             reporter,
+            broadcaster: Default::default(),
             key,
             attempt,
             step: AtomicU64::new(saved.as_ref().map_or(0, |it| it.step)),
@@ -124,6 +128,32 @@ impl ActivityContext {
         progress: &T,
     ) -> BoxFuture<'_, Result<(), ProgressError>> {
         self.save(encode_any(progress))
+    }
+
+    /// Sends a value to the [subscribers](crate::Subscribe::broadcasts) of this activity's entity, for
+    /// example a token of a model's answer. It writes nothing, and counts as a heartbeat.
+    ///
+    /// It never waits for a subscriber. If the entity's owner does not respond within a second, the
+    /// value is dropped, and the subscribers get a gap.
+    ///
+    /// # Errors
+    ///
+    /// Fails permanently if the value does not encode, or has more than 64 KiB.
+    pub fn broadcast(&self, value: &impl Serialize) -> BoxFuture<'_, Result<(), ActivityError>> {
+        self.publish(encode_value(value))
+    }
+
+    fn publish(&self, item: Result<Item, String>) -> BoxFuture<'_, Result<(), ActivityError>> {
+        Box::pin(async move {
+            let item = item.map_err(ActivityError::permanent)?;
+            self.heartbeat();
+            self.broadcaster
+                .lock()
+                .await
+                .send(&self.reporter, item)
+                .await;
+            Ok(())
+        })
     }
 
     fn save(&self, encoded: Result<Bytes, CodecError>) -> BoxFuture<'_, Result<(), ProgressError>> {

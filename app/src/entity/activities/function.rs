@@ -146,7 +146,8 @@ type Call = Box<dyn Fn(ActivityContext, &[u8]) -> Result<Calling, CodecError> + 
 /// A registered function, with its state on this node.
 pub(crate) struct Function {
     pub(crate) queue: Arc<str>,
-    type_id: TypeId,
+    /// A bulk operation has none.
+    type_id: Option<TypeId>,
     pub(crate) options: ActivityOptions,
     pub(crate) call: Call,
     pub(crate) slots: NodeSlots,
@@ -177,7 +178,12 @@ impl Functions {
     }
 
     pub(crate) fn of_type(&self, type_id: TypeId) -> Option<&Function> {
-        self.0.values().find(|it| it.type_id == type_id)
+        self.0.values().find(|it| it.type_id == Some(type_id))
+    }
+
+    pub(super) fn bulk(&self, name: &str) -> Option<&Function> {
+        self.named(&QueueKind::Activity.queue(name))
+            .filter(|it| it.type_id.is_none())
     }
 
     /// Returns each queue with the rules of one range's share of it. It never gives up, because
@@ -245,13 +251,13 @@ impl Functions {
                     .map_err(|cause| ActivityError::permanent(format!("the result {cause}")))
             }))
         });
-        self.insert(name, TypeId::of::<F>(), options, call)
+        self.insert(name, Some(TypeId::of::<F>()), options, call)
     }
 
-    fn insert(
+    pub(crate) fn insert(
         &mut self,
         name: &str,
-        type_id: TypeId,
+        type_id: Option<TypeId>,
         options: ActivityOptions,
         call: Call,
     ) -> Result<(), AppError> {
@@ -260,7 +266,7 @@ impl Functions {
             |cause| AppError::Invalid(format!("failed to add the activity {name:?}: {cause}"));
         options.check().map_err(invalid)?;
         let queue = QueueKind::Activity.queue(name);
-        if let Some(other) = self.named(&queue).or(self.of_type(type_id)) {
+        if let Some(other) = self.named(&queue).or_else(|| self.of_type(type_id?)) {
             return Err(invalid(format!(
                 "the activity {:?} already has this name or function",
                 other.name()

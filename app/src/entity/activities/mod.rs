@@ -17,11 +17,14 @@
 //! Release 0.1.2 ignores the queue, but fires and deletes the timer. A record without its timer
 //! does not run.
 
+mod broadcaster;
+mod bulk;
 mod context;
 mod function;
 mod options;
+mod requests;
 mod run;
 mod start;
 
 pub(crate) use self::run::*;
-pub use self::{context::*, function::*, options::*};
+pub use self::{bulk::*, context::*, function::*, options::*};

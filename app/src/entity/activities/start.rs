@@ -1,6 +1,7 @@
 //! The effects of a command on its entity's activities.
 
 use std::any::{TypeId, type_name};
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -42,18 +43,28 @@ impl<E: DurableEntity> Context<E> {
     {
         // Its type identifies it.
         let _ = function;
-        let (name, (key, outcome)) = (name.into(), placeholder());
+        let function = Named::Function(TypeId::of::<F>(), type_name::<F>());
+        self.start(name.into(), function, encode(&input), then);
+    }
+
+    pub(super) fn start<T>(
+        &mut self,
+        name: String,
+        function: Named,
+        input: Result<Bytes, String>,
+        then: impl FnOnce(&E::Client, Outcome<T>) -> Call<E, ()>,
+    ) {
+        let (key, outcome) = placeholder();
         let call = then(&self.myself(), outcome);
         let Some(command) = self.own_command("activity", &name, call) else {
             return;
         };
         let start = Start {
-            function: TypeId::of::<F>(),
-            function_path: type_name::<F>(),
+            function,
             entity: self.identity.address(),
             name,
             key,
-            input: encode(&input),
+            input,
             command,
         };
         match start.into_effects(&self.identity.shared) {
@@ -85,7 +96,7 @@ impl<E: DurableEntity> Context<E> {
 }
 
 /// Returns the key of a new activity, and an outcome that can be found in an encoded command.
-fn placeholder<T>() -> (u128, Outcome<T>) {
+pub(super) fn placeholder<T>() -> (u128, Outcome<T>) {
     let [high, low] = [(); 2].map(|()| u128::from(Dice::unseeded().roll()));
     let key = (high << 64) | low;
     (key, placeholder_of(key))
@@ -95,10 +106,37 @@ fn placeholder_of<T>(key: u128) -> Outcome<T> {
     Outcome::Failed(format!("the placeholder for the outcome of {key:032x}"))
 }
 
+/// Returns the timer that sends `command` with [`Outcome::TimedOut`] in place of its [`placeholder`].
+pub(super) fn awaiting(
+    name: &str,
+    key: u128,
+    timeout: Duration,
+    command: Bytes,
+) -> Result<Timer, String> {
+    let Some(awaited) = Awaited::find(&command, &placeholder_of(key).encoded()) else {
+        return Err(format!(
+            "the command for the activity {name:?} must get the outcome once and unchanged; \
+             inspect the outcome in that command's handler"
+        ));
+    };
+    let timer = Timer {
+        activity: Some(awaited),
+        ..Timer::after(timeout, command)
+    };
+    Ok(timer.with_outcome(&Outcome::TimedOut.encoded()))
+}
+
+/// How a handler names what it starts.
+pub(super) enum Named {
+    /// With its type and its path.
+    Function(TypeId, &'static str),
+    /// By the name of the activity.
+    Bulk,
+}
+
 /// An activity that a handler starts.
 struct Start {
-    function: TypeId,
-    function_path: &'static str,
+    function: Named,
     entity: String,
     name: String,
     key: u128,
@@ -110,23 +148,19 @@ struct Start {
 impl Start {
     /// Returns the record and the timer, or the reason to reject the command.
     fn into_effects(self, shared: &Shared) -> Result<[Effect; 2], String> {
-        let (name, key, path) = (&*self.name, self.key, self.function_path);
-        let function = shared.get::<Functions>().of_type(self.function);
-        let function = function
-            .ok_or_else(|| format!("the app has no activity {path}; add it with App::activity"))?;
+        let (name, key, functions) = (&*self.name, self.key, shared.get::<Functions>());
+        let function = match self.function {
+            Named::Function(type_id, path) => functions.of_type(type_id).ok_or_else(|| {
+                format!("the app has no activity {path}; add it with App::activity")
+            })?,
+            Named::Bulk => functions.bulk(name).ok_or_else(|| {
+                format!("the app has no bulk operation {name:?}; add it with App::bulk")
+            })?,
+        };
         let input = self
             .input
             .map_err(|cause| format!("the input of the activity {name:?} {cause}"))?;
-        let Some(awaited) = Awaited::find(&self.command, &placeholder_of(key).encoded()) else {
-            return Err(format!(
-                "the command for the activity {name:?} must get the outcome once and unchanged; \
-                 inspect the outcome in that command's handler"
-            ));
-        };
-        let timer = Timer {
-            activity: Some(awaited),
-            ..Timer::after(function.options.total_timeout, self.command)
-        };
+        let timer = awaiting(name, key, function.options.total_timeout, self.command)?;
         let name = ActivityTimer {
             stage: ActivityStage::Running,
             function: function.name(),
@@ -143,10 +177,7 @@ impl Start {
                 function.queue.clone(),
                 started.queued_with(key, "", now_ms()),
             ),
-            Effect::Timer(
-                started.timer,
-                Some(timer.with_outcome(&Outcome::TimedOut.encoded())),
-            ),
+            Effect::Timer(started.timer, Some(timer)),
         ])
     }
 }

@@ -108,6 +108,7 @@ fn line(it: &Listed) -> String {
         it.progress_at
             .map(|at| format!("last progress {}", ago(at))),
     );
+    facts.extend(it.counts.clone());
     facts.extend(it.error.as_ref().map(|it| format!("last error: {it:?}")));
     facts.extend(it.from.as_ref().map(|it| format!("from {it:?}")));
     facts.extend(

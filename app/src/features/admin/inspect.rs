@@ -43,7 +43,7 @@ impl<E: DurableEntity> Entities<E> {
     }
 }
 
-pub(super) async fn keys(
+pub(crate) async fn keys(
     shared: &Shared,
     entity_type: &str,
     after: Option<&str>,
@@ -70,7 +70,7 @@ async fn keys_in(shared: &Shared, range: Range, ask: KeysRequest) -> Result<Vec<
     shared.query_range(range, KEYS, &ask).await
 }
 
-pub(super) async fn events(
+pub(crate) async fn events(
     shared: &Shared,
     entity_type: &str,
     key: String,

@@ -8,7 +8,7 @@ mod damage;
 mod deliveries;
 mod entity;
 pub(crate) mod formats;
-mod inspect;
+pub(super) mod inspect;
 mod interrupt;
 mod purge;
 mod quarantine;

@@ -27,6 +27,7 @@ use self::parts::{Parts, Target};
 #[cfg(feature = "postgres")]
 pub use self::postgres::{PostgresReadModel, PostgresTarget};
 pub use self::status::ReadModelStatus;
+pub(crate) use self::view::selection::{AllIndexes, keys_in_range};
 pub use self::view::{Index, IndexQuery, Page, PageRequest, View};
 use crate::base::{AppError, Ranges, check_name};
 use crate::deployment::Wiring;
@@ -35,14 +36,20 @@ use crate::entity::DurableEntity;
 /// The start of the name under which a store retains its log for a read model.
 const FOLLOWER_PREFIX: &str = "read-model/";
 
-/// The read models of an app: the name of each, and the name of its follower.
+/// The read models of an app.
 #[derive(Default)]
-pub(crate) struct ReadModels(BTreeMap<String, Arc<str>>);
+pub(crate) struct ReadModels {
+    /// The name of each, and the name of its follower.
+    followers: BTreeMap<String, Arc<str>>,
+    indexes: AllIndexes,
+}
 
 impl ReadModels {
-    /// Makes each store release the log that it retains for removed read models and old versions.
-    pub(crate) fn release_others(self, wiring: &mut Wiring) {
-        let current: Arc<[Arc<str>]> = self.0.into_values().collect();
+    /// Publishes the indexes, and makes each store release the log that it retains for removed read
+    /// models and old versions.
+    pub(crate) fn install(self, wiring: &mut Wiring) {
+        wiring.provide(Arc::new(self.indexes));
+        let current: Arc<[Arc<str>]> = self.followers.into_values().collect();
         let deployment = &mut wiring.deployment;
         deployment.for_each_store("read models", move |_, store| {
             let current = current.clone();
@@ -68,7 +75,8 @@ impl ReadModels {
         let name: Arc<str> = options.name.as_str().into();
         // Skipped events are recorded under this name too, so a new version receives them again.
         let follower: Arc<str> = format!("{FOLLOWER_PREFIX}{name}/{}", options.version).into();
-        self.0.insert(options.name.clone(), follower.clone());
+        self.followers
+            .insert(options.name.clone(), follower.clone());
         let follow = Follow::journals(format!("{}/", E::NAME)).with_states();
         let mut follow = follow.with_deletions().named(follower).keep(options.keep);
         if options.without_deleted {
@@ -116,7 +124,7 @@ impl ReadModels {
     fn check<E: DurableEntity>(&self, options: &ReadModelOptions) -> Result<(), AppError> {
         let name = &options.name;
         check_name("read model", name)?;
-        if self.0.contains_key(name) {
+        if self.followers.contains_key(name) {
             return Err(AppError::Invalid(format!(
                 "the app already has a read model named {name:?}; clone its handle instead"
             )));

@@ -10,8 +10,10 @@
 //! | `link` | subscriber | the one long poll of this node for each store |
 //! | `window` | subscriber | the latest pages of an entity, which its subscribers share |
 //! | `reader` | subscriber | one subscriber, which reads the journal while it is behind |
+//! | `broadcasts` | both | transient values, which bypass the journal |
 //! | `typed`, `sse` | subscriber | the public streams |
 
+mod broadcasts;
 mod link;
 mod monitor;
 mod owner;
@@ -32,6 +34,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
 
+pub use self::broadcasts::Broadcasts;
 use self::link::Link;
 use self::monitor::Counts;
 pub use self::sse::ServerSentEvents;
@@ -97,6 +100,7 @@ impl Drop for Serving {
 
 pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
     wiring.provide(Arc::<Subscriptions>::default());
+    broadcasts::serve(wiring);
     page::serve(wiring);
     owner::serve(wiring);
     let (counts, limit) = (

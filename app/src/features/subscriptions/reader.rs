@@ -26,9 +26,9 @@ const QUEUED_MAX: Duration = Duration::from_secs(30);
 type Reading<'a> = BoxFuture<'a, Result<Arc<Page>, SubscriptionError>>;
 
 pub(super) struct Reader {
-    hub: Arc<Hub>,
+    pub(super) hub: Arc<Hub>,
     entity_type: &'static str,
-    range: Range,
+    pub(super) range: Range,
     pub(super) source: Source,
     /// The position after the last page.
     pub(super) position: Position,

@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::sleep;
 use treewarden_operate::edge::ShutdownSignal;
 
+use super::Broadcasts;
 use super::typed::{Subscription, to_json};
 use crate::base::SubscriptionError;
 use crate::entity::{Call, DurableEntity};
@@ -47,7 +48,7 @@ pub struct ServerSentEvents {
     after: Option<Position>,
     has_ended: bool,
     shutdown: ShutdownSignal,
-    periodic: Vec<BoxStream<'static, Event>>,
+    extras: Vec<BoxStream<'static, Event>>,
 }
 
 impl ServerSentEvents {
@@ -103,7 +104,26 @@ impl ServerSentEvents {
             let call = call().into_future();
             Box::pin(async { to_json(&call.await.ok()?, None) })
         });
-        self.periodic.push(periodic(period, name, replies));
+        self.extras.push(periodic(period, name, replies));
+        self
+    }
+
+    /// Also sends each [`Broadcast`](crate::Broadcast) as JSON, in an event with this name. A client
+    /// that has reconnected first gets a gap.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the name has a line break.
+    pub fn with_broadcasts<T: Serialize + 'static>(
+        mut self,
+        name: &str,
+        broadcasts: Broadcasts<T>,
+    ) -> Self {
+        let (named, gap) = (Event::default().event(name), || r#""gap""#.to_owned());
+        let items = broadcasts.map(move |it| to_json(&it, None).unwrap_or_else(gap));
+        let items = stream::iter(self.after.map(|_| gap())).chain(items);
+        self.extras
+            .push(items.map(move |json| named.clone().data(json)).boxed());
         self
     }
 
@@ -116,7 +136,7 @@ impl ServerSentEvents {
         if let Some(start) = start {
             first = first.id(start.to_string());
         }
-        let periodic = stream::select_all(self.periodic).map(Ok);
+        let periodic = stream::select_all(self.extras).map(Ok);
         let events = stream::select(updates, periodic);
         let events = stream::unfold(Some(Box::new(events)), |events| async {
             let mut events = events?;
@@ -167,7 +187,7 @@ impl<S: Sync> FromRequestParts<S> for ServerSentEvents {
             },
             has_ended: id == END,
             shutdown,
-            periodic: Vec::new(),
+            extras: Vec::new(),
         })
     }
 }

@@ -9,8 +9,10 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{Model, Stored};
 
+use super::broadcasts::{Broadcasts, listen};
 use super::monitor::Counts;
 use super::reader::Reader;
 use crate::base::SubscriptionError;
@@ -101,6 +103,24 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
                 }
             }
         })
+    }
+
+    /// Subscribes to the values that the entity's [commands](crate::Context::broadcast) and
+    /// [activities](crate::ActivityContext::broadcast) broadcast after this future has resolved.
+    ///
+    /// The owner buffers them for at least 10 seconds, up to 1 MiB for each entity and 64 MiB in all.
+    /// A value that is lost, or does not decode as a `T`, becomes a [gap](crate::Broadcast::Gap).
+    /// Values have no order relative to the events of a subscription. Each subscriber polls the owner
+    /// separately, so share one stream among a large audience.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a subscription would be refused, or if the app stops.
+    fn broadcasts<T: DeserializeOwned + 'static>(
+        &self,
+    ) -> BoxFuture<'static, Result<Broadcasts<T>>> {
+        let reader = reader(self.as_ref());
+        Box::pin(async move { listen(reader?).await.map(Broadcasts::new) })
     }
 
     /// Returns the position after the last committed event, to subscribe only to later events.

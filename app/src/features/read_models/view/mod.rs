@@ -6,6 +6,7 @@ mod journals;
 
 mod projection;
 mod query;
+pub(super) mod selection;
 
 mod table;
 
@@ -85,6 +86,7 @@ impl ReadModels {
             ))
         });
         let name = options.name;
+        self.indexes.0.insert(name.clone(), indexes.clone());
         add_check(&wiring.shared.system, &parts, move |parts| {
             let aside = parts.all().iter().find_map(|it| it.target.table.aside());
             Vec::from_iter(aside.map(|it| checks::problem(&name, &it)))

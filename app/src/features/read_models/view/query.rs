@@ -20,9 +20,9 @@ use treewarden_runtime::Failure;
 use super::index::Untyped;
 use super::{Encoded, Page, bad_row, check_limit, decode_page, fetch_all};
 use crate::base::{Range, ReadModelError};
-use crate::entity::DurableEntity;
+use crate::entity::{DurableEntity, Selection};
 use crate::features::read_models::handle::ReadModel;
-use crate::protocol::{HIGHEST, KEY_BYTES_MAX, RowId, Span, WriteToken, hex};
+use crate::protocol::{HIGHEST, IndexRange, KEY_BYTES_MAX, RowId, Selected, Span, WriteToken, hex};
 
 const DEFAULT_LIMIT: usize = 100;
 /// A page ends with the row that exceeds this size. It can have one row many times.
@@ -188,18 +188,6 @@ impl Plan {
         }
     }
 
-    fn contains(&self, key: &[u8]) -> bool {
-        let sides = [Ordering::Greater, Ordering::Less];
-        self.bounds
-            .iter()
-            .zip(sides)
-            .all(|(bound, side)| match bound {
-                Bound::Included(bound) => key.starts_with(bound) || key.cmp(bound) == side,
-                Bound::Excluded(bound) => !key.starts_with(bound) && key.cmp(bound) == side,
-                Bound::Unbounded => true,
-            })
-    }
-
     async fn read(&self, span: Span) -> Result<Encoded, ReadModelError> {
         let (index, view) = (&*self.index, &self.index.view);
         let failed = |error| view.unavailable("query", &error);
@@ -221,7 +209,10 @@ impl Plan {
             BTreeMap::new(),
         );
         for row in found.values() {
-            let places = match index.definition.places(row, |key| self.contains(key)) {
+            let places = match index
+                .definition
+                .places(row, |key| contains(&self.bounds, key))
+            {
                 Ok(places) => places,
                 Err(error) => return Err(bad_row(view, row, error).await),
             };
@@ -238,6 +229,29 @@ impl Plan {
             }
         }
         Ok((rows, next))
+    }
+}
+
+pub(super) fn contains(bounds: &[Bound<Vec<u8>>; 2], key: &[u8]) -> bool {
+    let sides = [Ordering::Greater, Ordering::Less];
+    bounds.iter().zip(sides).all(|(bound, side)| match bound {
+        Bound::Included(bound) => key.starts_with(bound) || key.cmp(bound) == side,
+        Bound::Excluded(bound) => !key.starts_with(bound) && key.cmp(bound) == side,
+        Bound::Unbounded => true,
+    })
+}
+
+/// Selects the entities whose rows match the query, whatever its order, limit and cursor.
+///
+/// The operation waits for the view to catch up, and then reads all its rows in the order of their
+/// entities. A row with several keys, or whose key the command changes, is therefore visited once.
+impl<E, Row> From<IndexQuery<E, Row>> for Selection<E> {
+    fn from(IndexQuery { plan, .. }: IndexQuery<E, Row>) -> Self {
+        Self::new(Selected::Index(IndexRange {
+            view: plan.index.view.name().into(),
+            index: plan.index.definition.name.clone(),
+            bounds: plan.bounds,
+        }))
     }
 }
 

@@ -1,0 +1,120 @@
+//! Starts bulk operations. `features/bulk.rs` has the activity that runs them.
+
+use std::fmt;
+use std::marker::PhantomData;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::encode;
+use super::start::Named;
+use crate::entity::{Call, Context, DurableEntity, EntityRef};
+use crate::protocol::{Bulk, BulkCounts, DELETE, Outcome, Selected};
+
+/// A whole window of commands must fit into one transaction.
+const COMMAND_BYTES_MAX: usize = 16 << 10;
+
+/// The stored entities of the type `E` that a [bulk operation](Context::bulk) visits.
+///
+/// An [`IndexQuery`](crate::IndexQuery) converts into one. It can be the argument of a command.
+#[derive(Serialize, Deserialize)]
+#[serde(transparent, bound = "")]
+pub struct Selection<E> {
+    selected: Selected,
+    #[serde(skip)]
+    entity: PhantomData<fn() -> E>,
+}
+
+impl<E> Selection<E> {
+    /// Selects all entities.
+    #[must_use]
+    pub fn all() -> Self {
+        Self::prefix("")
+    }
+
+    /// Selects the entities whose keys start with this text. A [derived key](macro@crate::EntityKey)
+    /// has functions that return its prefixes.
+    pub fn prefix(start: impl Into<String>) -> Self {
+        Self::new(Selected::Prefix(start.into()))
+    }
+
+    pub(crate) fn new(selected: Selected) -> Self {
+        let entity = PhantomData;
+        Self { selected, entity }
+    }
+}
+
+impl<E> Clone for Selection<E> {
+    fn clone(&self) -> Self {
+        Self::new(self.selected.clone())
+    }
+}
+
+impl<E> fmt::Debug for Selection<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.selected.fmt(f)
+    }
+}
+
+impl<E: DurableEntity> Context<E> {
+    /// Runs a command once on each selected entity:
+    /// `cx.bulk("billing", Selection::<Tenant>::all(), |it| it.bill(month), BillingClient::billed)`.
+    ///
+    /// `name` must be [registered](crate::App::bulk). The operation is an [activity](Self::activity)
+    /// with that name and no timeout, so it survives crashes, and can be listed, paused and
+    /// cancelled. It sends each command as a [message](Self::send), in the order of the keys' text,
+    /// and its outcome has the counts. The replies are dropped.
+    ///
+    /// An entity that is selected throughout gets the command exactly once, and any other at most
+    /// once. No entity is created. A failing command is retried until an operator discards it, and
+    /// the operation waits while 128 commands are unfinished. Those still run after a cancellation.
+    ///
+    /// `command` is called once, with a client that has no key. Its result can have up to 16 KiB.
+    pub fn bulk<T: DurableEntity, R>(
+        &mut self,
+        name: impl Into<String>,
+        selection: Selection<T>,
+        command: impl FnOnce(&T::Client) -> Call<T, R>,
+        then: impl FnOnce(&E::Client, Outcome<BulkCounts>) -> Call<E, ()>,
+    ) {
+        let any = EntityRef::new(self.identity.shared.clone(), String::new());
+        match command(&any.into()).into_stored() {
+            Ok((_, command)) => self.start(
+                name.into(),
+                Named::Bulk,
+                input(T::NAME, selection.selected, command),
+                then,
+            ),
+            Err(cause) => self.draft.reject(cause),
+        }
+    }
+
+    /// Like [`bulk`](Self::bulk), and [deletes](crate::Entities::delete) each entity without a handler.
+    pub fn bulk_delete<T: DurableEntity>(
+        &mut self,
+        name: impl Into<String>,
+        selection: Selection<T>,
+        then: impl FnOnce(&E::Client, Outcome<BulkCounts>) -> Call<E, ()>,
+    ) {
+        self.start(
+            name.into(),
+            Named::Bulk,
+            input(T::NAME, selection.selected, DELETE),
+            then,
+        );
+    }
+}
+
+fn input(entity_type: &str, selected: Selected, command: Bytes) -> Result<Bytes, String> {
+    if command.len() > COMMAND_BYTES_MAX {
+        return Err(format!(
+            "has a command of {} bytes; the limit is {COMMAND_BYTES_MAX}",
+            command.len()
+        ));
+    }
+    encode(&Bulk {
+        entity_type: entity_type.into(),
+        selected,
+        command,
+    })
+}

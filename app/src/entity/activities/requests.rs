@@ -1,0 +1,139 @@
+//! Requests: messages whose replies return as an outcome.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::start::{awaiting, placeholder};
+use crate::entity::{Call, Context, Draft, DurableEntity, StoredCall};
+use crate::node::AnyEntity;
+use crate::protocol::{
+    ActivityStage, ActivityTimer, Outcome, Part, REQUEST, ReturnAddress, command_name, done,
+    text_of,
+};
+use crate::transaction::Effect;
+
+/// Each reply is stored again with the earlier ones.
+const CALLS_MAX: usize = 100;
+
+impl<E: DurableEntity> Context<E> {
+    /// Sends a durable message whose reply returns as a command:
+    /// `cx.request(stock.reserve(2), OrderClient::reserved)`.
+    ///
+    /// The call has the guarantees and the order of [`send`](Self::send). This entity then handles
+    /// exactly one [`Outcome`], unless it is deleted first. `then` selects the command for it, as for
+    /// an [activity](Self::activity).
+    ///
+    /// | Outcome | Cause |
+    /// |---|---|
+    /// | `Done` | The receiver has replied. |
+    /// | `TimedOut` | The call has a [timeout](Call::timeout), which has passed. By default it has none. |
+    /// | `Cancelled` | This entity has passed the name of the called command to [`cancel_activity`](Self::cancel_activity), or an operator has discarded the message. |
+    /// | `Failed` | The reply has more than 1 MiB. |
+    ///
+    /// A timeout or `cancel_activity` ends only the wait: the message still takes effect, and its
+    /// reply is dropped. Each request counts as one of the entity's 1,000 timers.
+    pub fn request<T: DurableEntity, R>(
+        &mut self,
+        call: Call<T, R>,
+        then: impl FnOnce(&E::Client, Outcome<R>) -> Call<E, ()>,
+    ) {
+        self.ask_for([call], false, then);
+    }
+
+    /// Like [`request`](Self::request), for up to 100 calls. The outcome has their replies in the
+    /// order of the calls.
+    ///
+    /// The shortest timeout applies to all, and the first call names the request. The replies share
+    /// the limit of 1 MiB equally. For more entities, use a [bulk operation](Self::bulk).
+    pub fn request_all<T: DurableEntity, R>(
+        &mut self,
+        calls: impl IntoIterator<Item = Call<T, R>>,
+        then: impl FnOnce(&E::Client, Outcome<Vec<R>>) -> Call<E, ()>,
+    ) {
+        self.ask_for(calls, true, then);
+    }
+
+    fn ask_for<T: DurableEntity, R, O>(
+        &mut self,
+        calls: impl IntoIterator<Item = Call<T, R>>,
+        gathers: bool,
+        then: impl FnOnce(&E::Client, Outcome<O>) -> Call<E, ()>,
+    ) {
+        let (key, outcome) = placeholder();
+        let call = then(&self.myself(), outcome);
+        let Some(command) = self.own_command("request to", T::NAME, call) else {
+            return;
+        };
+        let calls = calls.into_iter().take(CALLS_MAX + 1);
+        let request = Request {
+            entity: self.identity.address(),
+            to_type: T::NAME,
+            calls: calls
+                .map(|it| (it.options.timeout, it.into_stored()))
+                .collect(),
+            gathers,
+            key,
+            command,
+        };
+        if let Err(cause) = request.add_to(&mut self.draft) {
+            self.draft.reject(cause);
+        }
+    }
+}
+
+struct Request {
+    entity: String,
+    to_type: &'static str,
+    /// Each call with its timeout.
+    calls: Vec<(Option<Duration>, StoredCall)>,
+    gathers: bool,
+    key: u128,
+    /// The command for the outcome, with its placeholder.
+    command: Bytes,
+}
+
+impl Request {
+    fn add_to(self, draft: &mut Draft) -> Result<(), String> {
+        let (count, key) = (self.calls.len(), self.key);
+        if count > CALLS_MAX {
+            return Err(format!(
+                "a request can have {CALLS_MAX} calls; use a bulk operation for more"
+            ));
+        }
+        let timeout = self.calls.iter().filter_map(|it| it.0).min();
+        let calls: Vec<_> = self
+            .calls
+            .into_iter()
+            .map(|it| it.1)
+            .collect::<Result<_, _>>()?;
+        let name = calls.first().map_or("", |it| command_name(&it.1));
+        let mut timer = awaiting(name, key, timeout.unwrap_or(Duration::MAX), self.command)?;
+        if calls.is_empty() {
+            timer = timer.with_outcome(&done(b"\x80"));
+            timer.delay = Duration::ZERO;
+        }
+        let (stage, function) = (ActivityStage::Running, REQUEST);
+        let name = ActivityTimer {
+            stage,
+            function,
+            key,
+            name,
+        }
+        .to_string();
+        for (index, (receiver, command)) in calls.into_iter().enumerate() {
+            let address = ReturnAddress {
+                entity: self.entity.clone(),
+                timer: text_of(&name).unwrap_or_default().into(),
+                part: if self.gathers {
+                    Part::Item { index, count }
+                } else {
+                    Part::Whole
+                },
+            };
+            draft.send(self.to_type, Ok((receiver, address.wrap(&command))));
+        }
+        draft.effects.push(Effect::Timer(name, Some(timer)));
+        Ok(())
+    }
+}

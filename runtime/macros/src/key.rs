@@ -1,0 +1,68 @@
+//! `#[derive(EntityKey)]`.
+
+use proc_macro2::TokenStream;
+use quote::{format_ident, quote};
+use syn::{Data, DeriveInput, Error, Result, ext::IdentExt};
+
+use crate::arguments::facade;
+
+pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
+    let DeriveInput {
+        ident,
+        vis,
+        generics,
+        data,
+        ..
+    } = syn::parse2(item)?;
+    let (fields, types): (Vec<_>, Vec<_>) = match data {
+        Data::Struct(data) if generics.params.is_empty() => data
+            .fields
+            .into_iter()
+            .filter_map(|it| Some((it.ident?, it.ty)))
+            .unzip(),
+        _ => Default::default(),
+    };
+    if fields.is_empty() {
+        let what = "a derived key is a struct with named fields and no generics; for any other \
+            type, implement `Display` and `FromStr`";
+        return Err(Error::new(ident.span(), what));
+    }
+    let krate = facade(None);
+    let (app, parts) = (quote!(#krate::app), quote!(#krate::app::key_parts));
+    let names = Vec::from_iter(fields.iter().map(|it| it.unraw().to_string()));
+    let prefixes = (1..fields.len()).map(|count| {
+        let (fields, types, last) = (&fields[..count], &types[..count], &names[count - 1]);
+        let function = format_ident!("{last}_prefix");
+        let doc = format!(" Returns the start of all keys of one `{last}`.");
+        quote! {
+            #[doc = #doc]
+            #vis fn #function(#(#fields: impl #app::IntoKey<#types>),*) -> ::std::string::String {
+                #parts::join(&[#(&#app::IntoKey::<#types>::into_text(#fields),)* &""])
+            }
+        }
+    });
+    let indexes = 0..fields.len();
+    Ok(quote! {
+        #[allow(dead_code, unreachable_pub)]
+        impl #ident {
+            #(#prefixes)*
+        }
+
+        impl ::core::fmt::Display for #ident {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                f.write_str(&#parts::join(&[#(&self.#fields),*]))
+            }
+        }
+
+        impl ::core::str::FromStr for #ident {
+            type Err = #app::KeyError;
+
+            fn from_str(text: &str) -> ::core::result::Result<Self, Self::Err> {
+                let parts = #parts::split(text, &[#(#names),*])?;
+                ::core::result::Result::Ok(Self {
+                    #(#fields: #parts::parse(parts[#indexes], #names)?,)*
+                })
+            }
+        }
+    })
+}
