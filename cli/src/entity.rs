@@ -213,6 +213,9 @@ impl Page<'_> {
             if let Some(at) = it["progress_at"].as_u64() {
                 let _ = write!(line, ", last progress {} ago", span(now.saturating_sub(at)));
             }
+            if let Some(counts) = it["counts"].as_str() {
+                let _ = write!(line, ", {counts}");
+            }
             self.item(&line, it);
         }
         if let more @ 1.. = number(&listing["total"]).saturating_sub(listed.len() as u64) {

@@ -67,7 +67,9 @@ impl RangeError {
     /// Describes a call without a reply.
     pub(crate) fn unanswered(range: Range, error: AskError) -> Self {
         let kind = match error {
-            AskError::Disconnected | AskError::NoReply => RangeErrorKind::Interrupted,
+            AskError::Disconnected | AskError::NoReply | AskError::CrashedBeforeHandling => {
+                RangeErrorKind::Interrupted
+            }
             _ => RangeErrorKind::Other,
         };
         let cause = error.to_string();

@@ -305,6 +305,7 @@ impl Peer {
             Phase::Open { since } if since.elapsed() >= self.config.backoff_max => 0,
             _ => state.failures.saturating_add(1),
         };
+        state.return_unsent_asks(&mut aftermath);
         state.phase = Phase::Idle;
         let messages = state.queue.end();
         state.queue = Queue::default();
@@ -327,6 +328,9 @@ impl Peer {
         let mut state = self.locked();
         if let Phase::Ended(_) = state.phase {
             return;
+        }
+        if cause == Unsent::NodeDown {
+            state.return_unsent_asks(&mut aftermath);
         }
         let had_link = !matches!(state.phase, Phase::Idle);
         state.phase = Phase::Ended(cause);

@@ -478,6 +478,22 @@ impl State {
         nacked
     }
 
+    /// Fails the asks to endpoints as not handled if the link has never opened, so that their callers
+    /// can safely send them to another node.
+    pub(super) fn return_unsent_asks(&mut self, aftermath: &mut Aftermath) {
+        if !matches!(self.phase, Phase::Dialing) {
+            return;
+        }
+        for ask in std::mem::take(&mut self.asks).into_values() {
+            let slot = self.slot_of_number.get(&ask.channel);
+            let error = match slot.and_then(|slot| self.channels.get(*slot)) {
+                Some(channel) if channel.key.is_endpoint => AskError::CrashedBeforeHandling,
+                _ => AskError::Disconnected,
+            };
+            aftermath.failed.push((ask.sink, error, None));
+        }
+    }
+
     /// Clears all state that depended on the link, and returns the monitors to notify.
     pub(super) fn clear(
         &mut self,

@@ -58,7 +58,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         match result {
             Ok(())
             | Err(
-                RemoteAskError::Ask(AskError::Disconnected | AskError::Dead)
+                RemoteAskError::Ask(
+                    AskError::Disconnected | AskError::Dead | AskError::CrashedBeforeHandling,
+                )
                 | RemoteAskError::NotOpened(_)
                 | RemoteAskError::NodeDown
                 | RemoteAskError::ShutDown,

@@ -160,6 +160,13 @@ fn no_call_fails_after_the_loss_of_the_raft_leader() {
 }
 
 #[test]
+fn no_call_fails_while_one_link_is_broken() {
+    no_call_fails("broken link", |leader| {
+        ((leader + 1) % 3, NodeFault::CannotSendTo(leader))
+    });
+}
+
+#[test]
 fn call_whose_reply_was_lost_gets_that_reply_from_the_next_owner() {
     simulate_small(async || {
         let mut cluster = start(true).await;
@@ -212,7 +219,7 @@ fn async_handler_runs_again_only_if_its_type_is_repeatable() {
         let killing = async {
             sleep(SECOND / 2).await;
             cluster.kill(owner);
-            sleep(5 * SECOND).await;
+            sleep(SECOND).await;
             counters.of(1).pay().await
         };
         let (started, repeatable, later) =

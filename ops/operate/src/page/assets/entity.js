@@ -78,7 +78,7 @@ function deliveries(report, id, title) {
     const peer = it.timer != null ? ["by the timer ", make("bdi", {}, it.timer)] : id === "incoming" ? ["from ", entityLink(it.from)] : ["to ", it.to ? entityLink(it.to) : it.queue];
     const age = report.at - it.at;
     const time = it.timer == null ? `sent ${span(age)} ago` : age > 0 ? `due ${span(age)} ago` : `due in ${span(-age)}`;
-    const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
+    const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, it.counts, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
     return item([badge(it.stage === "dead" ? "dead letter" : it.stage, ["waiting", "running"].includes(it.stage)), " ", make("b", {}, it.name), " ", ...peer], it.actions,
       quiet(facts.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
   });
