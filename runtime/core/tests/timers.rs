@@ -298,7 +298,7 @@ async fn restart_cancels_timers_and_their_queued_messages() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn panic_in_a_timer_callback_ends_only_that_timer() {
+async fn panic_in_a_timer_callback_fails_its_actor() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);
     let mut left = 2;
@@ -314,8 +314,8 @@ async fn panic_in_a_timer_callback_ends_only_that_timer() {
         .await
         .unwrap();
     assert_eq!(told.within(10 * SECOND).await, "t@1.0 t@2.0");
-    clock.tell(Msg::Cancel).await.unwrap();
-    assert_eq!(told.within(SECOND).await, "too late@10.0");
+    let exit = tokio::time::timeout(SECOND, clock.closed()).await.unwrap();
+    assert!(exit.to_string().contains("enough"), "{exit}");
 }
 
 #[tokio::test(start_paused = true)]

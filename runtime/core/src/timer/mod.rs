@@ -129,8 +129,8 @@ impl<A: Actor> Context<A> {
     }
 
     /// Sends a message to this actor every `period`, starting one period from now, until the timer
-    /// is cancelled. `message` creates each message and must not block. If it panics, the timer
-    /// ends. A period below one millisecond is treated as one millisecond.
+    /// is cancelled. `message` creates each message and must not block. If it panics, this actor
+    /// fails. A period below one millisecond is treated as one millisecond.
     ///
     /// # Panics
     ///
@@ -349,8 +349,9 @@ impl<M: Send + 'static> ArmedTimer<M> {
         drop(state);
         let is_delivered = match made {
             Ok(message) => is_active && self.deliver(cell, message),
-            Err(_) => {
-                tracing::error!("the function of a timer panicked; the timer ends");
+            Err(payload) => {
+                let panic = crate::panics::describe(payload);
+                cell.fail_by_panic(self.incarnation, "the function of a timer", &panic);
                 false
             }
         };
