@@ -102,6 +102,8 @@ fn handler_that_outlasts_its_caller_can_still_call_entities() {
 fn running_handler_can_call_into_its_own_range_while_its_node_stops() {
     simulate_small(async || {
         let (mut app, script) = start(3, |it| it).await;
+        // A new cluster first moves its ranges to the leaders of their volumes.
+        tokio::time::sleep(Duration::from_secs(8)).await;
         // Entities with equal keys are in one range.
         let (key, owner) = ("t", app.owner("t").unwrap());
         let _call = spawn(note(&app, key, "hang, then look up"));
