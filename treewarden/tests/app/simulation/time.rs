@@ -117,7 +117,7 @@ fn advance_expires_the_keys_of_a_cluster_after_their_retention() {
         app.advance(DAY / 2).await;
         let mut remembered = set_all().await;
         remembered.retain(|at| first.contains(at));
-        assert_eq!(remembered, []);
+        assert!(remembered.is_empty(), "{remembered:?}");
     });
 }
 
