@@ -22,6 +22,7 @@
 //! `database_url` needs the feature `postgres`, and clusters need `cluster`. In the crate
 //! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.
 //! Cron schedules need `cron`, which is `app-cron` there, and also part of `app`.
+//! Identical replicas need `replicas`, which is `app-replicas` there, and not part of `app`.
 //! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]
@@ -30,7 +31,7 @@
     allow(clippy::disallowed_methods, reason = "unit tests are not simulated")
 )]
 #![cfg_attr(
-    not(all(feature = "cluster", feature = "cron", feature = "postgres")),
+    not(all(feature = "replicas", feature = "cron")),
     allow(dead_code, reason = "the full build checks for unused code")
 )]
 
@@ -71,7 +72,7 @@ pub use self::client::Repeatable;
 pub use self::entity::Returned;
 pub use self::entity::{
     ActivityContext, ActivityError, ActivityFn, ActivityOptions, Call, Context, DurableEntity,
-    Entities, EntityOptions, EntityRef, IntoKey, OutboxHandler, Presence, ProgressError, Selection,
+    Entities, EntityOptions, EntityRef, IntoKey, OutboxHandler, Presence, ProgressError,
 };
 pub use self::features::admin::formats::FormatStatus;
 pub use self::features::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent};
@@ -91,4 +92,6 @@ pub use self::protocol::inspection::Suspect;
 #[doc(hidden)]
 pub use self::protocol::key_parts;
 pub use self::protocol::key_parts::KeyError;
-pub use self::protocol::{BulkCounts, IdempotencyKey, IndexKey, Outcome, Position, WriteToken};
+pub use self::protocol::{
+    BulkCounts, IdempotencyKey, IndexKey, Outcome, Position, Selection, WriteToken,
+};

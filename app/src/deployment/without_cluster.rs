@@ -11,7 +11,7 @@ use crate::base::{AppConfig, AppError};
 pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
     match (&config.settings.node_file, config.is_replica()) {
         (Some(_), _) => Err(AppError::missing_feature("node_file", "app-cluster")),
-        (None, true) => Err(AppError::missing_feature("cluster", "app-cluster")),
+        (None, true) => Err(AppError::missing_feature("cluster", "app-replicas")),
         (None, false) => Ok(()),
     }
 }

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
 
+use super::encoding::{ASKING, split_request};
 use super::{PAYLOAD_BYTES_MAX, Record};
 
 /// The function in the name of a request's timer. It has no queue.
@@ -19,8 +20,6 @@ pub(crate) const REQUEST: &str = "$request";
 /// The most commands of a bulk operation that wait for their answers.
 pub(crate) const BULK_WINDOW: usize = 128;
 
-/// The CBOR of `{"$request": [ADDRESS, COMMAND]}`, up to the two bytes of the address's length.
-const ASKING: &[u8] = b"\xa1\x68$request\x82\x59";
 /// The CBOR of `{"$answer": ANSWER}`, up to the answer.
 const ANSWERING: &[u8] = b"\xa1\x67$answer";
 
@@ -66,12 +65,6 @@ pub(crate) enum Answered {
     Declined,
     Skipped,
     Discarded,
-}
-
-/// Splits a wrapped command into the encoded address and the command.
-pub(super) fn split_request(wrapped: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (length, rest) = wrapped.strip_prefix(ASKING)?.split_first_chunk()?;
-    rest.split_at_checked(u16::from_be_bytes(*length).into())
 }
 
 impl ReturnAddress {

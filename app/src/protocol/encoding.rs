@@ -5,7 +5,10 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 
-use super::answers::split_request;
+/// The size limit of a stored command or reply.
+pub(crate) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
+/// The CBOR of `{"$request": [ADDRESS, COMMAND]}`, up to the two bytes of the address's length.
+pub(super) const ASKING: &[u8] = b"\xa1\x68$request\x82\x59";
 
 /// The payload of a `queued` event: a record with its ID, key, time and ordering key.
 pub(crate) type Envelope<'a> = treewarden_persistence::outbox::plumbing::Letter<'a>;
@@ -90,6 +93,12 @@ pub(crate) fn encode_command<C: Serialize + DeserializeOwned>(
         Err(_) => Err(format!("it does not decode: {error}").into()),
         Ok(_) => Err(error),
     }
+}
+
+/// Splits a wrapped command into the encoded address and the command.
+pub(super) fn split_request(wrapped: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = wrapped.strip_prefix(ASKING)?.split_first_chunk()?;
+    rest.split_at_checked(u16::from_be_bytes(*length).into())
 }
 
 /// Returns the name of an encoded command: that of its method, or of its variant.

@@ -42,6 +42,7 @@ mod remote;
 #[cfg(feature = "cluster")]
 pub(crate) mod replicas;
 mod request;
+mod selection;
 mod senders;
 mod service;
 pub(crate) mod subscriptions;
@@ -54,7 +55,9 @@ mod trace;
 mod view;
 mod write_token;
 
-pub use self::{activity::*, answers::*, idempotency_key::*, position::*, view::*, write_token::*};
+pub use self::{
+    activity::*, answers::*, idempotency_key::*, position::*, selection::*, view::*, write_token::*,
+};
 pub(crate) use self::{
     call_id::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*,
     progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*,

@@ -18,8 +18,6 @@ pub(crate) const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
 /// The command that deletes an entity. No CBOR value is empty, so no entity type has it.
 pub(crate) const DELETE: Bytes = Bytes::new();
 
-/// The size limit of a stored command or reply.
-pub(crate) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
 /// The limit of a journal's name, which an entity's type and key form.
 pub(crate) const ADDRESS_BYTES_MAX: usize = 1024;
 

@@ -13,6 +13,7 @@ mod authority;
 mod batches;
 mod partition;
 mod registry;
+#[cfg(feature = "replicas")]
 mod secrets;
 
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use treewarden_sharding::Stores;
 use self::authority::DatabaseAuthority;
 use self::batches::Batches;
 pub(super) use self::registry::Replica;
+#[cfg(feature = "replicas")]
 use self::secrets::Secrets;
 use super::cluster::Foundation;
 use super::database::Database;
@@ -40,10 +42,19 @@ const TTL_MIN: Duration = Duration::from_millis(2800);
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 
 /// Checks the settings of a replica, and opens no connection.
+#[cfg(feature = "replicas")]
 pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
     address::advertised(&config.settings)?;
     let dir = config.settings.cluster_secrets.as_deref();
     dir.map(Secrets::from_dir).transpose().map(drop)
+}
+
+#[cfg(not(feature = "replicas"))]
+pub(super) fn check(config: &AppConfig) -> Result<(), AppError> {
+    match config.settings.cluster {
+        Some(_) => Err(AppError::missing_feature("cluster", "app-replicas")),
+        None => Ok(()),
+    }
 }
 
 pub(super) fn check_node(node: &NodeConfig) -> Result<(), AppError> {
@@ -75,6 +86,7 @@ pub(super) async fn start(
 
     let batches = Batches::start(schema.clone());
     let authority = DatabaseAuthority::new(batches.clone());
+    #[cfg_attr(not(feature = "replicas"), allow(unused_mut))]
     let mut children =
         vec![DatabaseMonitor::register(system, name, &database, true).child(CHECK_EVERY)];
     let policy = registry::ByDatabase::default();
@@ -85,6 +97,9 @@ pub(super) async fn start(
     };
     let node = match given {
         Some(node) => start(node).await?,
+        #[cfg(not(feature = "replicas"))]
+        None => return Err(AppError::missing_feature("cluster", "app-replicas")),
+        #[cfg(feature = "replicas")]
         None => {
             let secrets = match &config.settings.cluster_secrets {
                 Some(dir) => Secrets::from_dir(dir)?,

@@ -27,4 +27,4 @@ mod run;
 mod start;
 
 pub(crate) use self::run::*;
-pub use self::{bulk::*, context::*, function::*, options::*};
+pub use self::{context::*, function::*, options::*};

@@ -90,7 +90,7 @@ pub(super) enum Event {
     Upgraded,
     /// An event stream has started or ended. Its end counts only in HTTP/2, because it is the last
     /// response in HTTP/1.
-    EventStream(bool),
+    Streaming(bool),
     ResponseEnded,
 }
 
@@ -164,8 +164,8 @@ impl Activity {
                 }
             }
             Event::Upgraded => self.requests += 1,
-            Event::EventStream(true) => self.event_streams += 1,
-            Event::EventStream(false) => {
+            Event::Streaming(true) => self.event_streams += 1,
+            Event::Streaming(false) => {
                 self.event_streams -= usize::from(self.is_http_1 == Some(false))
             }
             Event::ResponseEnded => {

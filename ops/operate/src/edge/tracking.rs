@@ -132,7 +132,7 @@ impl Service<Request> for Tracked {
             }
             if is_event_stream {
                 in_progress.is_event_stream = true;
-                in_progress.client.record(Event::EventStream(true));
+                in_progress.client.record(Event::Streaming(true));
             }
             let is_stream = response.body().size_hint().exact().is_none();
             let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
@@ -180,7 +180,7 @@ impl Drop for InProgress {
     fn drop(&mut self) {
         self.awaits(Wait::Handler);
         if self.is_event_stream {
-            self.client.record(Event::EventStream(false));
+            self.client.record(Event::Streaming(false));
         }
         self.client.record(Event::ResponseEnded);
     }

@@ -20,9 +20,11 @@ use treewarden_runtime::Failure;
 use super::index::Untyped;
 use super::{Encoded, Page, bad_row, check_limit, decode_page, fetch_all};
 use crate::base::{Range, ReadModelError};
-use crate::entity::{DurableEntity, Selection};
+use crate::entity::DurableEntity;
 use crate::features::read_models::handle::ReadModel;
-use crate::protocol::{HIGHEST, IndexRange, KEY_BYTES_MAX, RowId, Selected, Span, WriteToken, hex};
+use crate::protocol::{
+    HIGHEST, IndexRange, KEY_BYTES_MAX, RowId, Selected, Selection, Span, WriteToken, hex,
+};
 
 const DEFAULT_LIMIT: usize = 100;
 /// A page ends with the row that exceeds this size. It can have one row many times.
