@@ -46,7 +46,7 @@ pub enum AppError {
 }
 
 impl AppError {
-    #[cfg(not(all(feature = "cluster", feature = "postgres")))]
+    #[cfg(not(feature = "replicas"))]
     pub(crate) fn missing_feature(setting: &str, feature: &str) -> Self {
         Self::Invalid(format!(
             "the setting {setting} needs treewarden's Cargo feature {feature}; rebuild the program \
