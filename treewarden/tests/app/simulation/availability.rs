@@ -1,7 +1,7 @@
 //! Calls through a surviving node outlive the owner of their entity, and take effect once.
 //!
-//! With `TREEWARDEN_SOAK=1` and `--nocapture`, the tests of single faults print the table in
-//! `benches/README.md`.
+//! With `--nocapture`, the tests of single faults print their slowest calls. With
+//! `TREEWARDEN_SOAK=1`, they use 256 ranges and 120 calls a second.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
