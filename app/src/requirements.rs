@@ -1,11 +1,13 @@
-//! The bounds that `#[entity]` checks first, so that the compiler's first error names the fix. This
-//! module is not part of the public API.
+//! The bounds that `#[entity]` checks first, so that the compiler's first error names the fix, and
+//! its choice of how to show a state. This module is not part of the public API.
 
-use std::fmt::Display;
+use std::fmt::{Debug, Display};
 use std::str::FromStr;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_entities::admin::payload_json;
+use treewarden_persistence::actor::cbor;
 
 #[diagnostic::on_unimplemented(
     message = "a reply is sent between processes, so `{Self}` must implement `Serialize` and \
@@ -26,3 +28,33 @@ pub trait EntityKey {}
 
 #[diagnostic::do_not_recommend]
 impl<T: Display + FromStr> EntityKey for T {}
+
+/// A state. Method resolution of `(&&&Shown(state)).text()` selects the first implementation below
+/// whose bound holds.
+pub struct Shown<'a, T>(pub &'a T);
+
+pub trait AsText {
+    fn text(&self) -> Option<String>;
+}
+
+impl<T: Serialize> AsText for &&Shown<'_, T> {
+    fn text(&self) -> Option<String> {
+        let mut bytes = Vec::new();
+        Some(match cbor::encode(self.0, &mut bytes) {
+            Ok(()) => payload_json(&bytes),
+            Err(error) => format!("failed to encode the state: {error}"),
+        })
+    }
+}
+
+impl<T: Debug> AsText for &Shown<'_, T> {
+    fn text(&self) -> Option<String> {
+        Some(format!("{:?}", self.0))
+    }
+}
+
+impl<T> AsText for Shown<'_, T> {
+    fn text(&self) -> Option<String> {
+        None
+    }
+}

@@ -226,6 +226,14 @@ impl Page<'_> {
     fn stored(&mut self) {
         let stored = &self.report["stored"];
         let (state, events) = (&stored["state"], list(&stored["events"]));
+        let current = &self.report["current"];
+        if current["content"].is_string() {
+            self.title("STATE", Some(1));
+            let sequence = number(&current["sequence"]);
+            self.item(&format!("after event #{sequence}"), current);
+        } else if current.is_object() {
+            self.text += "\nSTATE: derive Serialize or Debug for its type to see it\n";
+        }
         let state = if state.is_null() {
             &[]
         } else {
@@ -242,10 +250,12 @@ impl Page<'_> {
                 let [sequence, version, bytes] =
                     ["sequence", "version", "bytes"].map(|field| number(&it[field]));
                 let name = shown(&it["name"]);
-                self.item(
-                    &format!("#{sequence} {name}, version {version}, {bytes} bytes"),
-                    it,
-                );
+                let mut line = format!("#{sequence} {name}, version {version}, {bytes} bytes");
+                if let Some(at) = it["at"].as_u64() {
+                    let age = number(&self.report["at"]).saturating_sub(at);
+                    let _ = write!(line, ", {} ago", span(age));
+                }
+                self.item(&line, it);
             }
         }
     }

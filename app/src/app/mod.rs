@@ -18,6 +18,8 @@ use crate::base::{AppConfig, AppError, check_name};
 use crate::delivery::{self, Program};
 use crate::deployment::{StartOrder, Wiring};
 use crate::entity::{DurableEntity, Entities, EntityOptions};
+use crate::features::admin::entity::EntityTypes;
+use crate::features::admin::entity::state::{States, states_of};
 use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
 use crate::features::subscriptions;
@@ -33,6 +35,7 @@ pub struct App {
     pub(crate) wiring: Wiring,
     supervision: Supervision,
     /// The entity types that were removed on purpose.
+    entity_types: EntityTypes,
     retired_types: Vec<&'static str>,
     program: Program,
     read_models: ReadModels,
@@ -56,6 +59,7 @@ impl App {
             Ok(Self {
                 wiring: Wiring::open(system, config).await?,
                 supervision: Supervision::default(),
+                entity_types: EntityTypes::new(),
                 retired_types: Vec::new(),
                 program: Program::default(),
                 read_models: ReadModels::default(),
@@ -83,13 +87,14 @@ impl App {
     ) -> Result<Entities<E>, AppError> {
         let shared = self.wiring.shared.clone();
         let blueprint = blueprint::<E>(shared.clone()).guarded(shared.clone());
-        self.add_entities(blueprint, options)?;
+        self.add_entities(blueprint, states_of::<E>(), options)?;
         Ok(Entities::new(shared))
     }
 
     fn add_entities(
         &mut self,
         blueprint: Blueprint,
+        states: Option<States>,
         options: EntityOptions,
     ) -> Result<(), AppError> {
         let name = blueprint.name;
@@ -111,6 +116,7 @@ impl App {
         let kind = kind.protected(protection(self.system()));
         let requests = self.wiring.deployment.add(options.apply(kind))?;
         self.supervision.add(name, requests, timeout);
+        self.entity_types.insert(name, states);
         Ok(())
     }
 
@@ -143,7 +149,7 @@ impl App {
         let mut wiring = self.wiring;
         let types = Vec::from_iter(self.supervision.types.keys().copied());
         delivery::install(&mut wiring, self.program);
-        admin::install(&mut wiring, &types);
+        admin::install(&mut wiring, self.entity_types);
         admin::unclaimed::install(&mut wiring, [&types[..], &self.retired_types].concat());
         wiring.add_deployment();
         admin::formats::install(&mut wiring);

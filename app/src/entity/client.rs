@@ -88,7 +88,7 @@ pub struct EntityRef<E> {
 }
 
 impl<E: DurableEntity> EntityRef<E> {
-    pub(super) fn new(shared: Arc<Shared>, key: String) -> Self {
+    pub(crate) fn new(shared: Arc<Shared>, key: String) -> Self {
         Self {
             shared,
             key,

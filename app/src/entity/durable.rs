@@ -80,4 +80,12 @@ pub trait DurableEntity: Default + Send + Sync + 'static {
     fn snapshots() -> Snapshots<Self> {
         Snapshots::never()
     }
+
+    /// Returns the state of an event-sourced entity as its page in the dashboard shows it. The
+    /// default is `None`.
+    ///
+    /// `#[treewarden::entity]` uses `Serialize` if the type has it, and otherwise `Debug`.
+    fn state_as_text(&self) -> Option<String> {
+        None
+    }
 }

@@ -7,6 +7,8 @@ use super::Trace;
 
 /// The most deliveries in a [`Listing`].
 pub(crate) const LISTED_MAX: usize = 20;
+/// The most bytes that are shown of a state.
+pub(crate) const STATE_BYTES: usize = 16 << 10;
 
 /// What a delivery is doing, the most urgent first.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -126,6 +128,17 @@ pub(crate) struct StoredRecord {
     pub(crate) name: String,
     pub(crate) version: u32,
     pub(crate) bytes: usize,
+    pub(crate) content: Option<String>,
+    /// When an event was written, in Unix milliseconds.
+    #[serde(default)]
+    pub(crate) at: Option<u64>,
+}
+
+/// The state of an event-sourced entity, computed from its snapshot and its events.
+#[derive(Serialize)]
+pub(crate) struct CurrentState {
+    pub(crate) sequence: u64,
+    /// It is `None` if the type cannot be shown.
     pub(crate) content: Option<String>,
 }
 

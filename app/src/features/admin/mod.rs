@@ -6,7 +6,7 @@ mod activities;
 mod cancel;
 mod damage;
 mod deliveries;
-mod entity;
+pub(crate) mod entity;
 pub(crate) mod formats;
 pub(super) mod inspect;
 mod interrupt;
@@ -40,10 +40,11 @@ pub(crate) fn unavailable(operation: &str, cause: &Failure) -> AdminError {
 }
 
 /// Adds the services and the operator's actions to an app that is about to start.
-pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
+pub(crate) fn install(wiring: &mut Wiring, entity_types: entity::EntityTypes) {
     queues::install(wiring);
     damage::install(wiring);
-    let (admin, names) = (Arc::new(Admin::of(wiring)), entity_types.to_vec());
+    let admin = Arc::new(Admin::of(wiring));
+    let names = Vec::from_iter(entity_types.keys().copied());
     let weak = Arc::downgrade(&admin);
     admin.shared.system.actions().add(move || {
         let path = format!("app/{}", weak.upgrade()?.shared.name);
@@ -57,7 +58,7 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
         }
         Some(actions)
     });
-    entity::install(wiring, &admin, entity_types.to_vec());
+    entity::install(wiring, &admin, entity_types);
     cancel::serve(&mut wiring.services, wiring.shared.clone());
     inspect::serve(&mut wiring.services);
     purge::serve(&mut wiring.services, admin);

@@ -150,6 +150,14 @@ impl Entity {
             self.arguments.event.is_none().then(
                 || quote!(fn apply_owned(&mut #this, #event: Self::Event) { *#this = #event; }),
             );
+        let state_as_text = self.arguments.event.is_some().then(|| {
+            quote! {
+                fn state_as_text(&#this) -> ::core::option::Option<::std::string::String> {
+                    use #app::requirements::AsText as _;
+                    (&&&#app::requirements::Shown(#this)).text()
+                }
+            }
+        });
         let snapshots = self
             .arguments
             .snapshots
@@ -187,6 +195,8 @@ impl Entity {
                 }
 
                 #apply_owned
+
+                #state_as_text
 
                 async fn handle(
                     &#this,

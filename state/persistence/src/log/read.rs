@@ -5,6 +5,7 @@ use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
 use super::format::table;
 use super::index::{Entries, Journal, Located, Run};
 use super::prefetch::{Prefetch, Prefetched, Upcoming, likely_entry, likely_length};
+use super::written::time_of_frame;
 use super::{Damage, ReadError, Shared, file_of};
 use crate::storage::StorageErrorKind;
 
@@ -173,6 +174,19 @@ impl Cursor {
             }
         }
         Ok(())
+    }
+
+    /// Returns the Unix time in milliseconds at which the next event was written, or 0 if that event
+    /// does not exist or a compaction has copied it.
+    pub(crate) async fn written_ms(mut self, shared: &Shared) -> Result<u64, ReadError> {
+        self.find_run(shared, 1, 1).await?;
+        let Some(run) = &self.run else { return Ok(0) };
+        let (segment, offset) = (run.segment, run.offsets[run.at]);
+        let bytes = entry_bytes(shared, &self.prefetched, segment, offset, ENTRY_MIN).await?;
+        match check_entry(shared, segment, offset, &bytes)?.is_copy {
+            true => Ok(0),
+            false => Ok(time_of_frame(shared, segment, offset.into()).await?),
+        }
     }
 
     /// Reads some entries. Returns `false` if the next event does not exist yet.

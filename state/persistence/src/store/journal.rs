@@ -3,6 +3,7 @@
 use std::fmt;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
 use treewarden_base::sync::MutexExt;
 
@@ -14,9 +15,10 @@ use crate::abbreviated::Abbreviated;
 use crate::log::format::entry::{Kind, Record};
 use crate::log::index::{Located, OnMiss};
 use crate::log::prefetch::Prefetched;
-use crate::log::read::{may_have_moved, read_snapshot_with};
+use crate::log::read::{Cursor, may_have_moved, read_snapshot_with};
 use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
 use crate::pool::block_on;
+use crate::rows::Span;
 use crate::storage::StorageError;
 
 /// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
@@ -187,6 +189,33 @@ impl Journal {
     pub fn replay(&self, sequences: impl RangeBounds<u64>) -> Replay {
         let (first, end) = bounds(&sequences);
         Replay::new(self.clone(), first, end)
+    }
+
+    /// Returns the wall-clock time at which this store wrote an event, for diagnostics. For a
+    /// restored event, that is the time of the restore.
+    ///
+    /// Returns `None` if the event does not exist, or if a compaction of the log has moved it.
+    ///
+    /// # Errors
+    ///
+    /// See [`ReadError`].
+    pub async fn written_at(&self, sequence: u64) -> Result<Option<SystemTime>, ReadError> {
+        self.ensure_loaded().await?;
+        let Some(number) = self.find().filter(|_| sequence > 0) else {
+            return Ok(None);
+        };
+        let journal = self.clone();
+        let read = async move {
+            let shared = &journal.store.inner.shared;
+            let Some(table) = &shared.rows else {
+                return Cursor::new(number, sequence).written_ms(shared).await;
+            };
+            let span = Span::events(number, sequence, sequence);
+            let events = table.events(shared, journal.name(), span).await?;
+            Ok(events.first().map_or(0, |it| it.written_ms))
+        };
+        let written_ms = self.store.run_read(read).await?;
+        Ok((written_ms > 0).then(|| SystemTime::UNIX_EPOCH + Duration::from_millis(written_ms)))
     }
 
     /// Saves a snapshot of the state after the event `sequence`.

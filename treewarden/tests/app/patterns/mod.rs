@@ -45,7 +45,7 @@ impl Item {
 struct Note(String);
 
 /// Starts the work, and notes each outcome.
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Desk(Vec<String>);
 
 #[treewarden::entity(name = "desks", key = u64, event = Note, rollback_on_err)]

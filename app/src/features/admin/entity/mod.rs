@@ -5,6 +5,7 @@
 
 mod owner;
 mod report;
+pub(crate) mod state;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -15,6 +16,7 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
+use self::state::States;
 use super::{Admin, AdminError};
 use crate::base::Range;
 use crate::deployment::Wiring;
@@ -27,19 +29,23 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// Each report asks all ranges, so each action runs only this many at a time.
 const CONCURRENT_MAX: usize = 4;
 
+/// The names of an app's entity types, with the states of the event-sourced ones.
+pub(crate) type EntityTypes = BTreeMap<&'static str, Option<States>>;
+
 struct Reporter {
     admin: Weak<Admin>,
-
+    types: Arc<EntityTypes>,
     has_content: bool,
     permits: Semaphore,
 }
 
-pub(super) fn install(wiring: &mut Wiring, admin: &Arc<Admin>, entity_types: Vec<&'static str>) {
+pub(super) fn install(wiring: &mut Wiring, admin: &Arc<Admin>, types: EntityTypes) {
     owner::serve(wiring);
+    let types = Arc::new(types);
     let [status, inspect] = [false, true].map(|has_content| {
         Arc::new(Reporter {
             admin: Arc::downgrade(admin),
-
+            types: types.clone(),
             has_content,
             permits: Semaphore::new(CONCURRENT_MAX),
         })
@@ -47,7 +53,7 @@ pub(super) fn install(wiring: &mut Wiring, admin: &Arc<Admin>, entity_types: Vec
 
     wiring.shared.system.actions().add(move || {
         status.admin.upgrade()?;
-        let actions = entity_types.iter().flat_map(|name| {
+        let actions = types.keys().flat_map(|name| {
             [
                 inspect.action(name, "inspect"),
                 status.action(name, "status").for_programs(),
@@ -88,14 +94,23 @@ impl Reporter {
                 .call_range_within(range, OWNED, &query, TIMEOUT),
             self.incoming(&admin, &query)
         );
-        let owned = owned.unwrap_or_else(|error| Owned {
+        let mut owned = owned.unwrap_or_else(|error| Owned {
             gaps: vec![format!(
                 "its owner ({owner}) did not answer: {}",
                 cause(&error)
             )],
             ..Owned::default()
         });
-        let report = report::of(&admin.shared.name, &query, &owner, &owned, &incoming, gaps);
+        let mut current = None;
+        if let Some(states) = self.types[entity_type]
+            && self.has_content
+            && state::may_compute(&owned)
+        {
+            let computed = state::first(states(admin.shared.clone(), query.key.clone())).await;
+            current = computed.map_err(|gap| owned.gaps.push(gap)).ok();
+        }
+        let mut report = report::of(&admin.shared.name, &query, &owner, &owned, &incoming, gaps);
+        report["current"] = serde_json::json!(current);
         Ok(format!("{report:#}"))
     }
 

@@ -4,8 +4,9 @@
 //! store leaves the parts that are in memory.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
+use futures_util::future::join_all;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
 
@@ -13,7 +14,8 @@ use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::inspection::{
-    History, Holding, Listing, Owned, Query, RunningCommand, StoredRecord, abbreviated, content,
+    History, Holding, Listing, Owned, Query, RunningCommand, STATE_BYTES, StoredRecord,
+    abbreviated, content,
 };
 use crate::protocol::{ENTITIES, INCOMING, OWNED};
 use crate::supervision::Supervision;
@@ -21,8 +23,7 @@ use crate::tables::{Messaging, RangeState};
 
 const PART_TIMEOUT: Duration = Duration::from_secs(3);
 const EVENTS_MAX: u64 = 10;
-/// The most bytes that are shown of a state, and of an event, a command or an error.
-const STATE_BYTES: usize = 16 << 10;
+/// The most bytes that are shown of an event, a command or an error.
 const TEXT_BYTES: usize = 2 << 10;
 
 pub(super) fn serve(wiring: &mut Wiring) {
@@ -124,6 +125,7 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
         version,
         bytes: payload.len(),
         content: query.has_content.then(|| content(payload, bytes_max)),
+        at: None,
     };
     let (journal, mut events) = (store.journal(query.entity()), Vec::new());
     let last = journal.load().await?;
@@ -138,6 +140,15 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
         );
     }
     events.reverse();
+    let times = join_all(events.iter().map(|it| journal.written_at(it.sequence))).await;
+    for (event, time) in events.iter_mut().zip(times) {
+        // A compaction or a deletion can interfere. The event is then shown without its time.
+        let age = time
+            .ok()
+            .flatten()
+            .and_then(|it| it.duration_since(UNIX_EPOCH).ok());
+        event.at = age.map(|it| it.as_millis() as u64);
+    }
     let state = journal.snapshot(u64::MAX).await?;
     let state = state.map(|it| record(it.sequence, &it.name, it.version, &it.payload, STATE_BYTES));
     Ok(History { state, events })

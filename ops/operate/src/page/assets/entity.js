@@ -86,11 +86,15 @@ function deliveries(report, id, title) {
   return part(id, title, items, notes.filter(Boolean).join("; "));
 }
 
-function storedParts(stored) {
-  const record = (it) => item([`#${it.sequence} `, make("b", {}, it.name), " ", make("span", { class: "quiet" }, `version ${it.version} · ${plural(it.bytes, "byte")}`)], null, contentOf(it));
+function storedParts({ stored, current, at }) {
+  const facts = (it) => [it.at && `${new Date(it.at).toLocaleString()} (${span(Math.max(at - it.at, 0))} ago)`, `version ${it.version}`, plural(it.bytes, "byte")];
+  const record = (it) => item([`#${it.sequence} `, make("b", {}, it.name), " ", make("span", { class: "quiet" }, facts(it).filter(Boolean).join(" · "))], null, contentOf(it));
   const { state, events } = stored ?? {};
-  const note = !events?.length ? null : state ? "the latest snapshot" : "it has no snapshot, so its state follows from its events";
-  return [part("state", "State", stored && (state ? [record(state)] : []), note), part("events", "Latest events", events?.map(record))];
+  const latest = part("events", "Latest events", events?.map(record));
+  if (current?.content) return [part("state", "State", [item([`after event #${current.sequence}`], null, contentOf(current))]), latest];
+  const note = current ? "derive Serialize or Debug for its type to see its current state" : null;
+  const source = !events?.length ? null : state ? "the latest snapshot" : "it has no snapshot, so its state follows from its events";
+  return [part("state", "State", stored && (state ? [record(state)] : []), [source, note].filter(Boolean).join("; ")), latest];
 }
 
 function showEntity(report) {
@@ -104,6 +108,6 @@ function showEntity(report) {
   const command = running ? [item([make("b", {}, running.command), ` for ${span(running.elapsed_ms)}`], running.actions, contentOf(running))] : report.activity && [];
   $("#entity").replaceChildren(entityHead(report), summary, part("running", "Running command", command),
     deliveries(report, "incoming", "Messages to it"), deliveries(report, "outgoing", "Deliveries from it"), deliveries(report, "timers", "Timers"),
-    ...storedParts(stored), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
+    ...storedParts(report), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
   showAges();
 }
