@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
-use super::caller::with_caller;
+use super::caller::{Caller, with_caller};
 use super::retrying::{Retries, Safeguard, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
@@ -89,6 +89,12 @@ pub(crate) fn call<'a>(
         let context = inherited
             .with_deadline(deadline)
             .with_criticality(criticality);
+        if let Some(caller) = Caller::outside_of(entity_type, key)
+            && let Err(error) = Box::pin(caller.check(shared, deadline)).await
+        {
+            pending.finish(Some(&error));
+            return Err(error);
+        }
         // A handler's call finishes work that was already admitted.
         let admitted = match is_in_handler() {
             true => Ok(None),

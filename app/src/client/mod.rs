@@ -5,4 +5,4 @@ mod caller;
 mod retrying;
 
 pub use self::asking::*;
-pub(crate) use self::caller::CALLING_ACTIVITY;
+pub(crate) use self::caller::{CALLING_ACTIVITY, Caller};

@@ -17,7 +17,7 @@ use treewarden_runtime::{Failure, Panic};
 use super::attempt::{Attempt, ERROR_BYTES_MAX, EntityRequest};
 use super::endings::{MOVED_LEASE, NO_RESULT, extension, timed_out};
 use super::slots::Slot;
-use crate::client::CALLING_ACTIVITY;
+use crate::client::{CALLING_ACTIVITY, Caller};
 use crate::entity::{
     ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, report_once,
 };
@@ -397,7 +397,11 @@ impl Activity<'_> {
         let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
             return Attempted::NotStarted;
         };
-        let caller = (self.reporter.started.entity.clone(), self.key);
+        let caller = Caller {
+            entity: self.reporter.started.entity.clone(),
+            queue: self.attempt.queue.clone(),
+            key: self.key,
+        };
         let calling = CALLING_ACTIVITY.scope(caller, AssertUnwindSafe(calling).catch_unwind());
         let ended = tokio::select! {
             biased;

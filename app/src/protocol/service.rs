@@ -11,6 +11,7 @@ pub(crate) const TRIAL: &str = "deliveries/trial";
 pub(crate) const REPORT: &str = "deliveries/report";
 pub(crate) const VERDICT: &str = "deliveries/verdict";
 pub(crate) const RENEW: &str = "activities/renew";
+pub(crate) const IS_PENDING: &str = "activities/pending";
 pub(crate) const SLOTS: &str = "activities/slots";
 pub(crate) const OPERATE: &str = "deliveries/operate";
 pub(crate) const INTERRUPT: &str = "deliveries/interrupt";
@@ -32,6 +33,10 @@ pub(crate) const ACCEPT_LOSS: &str = "damage/accept";
 pub(crate) const WATCH: &str = "subscriptions/watch";
 pub(crate) const POLL: &str = "subscriptions/poll";
 pub(crate) const READ: &str = "subscriptions/read";
+
+/// The reason for refusing the call of an activity that is no longer pending.
+pub(crate) const ACTIVITY_HAS_ENDED: &str =
+    "the calling activity has ended, or its entity was deleted";
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum QueueOperation {

@@ -7,8 +7,8 @@ use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 
 use super::{Admission, Recorder, Writes, load, unavailable};
 use crate::protocol::{
-    ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, REQUEST, Record, Refusal,
-    Report, Subject, Timer, TimerEnded,
+    ACTIVITY_HAS_ENDED, ActivityStage, ActivityTimer, Awaited, Ended, NO_REPLY, Outcome, REQUEST,
+    Record, Refusal, Report, Subject, Timer, TimerEnded,
 };
 use crate::tables::{Messaging, stored_timer};
 
@@ -207,9 +207,7 @@ impl Recorder {
             .await?
         {
             true => Ok(()),
-            false => Err(Refusal::rejected(
-                "the calling activity has ended, or its entity was deleted".into(),
-            )),
+            false => Err(Refusal::rejected(ACTIVITY_HAS_ENDED.into())),
         }
     }
 

@@ -15,7 +15,8 @@ use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::inspection::{Listed, Stage};
 use crate::protocol::{
-    ActivityTimer, Cause, Ended, Envelope, QueueKind, RENEW, Record, Renewal, Started, failure,
+    ActivityTimer, Cause, Ended, Envelope, IS_PENDING, QueueKind, RENEW, Record, Renewal, Started,
+    failure,
 };
 use crate::scheduler::{Applied, Pending, Policy, QueueEvent, Terms};
 use crate::tables::{Queue, RangeState, serve_range};
@@ -131,8 +132,21 @@ impl Policy for Activities {
     }
 }
 
-/// Renews the handovers of attempts that run on an earlier owner.
+/// Tells attempts whether they may make calls, and renews the handovers of those that run on an
+/// earlier owner.
 pub(crate) fn serve(wiring: &mut Wiring) {
+    serve_range(
+        wiring,
+        IS_PENDING,
+        |shared, state, (name, tag): (String, u64)| async move {
+            if !QueueKind::Activity.has(&name) {
+                return Ok(false);
+            }
+            let queue = state.added_queue(shared.get(), &name.as_str().into());
+            queue.catch_up().await?;
+            Ok(queue.with(|queue, _| queue.id_of_key(tag.into()).is_some()))
+        },
+    );
     serve_range(
         wiring,
         RENEW,

@@ -82,8 +82,9 @@ impl ActivityContext {
 
     /// Returns the client of an entity.
     ///
-    /// The activity's own entity refuses the function's calls once it has cancelled the activity, or
-    /// was deleted. That does not apply to calls from a task that the function has spawned.
+    /// The function's calls are refused once the activity was cancelled or its entity was deleted.
+    /// A call to another entity first asks the owner of the activity for that, so one that has
+    /// already started can still take effect. Calls from a spawned task are not checked.
     pub fn of<E: DurableEntity>(&self, key: impl IntoKey<E::Key>) -> E::Client {
         Entities::<E>::new(self.reporter.shared.clone()).of(key)
     }

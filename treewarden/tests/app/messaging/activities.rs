@@ -7,6 +7,7 @@ use treewarden::app::{
 };
 use treewarden::resilience::breaker::BreakerConfig;
 use treewarden::testkit::NodeFault;
+use treewarden_test_support::until_some;
 
 use super::*;
 use crate::app::simulate_small;
@@ -97,6 +98,7 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
             sleep(60 * SECOND).await;
         }
         Task::Calls(key) => loop {
+            outside.script.run("call").await;
             cx.of::<Probe>(&key).act(vec![note("called")]).await?;
         },
         Task::Counts(_) if outside.script.with(|it| it.failing.contains("progress")) => {
@@ -665,6 +667,33 @@ fn call_of_an_activity_does_not_bring_its_deleted_entity_back() {
         // The next call waits behind the deletion.
         act(&app, "k", [Step::Sleep(1), Step::Delete]).await;
         assert_eq!((outcomes(&app, "k").await.len(), outside.running()), (0, 0));
+    });
+}
+
+#[test]
+fn cancelled_activity_on_an_earlier_owner_cannot_call_other_entities() {
+    simulate_small(async || {
+        let (mut app, outside) = start(3, ActivityOptions::new()).await;
+        outside.script.with(|it| it.held.insert("call".into()));
+        for key in 0..16 {
+            let task = Task::Calls(format!("receiver {key}"));
+            act(&app, &key.to_string(), [activity("a", task)]).await;
+        }
+        let added = app.add().await.unwrap();
+        let moved = until_some("a move", async || {
+            (0..16).find(|key| app.owner(key) == Some(added))
+        });
+        let moved = moved.await.to_string();
+        act(&app, &moved, [cancel("a")]).await;
+        assert_eq!(outside.running(), 16);
+        outside.script.with(|it| it.held.clear());
+        sleep(SECOND / 20).await;
+        outside.script.with(|it| it.held.insert("call".into()));
+        sleep(2 * SECOND).await;
+        for key in (0..16).map(|it| it.to_string()) {
+            let calls = notes(&app, &format!("receiver {key}")).await;
+            assert_eq!(calls.is_empty(), key == moved, "{key}");
+        }
     });
 }
 
