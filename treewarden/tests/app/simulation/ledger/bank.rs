@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{
-    ActivityContext, ActivityError, ActivityOptions, Admin, App, Context, Entities, EntityOptions,
-    Index, NotDelivered, Outcome, Schedule, Stored, View,
+    ActivityContext, ActivityError, ActivityOptions, Admin, App, BulkCounts, Context, Entities,
+    EntityOptions, Index, NotDelivered, Outcome, Schedule, Selection, Stored, View,
 };
 use treewarden::runtime::{Failure, System};
 
@@ -41,6 +41,9 @@ pub(super) enum Entry {
     Cleared(i64),
     Screened(i64, Outcome<i64>),
     Matured(i64),
+    Confirmed(Outcome<i64>),
+    Billed(i64),
+    BillingEnded(i64, Outcome<BulkCounts>),
     Touched,
 }
 
@@ -54,6 +57,12 @@ pub(super) struct Account {
     pub(super) matured: Vec<i64>,
     /// The outcomes of the transfers' activities.
     pub(super) screened: Vec<(i64, Outcome<i64>)>,
+    /// The outcomes of the transfers' requests.
+    pub(super) confirmed: Vec<Outcome<i64>>,
+    /// The transfers of any account whose bulk operations have visited this one.
+    pub(super) bills: Vec<i64>,
+    /// The outcomes of this account's bulk operations.
+    pub(super) billings: Vec<(i64, Outcome<BulkCounts>)>,
 }
 
 #[treewarden::entity(name = "accounts", key = u32, event = Entry)]
@@ -77,7 +86,36 @@ impl Account {
         cx.activity(amount.to_string(), screen, amount, |account, outcome| {
             account.screened(amount, outcome)
         });
+        if needs_confirmation(amount) {
+            let echo = cx.of::<Self>(to as u32).echo(amount);
+            cx.request(echo, AccountClient::confirmed);
+        }
+        if starts_billing(amount) {
+            cx.bulk(
+                "billing",
+                Selection::<Self>::all(),
+                |it| it.bill(amount),
+                |account, outcome| account.billing_ended(amount, outcome),
+            );
+        }
+        cx.broadcast(&(self.sent.len() + 1));
         self.sent.len() + 1
+    }
+
+    pub fn echo(&self, amount: i64) -> i64 {
+        amount
+    }
+
+    pub fn confirmed(&self, outcome: Outcome<i64>, cx: &mut Context<Self>) {
+        cx.persist(Entry::Confirmed(outcome));
+    }
+
+    pub fn bill(&self, amount: i64, cx: &mut Context<Self>) {
+        cx.persist(Entry::Billed(amount));
+    }
+
+    pub fn billing_ended(&self, amount: i64, outcome: Outcome<BulkCounts>, cx: &mut Context<Self>) {
+        cx.persist(Entry::BillingEnded(amount, outcome));
     }
 
     pub fn receive(&self, transfer: Transfer, cx: &mut Context<Self>) {
@@ -133,6 +171,11 @@ impl Account {
             Entry::Cleared(amount) => self.cleared.push(amount),
             Entry::Screened(amount, ref outcome) => self.screened.push((amount, outcome.clone())),
             Entry::Matured(amount) => self.matured.push(amount),
+            Entry::Confirmed(ref outcome) => self.confirmed.push(outcome.clone()),
+            Entry::Billed(amount) => self.bills.push(amount),
+            Entry::BillingEnded(amount, ref outcome) => {
+                self.billings.push((amount, outcome.clone()))
+            }
             Entry::Touched => {}
         }
     }
@@ -141,6 +184,14 @@ impl Account {
 /// Returns whether a transfer's timer cancels its activity, unless that has ended.
 pub(super) fn is_withdrawn(amount: i64) -> bool {
     amount % 3 == 0
+}
+
+pub(super) fn needs_confirmation(amount: i64) -> bool {
+    amount % 5 == 1
+}
+
+pub(super) fn starts_billing(amount: i64) -> bool {
+    amount % 7 == 2
 }
 
 /// Returns the amount, sometimes at once. For an even one, a first attempt saves it and fails.
@@ -181,9 +232,26 @@ impl Tally {
         self.0
     }
 
+    /// Starts an activity that keeps writing to this tally.
+    pub fn watch(&mut self, cx: &mut Context<Self>) {
+        self.0 += 1;
+        cx.activity("watch", keep_auditing, *cx.key(), TallyClient::watched);
+    }
+
+    pub fn watched(&mut self, _outcome: Outcome<()>) {
+        self.0 += 1;
+    }
+
     pub async fn review(&mut self) {
         tokio::time::sleep(REVIEW).await;
         self.0 += 1;
+    }
+}
+
+async fn keep_auditing(cx: ActivityContext, key: u32) -> Result<(), ActivityError> {
+    loop {
+        cx.of::<Tally>(key).audit().await?;
+        tokio::time::sleep(Duration::from_millis(300)).await;
     }
 }
 
@@ -213,10 +281,7 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
                 row.get_or_insert_default().0 += match entry {
                     Entry::Sent(transfer) => -transfer.amount,
                     Entry::Received(transfer) => transfer.amount,
-                    Entry::Cleared(_)
-                    | Entry::Screened(..)
-                    | Entry::Matured(_)
-                    | Entry::Touched => 0,
+                    _ => 0,
                 };
             },
         )?;
@@ -227,6 +292,8 @@ pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, 
                 .cluster_concurrency(16),
             screen,
         )?;
+        app.activity("watch", keep_auditing)?;
+        app.bulk("billing", 100)?;
         let deliveries = deliveries.clone();
         app.outbox::<Transfer>("receipts", async move |delivery| {
             if delivery.message.amount % 16 == 5 && delivery.attempt == 1 {

@@ -11,10 +11,12 @@ use treewarden::app::CallError;
 use treewarden::runtime::{HealthProblem, System};
 use treewarden::testkit::{Simulation, TestClient};
 
-use super::bank::{ACCOUNTS, Bank, HEARTBEAT, Transfer};
+use super::bank::{ACCOUNTS, AUDITS, Bank, HEARTBEAT, Transfer};
 
 const CLIENTS: u32 = 3;
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(6);
+/// No sequence of faults lasts this long.
+const OUTAGE_MAX: Duration = Duration::from_secs(900);
 /// A node must report a problem once a key has not been served for this long.
 const UNREPORTED_MAX: Duration = Duration::from_secs(30);
 
@@ -27,6 +29,8 @@ pub(super) struct History {
     pub(super) refused: Vec<Transfer>,
     /// The transfers that a failover of the database may have lost.
     pub(super) unreplicated: Vec<Transfer>,
+    /// The tallies that were deleted while their activities were calling them.
+    pub(super) deleted: Vec<u32>,
     /// The highest number of transfers that each account has shown to any client.
     pub(super) seen: [usize; ACCOUNTS],
 }
@@ -115,6 +119,7 @@ impl Clients {
                     self.retry(|bank| bank.tallies.delete(client).idempotency_key(key))
                         .await;
                 }
+                9 => self.delete_a_watched_tally(transfer.amount).await,
                 _ => {
                     if let Some(Ok(count)) = self.attempt(|bank| account(bank).transfers()).await {
                         self.observe(from, seen, count);
@@ -122,6 +127,15 @@ impl Clients {
                 }
             }
         }
+    }
+
+    async fn delete_a_watched_tally(&self, number: i64) {
+        let key = AUDITS + number as u32;
+        self.retry(|bank| bank.tallies.of(key).watch().idempotency_key("watch"))
+            .await;
+        sleep(Duration::from_millis(Simulation::random(0..1000))).await;
+        self.retry(|bank| bank.tallies.delete(key)).await;
+        self.history.borrow_mut().deleted.push(key);
     }
 
     fn next_transfer(&self) -> Transfer {
@@ -182,11 +196,17 @@ impl Clients {
         &self,
         call: impl Fn(Bank) -> C,
     ) -> R {
+        let started = Instant::now();
         loop {
-            match self.attempt(&call).await {
-                Some(Ok(reply)) => return reply,
-                _ => sleep(Duration::from_millis(500)).await,
+            match self.attempt(&call).await.transpose() {
+                Ok(Some(reply)) => return reply,
+                failed => assert!(
+                    started.elapsed() < OUTAGE_MAX,
+                    "a call keeps failing: {:?}",
+                    failed.err()
+                ),
             }
+            sleep(Duration::from_millis(500)).await;
         }
     }
 

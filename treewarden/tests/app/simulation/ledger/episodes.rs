@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use tokio::time::{sleep, timeout};
+use treewarden::app::Deliveries;
 use treewarden::runtime::Failure;
-use treewarden::testkit::{NodeFault, Simulation, TestCluster};
+use treewarden::testkit::{NodeFault, Simulation, TestClient, TestCluster};
 
-use super::bank::{ACCOUNTS, Bank, REVIEW};
+use super::bank::{ACCOUNTS, Account, Bank, REVIEW};
 use super::clients::{Clients, problems};
 use super::eventually;
 
@@ -44,6 +45,35 @@ pub(super) async fn lose_commits(cluster: &mut TestCluster<Bank>, clients: &Clie
     // An idle node serves reads from the lost history until its next check of the database.
     sleep(SECOND).await;
     cluster.ready().await;
+}
+
+fn pausable() -> [Deliveries; 4] {
+    [
+        Deliveries::to_activity("screen"),
+        Deliveries::to_activity("billing"),
+        Deliveries::to_outbox("receipts"),
+        Deliveries::to_type::<Account>(),
+    ]
+}
+
+/// Pauses one kind of work for a while. A fault can leave either step unfinished.
+pub(super) async fn pause_some_work(nodes: TestClient<Bank>, start: Duration) {
+    let paused = &pausable()[Simulation::random(0..4) as usize];
+    sleep(start).await;
+    Simulation::note(format_args!("pausing {paused:?}"));
+    drop(timeout(10 * SECOND, nodes.node().await.admin.pause(paused)).await);
+    sleep(SECOND * Simulation::random(0..15) as u32).await;
+    drop(timeout(10 * SECOND, nodes.node().await.admin.resume(paused)).await);
+}
+
+pub(super) async fn resume_all_work(bank: &Bank) {
+    eventually("all work is resumed", async || {
+        for paused in bank.admin.paused().await? {
+            bank.admin.resume(&paused).await?;
+        }
+        Ok(())
+    })
+    .await;
 }
 
 /// Offers an entity three times what it can handle. It must keep doing useful work.

@@ -2,7 +2,8 @@
 //!
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
 //!   restored backup have exact totals. Subscribers get each event once and in order.
-//! - Half of the runs upgrade their formats during the faults.
+//!   Requests and bulk operations take effect once, and a deleted entity does not return.
+//! - Half of the runs upgrade their formats during the faults, and an operator pauses work in half.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
 //! - Health: a node reports each long outage and each lasting disk fault, and all reports clear
@@ -17,7 +18,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{OptionFuture, join_all};
 use tokio::time::{Instant, sleep};
 use treewarden::app::Outcome;
 use treewarden::persistence::backup::service::Archive;
@@ -28,9 +29,10 @@ use treewarden_test_support::{soak, temp_dir};
 
 use self::bank::{
     ACCOUNTS, AUDITS, Account, Bank, Deliveries, MATURITY, Transfer, bank, is_withdrawn,
+    needs_confirmation, starts_billing,
 };
 use self::clients::{Clients, History, problems};
-use self::subscribers::Subscriber;
+use self::subscribers::{Subscriber, follow_broadcasts};
 
 /// The bound for a failover, for pending effects, and for a health report to clear.
 const RECOVERY: Duration = Duration::from_secs(90);
@@ -142,6 +144,13 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             sleep(Duration::from_secs(1)).await;
         }
     };
+    let listening = follow_broadcasts(cluster.client(), &clients.is_done);
+    let (nodes, start) = (
+        cluster.client(),
+        faults() * Simulation::random(0..200) as u32 / 100,
+    );
+    let pausing =
+        OptionFuture::from((start < faults()).then(|| episodes::pause_some_work(nodes, start)));
     let faults = async {
         match range_count() {
             HARSH_RANGES => cluster.harsh_faults(faults(), episodes::touch_all).await,
@@ -159,7 +168,14 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         .await;
         clients.is_done.set(true);
     };
-    tokio::join!(clients.run(), subscribing, upgrading, faults);
+    tokio::join!(
+        clients.run(),
+        subscribing,
+        listening,
+        upgrading,
+        pausing,
+        faults
+    );
 
     eventually("the formats are upgraded", async || {
         cluster.node(0).admin.upgrade_formats().await?;
@@ -170,6 +186,11 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     join_all(subscribers.map(|it| it.check(&accounts))).await;
     let history = clients.history.take();
     check_replies(&accounts, &history);
+    for key in history.deleted {
+        let tally = cluster.node(0).tallies.of(key);
+        let total = eventually("a tally is served", async || Ok(tally.audits().await?)).await;
+        assert_eq!(total, 0, "the deleted tally {key} has returned");
+    }
     let mut lost = history.unreplicated;
     lost.retain(|it| !accounts[it.from].sent.contains(it));
     check_deliveries(&accounts, &deliveries, &lost).await;
@@ -236,6 +257,7 @@ async fn check_distant_timers(cluster: &mut TestCluster<Bank>) {
 
 /// Returns the accounts once all messages, timers, activities and rows have taken effect exactly once.
 async fn settled(bank: &Bank) -> Vec<Account> {
+    episodes::resume_all_work(bank).await;
     let accounts = eventually(
         "each message and timer takes effect once, in order",
         async || {
@@ -255,6 +277,7 @@ async fn settled(bank: &Bank) -> Vec<Account> {
                 cleared.sort();
                 sent.sort();
                 same(screened(sender), sent.clone())?;
+                check_requests_and_billings(sender, &sent, &accounts)?;
                 same(cleared, sent)?;
             }
             Ok(accounts)
@@ -293,6 +316,40 @@ fn screened(account: &Account) -> Vec<i64> {
     }
     amounts.sort();
     amounts
+}
+
+/// Each request of an account has returned its amount. Each of its bulk operations has visited the
+/// account itself, and as many accounts as it has counted, once each.
+fn check_requests_and_billings(
+    account: &Account,
+    sent: &[i64],
+    all: &[Account],
+) -> Result<(), Failure> {
+    let selected =
+        |test: fn(i64) -> bool| Vec::from_iter(sent.iter().copied().filter(|&it| test(it)));
+    let mut confirmed = Vec::from_iter(
+        account
+            .confirmed
+            .iter()
+            .map(|it| it.clone().into_result().unwrap()),
+    );
+    confirmed.sort();
+    same(confirmed, selected(needs_confirmation))?;
+    let mut ended = Vec::new();
+    for (amount, outcome) in &account.billings {
+        let visits = |it: &Account| it.bills.iter().filter(|&bill| bill == amount).count() as u64;
+        same(
+            (visits(account), all.iter().map(visits).max()),
+            (1, Some(1)),
+        )?;
+        same(
+            outcome.clone().into_result().unwrap().handled,
+            all.iter().map(visits).sum(),
+        )?;
+        ended.push(*amount);
+    }
+    ended.sort();
+    same(ended, selected(starts_billing))
 }
 
 /// No fault stops a schedule. It would wait out an hour by which a clock was ahead, so this check

@@ -1,9 +1,12 @@
 //! Subscribers that follow accounts through all faults.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden::app::{DurableEntity, Position, Subscribe, Subscription, SubscriptionError};
+use treewarden::app::{
+    Broadcast, DurableEntity, Position, Subscribe, Subscription, SubscriptionError,
+};
 use treewarden::testkit::TestClient;
 
 use super::bank::{Account, Bank, Entry};
@@ -73,5 +76,26 @@ impl Subscriber {
             );
             self.receive().await;
         }
+    }
+}
+
+/// An account broadcasts its number of transfers. A subscriber must get a gap for each missing number.
+pub(super) async fn follow_broadcasts(nodes: TestClient<Bank>, is_done: &Cell<bool>) {
+    while !is_done.get() {
+        let subscribing = nodes.node().await.accounts.of(0).broadcasts::<usize>();
+        if let Ok(Ok(mut counts)) = timeout(10 * SECOND, subscribing).await {
+            let mut last = None;
+            while let Ok(Some(received)) = timeout(30 * SECOND, counts.recv()).await
+                && !is_done.get()
+            {
+                let Broadcast::Value(count) = received else {
+                    last = None;
+                    continue;
+                };
+                assert_eq!(last.map_or(count, |it| it + 1), count, "a gap is missing");
+                last = Some(count);
+            }
+        }
+        sleep(SECOND).await;
     }
 }
