@@ -4,6 +4,8 @@ mod backups;
 mod configuration;
 mod database;
 mod disks;
+#[cfg(target_os = "linux")]
+mod fatal;
 #[path = "../../../treewarden/tests/app/fixtures/mod.rs"]
 mod fixtures;
 mod read_models;

@@ -86,9 +86,13 @@ async fn read_fails_for_an_event_on_a_zeroed_page_that_was_vacuumed() {
     store.close().await.unwrap();
     server.sql("VACUUM rows_zeroed.store_entry");
     let file = server.sql("SELECT current_setting('data_directory') || '/' || pg_relation_filepath('rows_zeroed.store_entry')");
+    // Each connection fills its own page, so the newest row need not be on the last one.
+    let page = server
+        .sql("SELECT (ctid::text::point)[0] FROM rows_zeroed.store_entry WHERE sequence = 100");
     server.stop();
     let mut bytes = std::fs::read(&file).unwrap();
-    bytes.rchunks_mut(8192).next().unwrap().fill(0);
+    let page = bytes.chunks_mut(8192).nth(page.parse().unwrap());
+    page.unwrap().fill(0);
     std::fs::write(&file, bytes).unwrap();
     server.resume();
 

@@ -5,10 +5,8 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::OnceLock;
 
 use treewarden::app::{Admin, CallError, View};
-use treewarden::cluster::NodeConfig;
-use treewarden::cluster::node::{ConsensusSettings, Key};
 use treewarden::supervisor::{Supervisor, Tree};
-use treewarden_test_support::{DEADLINE, free_port, temp_dir, this_test, until_async, until_some};
+use treewarden_test_support::{DEADLINE, temp_dir, this_test, until_async};
 
 use super::activities::{Outside, Task, activity};
 use super::*;
@@ -26,13 +24,6 @@ pub(super) fn trip(text: &str) {
         depth
             .checked_add(1)
             .map_or(0, |it| std::hint::black_box(recurse(it)) + 1)
-    }
-    if text == "leak" {
-        for _ in 0..100 {
-            std::mem::forget(std::hint::black_box(vec![1_u8; 2 << 20]));
-            std::thread::sleep(Duration::from_millis(30));
-        }
-        std::process::exit(KILLED);
     }
     match FATAL.get().filter(|fatal| fatal.0 == text) {
         Some((_, true)) => drop(recurse(0)),
@@ -300,93 +291,6 @@ async fn work_that_kills_its_process_is_quarantined_until_released() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stack_overflow_is_recorded_by_the_aborting_process() {
     check_crash_loops(&["call", "message", "outbox", "view", "recovery"], true, 4).await;
-}
-
-/// A node that writes its health to a file whenever it has served several keys.
-async fn run_node(dir: &Path, name: &str, ports: &[String]) {
-    FATAL.set(("fatal".into(), true)).unwrap();
-    App::record_aborts().unwrap();
-    let address =
-        |port: &String| std::net::SocketAddr::from(([127, 0, 0, 1], port.parse().unwrap()));
-    let data = dir.join(format!("data-{name}"));
-    let node = NodeConfig::new("test", name)
-        .listen(address(&ports[0]))
-        .seeds(ports[1..].iter().map(address))
-        .key(Key::from_bytes([7; 32]))
-        .plaintext_links_on_loopback()
-        .consensus(ConsensusSettings::new(NODES, data.join("consensus")).unwrap());
-    let config = AppConfig::new("test").data_dir(data).node(node);
-    let app = serve(config.session(Duration::from_secs(6))).await;
-    loop {
-        tokio::time::sleep(Duration::from_millis(250)).await;
-        let writes = (0..8).map(|key| app.probes.of(key.to_string()).act(vec![note(1)]));
-        let writes = writes.map(|it| it.timeout(Duration::from_secs(3)).into_future());
-        if futures_util::future::try_join_all(writes).await.is_ok() {
-            std::fs::write(dir.join(name), format!("{:?}", app.system.health().read())).unwrap();
-        }
-        let is_due = |text: &&str| std::fs::remove_file(dir.join(text)).is_ok();
-        if let Some(text) = ["fatal", "leak"].into_iter().find(is_due) {
-            let timer = Step::Timer("t".into(), 1, vec![run(text)]);
-            drop(
-                app.probes
-                    .of(text)
-                    .act(vec![timer])
-                    .idempotency_key("k")
-                    .await,
-            );
-        }
-    }
-}
-
-const NODES: [&str; 3] = ["n0", "n1", "n2"];
-
-#[cfg(target_os = "linux")]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn fatal_work_never_costs_a_cluster_its_majority() {
-    if let Some((dir, words)) = Process::arguments() {
-        return run_node(&dir, &words[0], &words[1..]).await;
-    }
-    let (dir, ports) = (temp_dir(), NODES.map(|_| free_port().to_string()));
-    let start = |node: usize| {
-        let ports = [0, 1, 2].map(|next| &*ports[(node + next) % 3]).join(" ");
-        Process::start(dir.path(), &format!("{} {ports}", NODES[node]))
-    };
-    let health = || NODES.map(|name| read(dir.path(), name));
-    let mut nodes = [0, 1, 2].map(start);
-    until("all nodes serve", || health() == ["[]"; 3]).await;
-    for (trigger, report) in [
-        (Some("fatal"), "cannot risk another node"),
-        (None, "keeps killing its process"),
-        (Some("leak"), "cannot risk another node"),
-    ] {
-        if let Some(trigger) = trigger {
-            NODES
-                .iter()
-                .for_each(|name| std::fs::remove_file(dir.path().join(name)).unwrap());
-            until("all nodes serve", || {
-                health()
-                    .iter()
-                    .all(|it| !it.is_empty() && !it.contains(report))
-            })
-            .await;
-            std::fs::write(dir.path().join(trigger), "").unwrap();
-        }
-        let dead = until_some(report, async || {
-            let dead: Vec<_> = (0..3).filter(|&node| nodes[node].has_ended()).collect();
-            assert!(dead.len() <= 1, "{}", read(dir.path(), "log"));
-            let dead = *dead.first()?;
-            let is_reported = (0..3).any(|node| node != dead && health()[node].contains(report));
-            is_reported.then_some(dead)
-        });
-        let dead = dead.await;
-        nodes[dead] = start(dead);
-    }
-    let log = read(dir.path(), "log");
-    assert_eq!(
-        log.matches("aborting inside the command act").count(),
-        2,
-        "{log}"
-    );
 }
 
 #[tokio::test]
