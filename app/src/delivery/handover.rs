@@ -45,6 +45,12 @@ pub(super) async fn outcome(
             break known.outcome.clone();
         }
     };
+    // A failover of the database may have lost the outcome that the entity has acknowledged. The next
+    // attempt reads the activity's timer, and ends without a call if that is gone.
+    let outcome = match outcome {
+        Some(Attempted::Delivered) if activity.is_some() => Some(Attempted::NotStarted),
+        outcome => outcome,
+    };
     // The dispatcher removes the handover of a delivered record after its `done` event.
     if outcome != Some(Attempted::Delivered) {
         holds.change(|state| state.remove_handover(outbox, id));

@@ -7,5 +7,6 @@ mod majority;
 mod recovery;
 mod replay;
 mod replicas;
+mod rollback;
 mod saga;
 mod time;
