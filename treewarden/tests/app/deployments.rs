@@ -1,8 +1,9 @@
 //! The same entity in each deployment, under kills, restarts and partitions.
 
-use treewarden::testkit::{TestCluster, simulate};
+use treewarden::testkit::TestCluster;
 
 use crate::app::fixtures::counter::{add, build, total};
+use crate::app::simulate_small;
 
 #[tokio::test]
 async fn single_process_keeps_its_entities_after_a_kill() {
@@ -18,7 +19,7 @@ async fn single_process_keeps_its_entities_after_a_kill() {
 
 #[test]
 fn cluster_keeps_its_entities_after_a_kill_and_a_partition() {
-    simulate(async || {
+    simulate_small(async || {
         let mut cluster = TestCluster::start(3, build).await.unwrap();
         for node in 0..3 {
             assert_eq!(add(cluster.node(node), 1, 1).await, Ok(node as u64 + 1));

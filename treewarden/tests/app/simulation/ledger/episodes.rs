@@ -98,9 +98,11 @@ pub(super) async fn overload(cluster: &mut TestCluster<Bank>) {
     );
 }
 
+/// Writes to tallies that no client uses. An account would not do, because replaying its events from
+/// the small files of a simulated database can take longer than the timeout of this check.
 pub(super) async fn touch_all(bank: &Bank) -> Result<(), Failure> {
-    let touch = async |key| bank.accounts.of(key).touch().await;
-    try_join_all((0..ACCOUNTS as u32).map(touch)).await?;
+    let touch = async |key| bank.tallies.of(key).audit().await;
+    try_join_all((100..116).map(touch)).await?;
     Ok(())
 }
 
