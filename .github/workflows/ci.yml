@@ -75,6 +75,7 @@ jobs:
         run: |
           .ci/install
           case $CHECK in
+            failures_under_load) apt-get install -y -qq --no-install-recommends wrk ;;
             serf) apt-get install -y -qq --no-install-recommends serf ;;
             miri) rustup toolchain install nightly --profile minimal --component miri,rust-src ;;
             fuzz) rustup toolchain install nightly --profile minimal && cargo install --locked cargo-fuzz ;;
