@@ -82,9 +82,12 @@ impl ActivityContext {
 
     /// Returns the client of an entity.
     ///
-    /// The function's calls are refused once the activity was cancelled or its entity was deleted.
-    /// A call to another entity first asks the owner of the activity for that, so one that has
-    /// already started can still take effect. Calls from a spawned task are not checked.
+    /// Once the activity was cancelled or its entity was deleted, the function's calls fail with
+    /// [`CallError::Rejected`](crate::CallError::Rejected). Calls from a spawned task are not checked.
+    ///
+    /// A call to another entity first asks the owner of the activity's entity whether the activity
+    /// is pending. A call that has passed this check can still take effect after a cancellation. If
+    /// that owner does not respond in time, the call is not sent, and its error is safe to retry.
     pub fn of<E: DurableEntity>(&self, key: impl IntoKey<E::Key>) -> E::Client {
         Entities::<E>::new(self.reporter.shared.clone()).of(key)
     }
