@@ -41,3 +41,8 @@ pub use node::{Node, NodeConfig, NodeError};
 pub use treewarden_membership::{agent, datagram, partition, swim as membership};
 #[doc(inline)]
 pub use treewarden_remote::{self as remote, transport};
+
+/// The number of members that a node contacts regularly, whatever the size of its cluster. Their
+/// names follow its own in a ring. Not part of the public API.
+#[doc(hidden)]
+pub const NEIGHBORS: usize = 6;

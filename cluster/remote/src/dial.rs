@@ -1,6 +1,6 @@
 //! The lifecycle of an outgoing link: connecting, the handshake, reading, and closing.
 
-use std::{sync::Arc, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use tokio::time::{Instant, sleep, timeout};
 
@@ -22,6 +22,9 @@ use super::{
     ticket::Unsent,
 };
 use crate::transport::Reader;
+
+/// The number of ping intervals between two checks whether a link is still used.
+const PINGS_PER_CHECK: u32 = 10;
 
 /// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
@@ -54,6 +57,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                     biased;
                     () = route.replaced() => LinkError::Replaced,
                     Err(why) = receiving => why,
+                    never = close_when_unused(&peer, &links) => match never {},
                 }
             };
             let why = pipe::run(
@@ -65,6 +69,9 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 reading,
             )
             .await;
+            if peer.resume() {
+                return pipe::linger(greeted.reader, &LinkError::ShutDown, &links.config).await;
+            }
             note_end(&links.counters, &why);
             pipe::linger(greeted.reader, &why, &links.config).await;
             why
@@ -83,6 +90,15 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         _ => {}
     }
     peer.lost(&why);
+}
+
+async fn close_when_unused(peer: &Peer, links: &Shared) -> Infallible {
+    loop {
+        sleep(links.config.ping_interval.saturating_mul(PINGS_PER_CHECK)).await;
+        if links.directory.closes_unused_links() {
+            peer.close_if_unused();
+        }
+    }
 }
 
 async fn dial(
@@ -109,7 +125,7 @@ async fn receive(
     half: &mut Reader,
     mut decoder: Decoder,
     config: &LinkConfig,
-) -> Result<std::convert::Infallible, LinkError> {
+) -> Result<Infallible, LinkError> {
     let mut patience = Patience::new(config, Instant::now());
     let mut alarm = Alarm::default();
     loop {

@@ -36,6 +36,13 @@ pub trait Directory: Send + Sync + 'static {
     fn relays_to(&self, _node: &NodeId) -> Vec<NodeId> {
         Vec::new()
     }
+
+    /// Returns whether this node closes the links that it does not use. Each open link costs pings,
+    /// and each closed one a handshake at its next use.
+    #[doc(hidden)]
+    fn closes_unused_links(&self) -> bool {
+        false
+    }
 }
 
 impl<F> Directory for F

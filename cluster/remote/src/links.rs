@@ -260,6 +260,18 @@ impl Links {
         Arc::downgrade(&self.shared)
     }
 
+    /// See [`Directory::closes_unused_links`].
+    #[doc(hidden)]
+    pub fn closes_unused(&self) -> bool {
+        self.shared.directory.closes_unused_links()
+    }
+
+    /// Returns the number of open links from other nodes.
+    #[doc(hidden)]
+    pub fn incoming(&self) -> usize {
+        self.shared.callers.locked().len()
+    }
+
     /// Returns the nodes whose links go through a relay, each with its relay.
     #[doc(hidden)]
     pub fn relayed(&self) -> std::collections::BTreeMap<NodeId, NodeId> {

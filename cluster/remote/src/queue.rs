@@ -23,6 +23,10 @@ pub(crate) struct Queue {
     has_news: bool,
     /// Whether the other side reads frames that channels share.
     pub(crate) can_share: bool,
+    /// Whether the writer has taken a message since [`take_used`](Self::take_used).
+    was_used: bool,
+    /// Whether the frames are for the next link. The writer of the current one gets a `Goodbye`.
+    pub(crate) is_for_next_link: bool,
 }
 
 #[derive(Debug, Default, PartialEq)]
@@ -35,6 +39,20 @@ enum Phase {
 }
 
 impl Queue {
+    /// Returns the queue that replaces the empty queue of an unused link, and so closes that link.
+    pub(crate) fn for_next_link() -> Self {
+        Self {
+            is_for_next_link: true,
+            has_news: true,
+            ..Self::default()
+        }
+    }
+
+    /// Returns whether a frame is queued, or a message was written since the last call.
+    pub(crate) fn take_used(&mut self) -> bool {
+        std::mem::take(&mut self.was_used) || self.bytes() > 0 || !self.large.is_empty()
+    }
+
     /// Queues a frame. Returns `false` and drops the frame if the queue has ended.
     pub(crate) fn push(&mut self, frame: &Frame<'_>) -> bool {
         self.push_by(|outbox| outbox.push(frame))
@@ -141,6 +159,10 @@ impl Queue {
     /// Moves the next frames into `batch`, which must be empty. Returns whether this is the last
     /// batch, or `None` if there is nothing to write.
     pub(crate) fn take(&mut self, batch: &mut Batch) -> Option<bool> {
+        if self.is_for_next_link {
+            batch.push(&Frame::Goodbye);
+            return Some(true);
+        }
         let is_closing = self.phase != Phase::Open;
         if !is_closing && self.outbox.len() == 0 && self.large.is_empty() {
             return None;
@@ -150,6 +172,7 @@ impl Queue {
         if self.large.take_fragment(batch) {
             self.messages_in_batch += 1;
         }
+        self.was_used |= self.messages_in_batch > 0;
         let is_last = is_closing && self.large.is_empty();
         if is_last {
             batch.push(&Frame::Goodbye);

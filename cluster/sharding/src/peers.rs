@@ -17,7 +17,7 @@ use treewarden_cluster::remote::RemoteAskError;
 use crate::shared::Shared;
 
 /// The most healthy owners in one round. Those of a larger cluster take turns.
-pub(crate) const PROBES_MAX: usize = 6;
+pub(crate) const PROBES_MAX: usize = treewarden_cluster::NEIGHBORS;
 /// The time between two rounds, and the timeout of each probe.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The number of consecutive failed probes after which a node is reported as unreachable.
@@ -74,7 +74,12 @@ pub(crate) async fn probe(shared: &Shared) {
             .into_iter()
             .partition(|it| before.contains_key(&it.id));
         members.truncate(PROBES_MAX);
-        last = members.last().map_or(last, |it| it.id.name.clone());
+        // Taking turns would keep every link open. A node that closes links also relays around a
+        // broken one, so it only needs to learn whether it has lost all owners.
+        last = match members.last() {
+            Some(member) if !state.node.links().closes_unused() => member.id.name.clone(),
+            _ => state.name.clone(),
+        };
         members.extend(failed);
         let before = &before;
         let probes = members.into_iter().map(|member| async move {

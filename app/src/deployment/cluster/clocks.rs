@@ -21,8 +21,6 @@ use crate::base::{add_check, add_metrics};
 use crate::protocol::ReadClock;
 
 const MEASURE_EVERY: Duration = Duration::from_secs(10);
-/// A node compares its clock with those of this many nodes, whose names follow its own.
-const PEERS_MAX: usize = 6;
 /// A larger difference in seconds degrades health.
 const OFFSET_MAX: f64 = 2.0;
 
@@ -89,7 +87,7 @@ impl Clocks {
             peers.retain(|peer| matches!(peer.state, State::Alive));
             let own = self.peers.node.id().name;
             peers.sort_by_key(|peer| (peer.id.name < own, peer.id.name.clone()));
-            peers.truncate(PEERS_MAX);
+            peers.truncate(treewarden_cluster::NEIGHBORS);
             let offsets = join_all(peers.iter().map(|peer| self.measure(&peer.id))).await;
             let offsets: Offsets = offsets.into_iter().flatten().collect();
             let problem = problem(&self.name, &offsets);

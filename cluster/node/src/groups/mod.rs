@@ -11,8 +11,8 @@
 //!   replicas, so no conflicting updates need to be merged.
 //! * A node sends each change to all reachable members immediately. Anti-entropy repairs lost
 //!   updates (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
-//!   About once a second, a node compares versions with a random member, and both send what the
-//!   other lacks, including the entries of third nodes. It does the same when a member joins or
+//!   About once a second, a node compares versions with one of a few members, and both send what
+//!   the other lacks, including the entries of third nodes. It does the same when a member joins or
 //!   becomes reachable again.
 //! * Every node that stays connected eventually sees every entry. Until then, views can differ.
 //! * The entries of an *unreachable* node stay and are marked. The entries of a node that is *down*

@@ -510,12 +510,24 @@ impl Replica {
             // Jitter keeps the nodes from syncing at the same time.
             let pause = self.interval / 2 + self.rng.duration_below(self.interval);
             self.sync_at = Some(now + pause);
-            let mut reachable: Vec<NodeId> = self.reachable().cloned().collect();
-            if !reachable.is_empty() {
-                let peer = reachable.swap_remove(self.rng.below(reachable.len()));
+            let mut partners = self.partners();
+            if !partners.is_empty() {
+                let peer = partners.swap_remove(self.rng.below(partners.len()));
                 self.send_digest(peer, false);
             }
         }
+    }
+
+    /// Returns the neighbors, and the members whose distance in the ring is a power of two. As in
+    /// Chord, both the links of a node and the hops of an update grow only logarithmically.
+    fn partners(&self) -> Vec<NodeId> {
+        let mut ring = Vec::from_iter(self.reachable());
+        ring.sort_by_key(|node| **node < self.me);
+        (1usize..)
+            .zip(ring)
+            .filter(|(distance, _)| *distance <= crate::NEIGHBORS || distance.is_power_of_two())
+            .map(|(_, node)| node.clone())
+            .collect()
     }
 
     pub(crate) fn poll_timeout(&self) -> Option<Duration> {

@@ -13,8 +13,9 @@ use std::{net::SocketAddr, sync::Weak};
 
 use super::Inner;
 use crate::{
+    NEIGHBORS,
     agent::{AgentHandle, Events},
-    membership::{Event, NodeId, State},
+    membership::{Event, MemberInfo, NodeId, State},
     remote::{Directory, Links, Location},
 };
 
@@ -52,6 +53,11 @@ impl Directory for Members {
 
     fn has_relays(&self) -> bool {
         self.has_relays
+    }
+
+    fn closes_unused_links(&self) -> bool {
+        let is_up = |it: &&MemberInfo| !it.state.is_down();
+        self.has_relays && self.agent.members().iter().filter(is_up).count() > NEIGHBORS
     }
 
     fn relays_to(&self, node: &NodeId) -> Vec<NodeId> {

@@ -200,6 +200,10 @@ impl NodeConfig {
     /// links of other nodes. TLS still runs between the two ends. An `App` always does this.
     ///
     /// When a route changes, the asks in flight to that node fail as on any lost link.
+    ///
+    /// In a cluster of more than seven nodes, such a node also closes a link that it has not used for
+    /// 20 to 30 ping intervals, and dials again on demand. No message is lost or reordered, but
+    /// `try_tell` can return `Full` until the other node has confirmed the earlier messages.
     pub fn relay_links(mut self) -> Self {
         self.has_relays = true;
         self

@@ -20,6 +20,7 @@ mod locked;
 mod places;
 mod state;
 mod target;
+mod unused;
 
 use std::{
     fmt,

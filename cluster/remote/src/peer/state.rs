@@ -44,7 +44,7 @@ pub(super) struct State {
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
     /// Open channels without a reference, in the order in which they lost it.
-    idle: VecDeque<ChannelId>,
+    pub(super) idle: VecDeque<ChannelId>,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
     pub(super) next_channel_number: u32,
     /// Channels with waiting senders that have credit but need queue capacity.
@@ -84,7 +84,7 @@ pub(super) struct Channel {
     /// The number of the channel on the current link, if it is open there.
     pub(super) number: Option<u32>,
     /// Whether `Close` was queued and `Closed` has not arrived yet.
-    is_closing: bool,
+    pub(super) is_closing: bool,
     pub(super) credit: SendCredit,
     /// The number of messages sent since the channel was opened.
     pub(super) sent: u64,
@@ -192,7 +192,7 @@ impl State {
         }
     }
 
-    fn close(&mut self, slot: ChannelId) {
+    pub(super) fn close(&mut self, slot: ChannelId) {
         if let Some(channel) = self.channels.get_mut(slot)
             && let Some(number) = channel.number
         {
@@ -203,6 +203,7 @@ impl State {
 
     /// Handles the receiver's confirmation that a channel is closed.
     pub(super) fn closed(&mut self, number: u32, config: &LinkConfig, aftermath: &mut Aftermath) {
+        self.silence = None;
         // A refused channel has already been removed.
         if let Some(slot) = self.slot_of_number.remove(&number) {
             self.reset_channel(slot, config, aftermath);

@@ -16,4 +16,5 @@ mod shared;
 mod spans;
 mod support;
 mod tls;
+mod unused;
 mod versions;

@@ -82,18 +82,32 @@ impl Actor for Recorder {
 
 /// The directory of node addresses.
 #[derive(Clone, Default)]
-pub(crate) struct World(Arc<Mutex<HashMap<NodeId, Location>>>);
+pub(crate) struct World {
+    locations: Arc<Mutex<HashMap<NodeId, Location>>>,
+    closes_unused_links: bool,
+}
 
 impl World {
+    pub(crate) fn closing_unused_links() -> Self {
+        Self {
+            closes_unused_links: true,
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn place(&self, id: &NodeId, location: Location) {
-        self.0.lock().unwrap().insert(id.clone(), location);
+        self.locations.lock().unwrap().insert(id.clone(), location);
     }
 }
 
 impl Directory for World {
     fn locate(&self, node: &NodeId) -> Location {
-        let world = self.0.lock().unwrap();
+        let world = self.locations.lock().unwrap();
         world.get(node).copied().unwrap_or(Location::Unknown)
+    }
+
+    fn closes_unused_links(&self) -> bool {
+        self.closes_unused_links
     }
 }
 

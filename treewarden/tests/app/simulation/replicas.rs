@@ -335,6 +335,42 @@ fn more_replicas_add_no_probes_and_do_not_slow_a_failover() {
 }
 
 #[test]
+fn idle_replicas_close_their_links_and_still_fail_over_promptly() {
+    let replicas = soak(10, 64);
+    Simulation::new().ranges(&[soak(16, 128)]).run(async || {
+        let builder = TestClusterBuilder::new(replicas).cluster_on_postgres(URL);
+        let starting = builder.start(|app| Ok((build(app)?, app.node().unwrap().clone())));
+        let mut cluster = starting.await.unwrap();
+        for node in 0..replicas {
+            count_all(&cluster.node(node).0, 1 + node as u64).await;
+        }
+        let links = || {
+            (0..replicas)
+                .map(|it| cluster.node(it).1.links().incoming())
+                .sum::<usize>()
+        };
+        let busy = links();
+        sleep(65 * SECOND).await;
+        println!(
+            "{replicas} replicas: {busy} links after calls, and {} when idle",
+            links()
+        );
+        // Each node has two links to each of six neighbors, and a few for anti-entropy.
+        assert!(links() <= replicas * soak(14, 18), "{}", links());
+
+        let (lost, owner) = (Instant::now(), cluster.owner(0).unwrap());
+        let caller = (owner + 1) % replicas;
+        cluster.inject(owner, NodeFault::PowerLoss);
+        let others = (0..KEYS).filter_map(|key| cluster.owner(key));
+        let other = others.filter(|it| ![owner, caller].contains(it)).max();
+        cluster.inject(caller, NodeFault::CannotSendTo(other.unwrap()));
+        count_all(&cluster.node(caller).0, 1 + replicas as u64).await;
+        println!("the failover took {:?}", lost.elapsed());
+        assert!(lost.elapsed() < 5 * SECOND);
+    });
+}
+
+#[test]
 fn replicas_serve_under_harsh_faults() {
     Simulation::new()
         .seeds(soak(1, 16))
