@@ -72,6 +72,7 @@ pub(crate) mod view;
 mod written;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
@@ -116,6 +117,8 @@ pub(crate) struct Shared {
     pub(crate) compacting: tokio::sync::Mutex<()>,
     /// It is notified when a pin of the index is dropped.
     pub(crate) unpinned: tokio::sync::Notify,
+    /// Whether a conversion to rows has stopped this log. Its files can then no longer be read.
+    pub(crate) is_converted: AtomicBool,
     /// The error of the last compaction, if it has failed.
     pub(crate) compaction_error: Mutex<Option<String>>,
     /// The histories and their [openings](history), oldest first. The last one is current.
@@ -141,6 +144,7 @@ impl Shared {
             damaged: Mutex::default(),
             compacting: tokio::sync::Mutex::default(),
             unpinned: tokio::sync::Notify::new(),
+            is_converted: AtomicBool::new(false),
             compaction_error: Mutex::default(),
             histories: Vec::new(),
             is_replicated: false,

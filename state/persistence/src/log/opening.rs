@@ -260,6 +260,7 @@ impl Log {
                 unheld_at: Mutex::default(),
                 damaged: Mutex::default(),
                 unpinned: Default::default(),
+                is_converted: Default::default(),
                 compaction_error: Default::default(),
                 compacting: tokio::sync::Mutex::default(),
                 histories: header.histories.clone(),

@@ -93,7 +93,19 @@ impl Need {
 
 /// Retires segments as long as that is worth it.
 pub(crate) async fn tidy(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
+    check_not_converted(shared)?;
     tidy_in_pieces(shared, PIECE, submit).await
+}
+
+/// A compaction that has waited for a conversion to rows ends as if the store were closed.
+fn check_not_converted(shared: &Shared) -> Result<(), AppendError> {
+    match shared
+        .is_converted
+        .load(std::sync::atomic::Ordering::Relaxed)
+    {
+        true => Err(AppendError::Closed),
+        false => Ok(()),
+    }
 }
 
 /// Like `tidy`, with `piece` bytes in each transaction.
@@ -140,6 +152,7 @@ pub(crate) fn excess(shared: &Shared) -> u64 {
 /// Retires segments while the log has an [`excess`], however few it has. If the current segment is
 /// most of the log, it is finished first.
 pub(crate) async fn shrink(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
+    check_not_converted(shared)?;
     let finished = || Vec::from_iter(shared.index().finished().map(|(segment, _)| segment));
     // A reader that is behind must not cause a new segment on each call.
     if finished()

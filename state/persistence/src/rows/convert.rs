@@ -4,7 +4,7 @@
 //! 2. Compare every journal, through the log's index, with its rows.
 //! 3. Copy what was appended in the meantime, and read it back.
 //! 4. Stop the log, copy the rest, and create the marker. Until then, only the log counts. If a
-//!    backup is running, wait for it instead, and return to step 1.
+//!    backup is running, wait for it instead, and return to step 3.
 //! 5. The next opening deletes the log.
 //!
 //! The ID, histories, positions, segments and journal numbers stay the same, so cursors stay valid.
@@ -26,10 +26,14 @@ use crate::log::format::entry::Kind;
 use crate::log::format::varint;
 use crate::log::index::pinned::Pinned;
 use crate::log::{ReadError, Shared};
+use crate::pool::{race, sleep};
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// Appends continue until this many positions are left.
 const LAST_POSITIONS: u64 = 256;
+
+/// The interval at which a conversion that waits for a backup checks its backlog.
+const CATCH_UP_EVERY: Duration = Duration::from_secs(1);
 
 const REPORT_EVERY: Duration = Duration::from_secs(5);
 
@@ -103,9 +107,14 @@ impl Store {
                 .await?
                 .map_err(ConvertError::Interrupted)?;
             let shared = &store.inner.shared;
+            // The key of the rows that step 2 has verified. A purge discards those rows.
+            let mut verified = None;
             loop {
                 let compacting = shared.compacting.lock().await;
-                let has_switched = Conversion::resume(&store, &*backend).await?.run().await;
+                let mut conversion = Conversion::resume(&store, &*backend).await?;
+                let key = conversion.header.key;
+                let is_verified = verified.replace(key) == Some(key);
+                let has_switched = conversion.run(is_verified).await;
                 if let Err(ConvertError::Rejected(_)) = has_switched {
                     discard(&*backend).await?;
                 }
@@ -113,10 +122,14 @@ impl Store {
                     return Ok(());
                 }
                 // The backup may hang, so compaction and purges must not wait for it.
-                drop(compacting);
-                tracing::info!(store = %shared.store, "the switch to rows waits for a running backup");
-                while shared.is_pinned() {
-                    shared.unpinned.notified().await;
+                let copied = conversion.header.position;
+                drop((conversion, compacting));
+                if !is_verified {
+                    tracing::info!(store = %shared.store, "the switch to rows waits for a running backup");
+                }
+                // The next backup can follow at once, so the copy must not fall behind.
+                while shared.is_pinned() && store.position() <= copied + LAST_POSITIONS {
+                    race(shared.unpinned.notified(), sleep(CATCH_UP_EVERY)).await;
                 }
             }
         })
@@ -220,15 +233,16 @@ impl<'a> Conversion<'a> {
     }
 
     /// Returns whether the store has switched to its rows.
-    async fn run(mut self) -> Result<bool, ConvertError> {
+    async fn run(&mut self, is_verified: bool) -> Result<bool, ConvertError> {
         let (store, shared) = (self.store, &self.store.inner.shared);
-        let pinned = {
-            let _paused = store.inner.queue.committing.lock().await;
-            Pinned::new(shared)
-        };
-        self.copy(pinned.position, Phase::Bulk).await?;
-        verify(shared, &pinned, self.backend, &mut self.progress).await?;
-        drop(pinned);
+        if !is_verified {
+            let pinned = {
+                let _paused = store.inner.queue.committing.lock().await;
+                Pinned::new(shared)
+            };
+            self.copy(pinned.position, Phase::Bulk).await?;
+            verify(shared, &pinned, self.backend, &mut self.progress).await?;
+        }
         self.catch_up().await?;
 
         let _paused = store.inner.queue.committing.lock().await;

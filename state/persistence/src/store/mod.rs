@@ -453,6 +453,10 @@ impl Store {
     pub(crate) fn stop_writing(&self) {
         let error = || StorageError::new(StorageErrorKind::Failed, "write to a converted log");
         self.inner.fence.get_or_init(error);
+        self.inner
+            .shared
+            .is_converted
+            .store(true, std::sync::atomic::Ordering::Relaxed);
     }
 
     pub(crate) fn push(&self, request: Request) {

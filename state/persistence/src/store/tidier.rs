@@ -127,11 +127,11 @@ mod tests {
     use treewarden_runtime::System;
     use treewarden_test_support::until;
 
-    use crate::storage::SimulatedDisk;
+    use crate::storage::{FileName, SimulatedDisk};
     use crate::{Expected, NewEvent, Store};
 
-    #[tokio::test]
-    async fn failed_compaction_degrades_health_until_a_retry_succeeds() {
+    /// Returns a store whose compaction fails, because the returned file is damaged.
+    async fn degraded_store() -> (Store, System, SimulatedDisk, FileName) {
         let (disk, system) = (
             SimulatedDisk::seeded(1).file_length(64 << 10),
             System::new("test"),
@@ -157,7 +157,19 @@ mod tests {
         }
         until("health is degraded", || !system.health().read().is_empty()).await;
         assert_eq!(system.health().read()[0].component, "store/shop");
+        (store, system, disk, file)
+    }
 
+    #[tokio::test]
+    async fn converted_log_reports_no_failed_compaction() {
+        let (store, ..) = degraded_store().await;
+        store.stop_writing();
+        until("the error is gone", || store.compaction_error().is_none()).await;
+    }
+
+    #[tokio::test]
+    async fn failed_compaction_degrades_health_until_a_retry_succeeds() {
+        let (_store, system, disk, file) = degraded_store().await;
         disk.flip(&file, 20_000, 1);
         until("health has recovered", || system.health().read().is_empty()).await;
         assert!(disk.contents().iter().all(|(name, _)| *name != file));
