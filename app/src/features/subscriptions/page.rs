@@ -78,6 +78,9 @@ async fn read_journal(
     let mut records = Vec::<Record>::new();
     if after < last && (is_state || is_snapshot) {
         let snapshot = loop {
+            if is_state && let Some(state) = journal.recent_state() {
+                break Some(state);
+            }
             match journal.snapshot(up_to).await {
                 // An older snapshot or the events can replace a damaged one.
                 Err(it) if is_snapshot && !matches!(it.error, ReadError::Storage(_)) => {

@@ -29,6 +29,10 @@ const SEGMENT_AGE_MAX: Duration = Duration::from_secs(600);
 /// header small.
 const SEGMENTS: usize = 16;
 
+/// How many states of the last commit stay in memory, and the largest one in bytes.
+const LAST_STATES_MAX: usize = 64;
+const LAST_STATE_BYTES_MAX: usize = 1024;
+
 pub(crate) struct RowWriter {
     pub(crate) shared: Arc<Shared>,
     pub(crate) epoch: Epoch,
@@ -211,6 +215,15 @@ impl RowWriter {
         }
         let ends_segment = self.extend_segment(&mut header, &new.entries, is_requested);
         header.swept = self.table.swept.load(Relaxed);
+        let is_kept =
+            |it: &&Entry| it.kind == EntryKind::State && it.payload.len() <= LAST_STATE_BYTES_MAX;
+        let states = new
+            .entries
+            .iter()
+            .filter(is_kept)
+            .take(LAST_STATES_MAX)
+            .cloned()
+            .collect();
         let commit = Commit {
             journals: journals.into_values().collect(),
             entries: new.entries,
@@ -233,6 +246,7 @@ impl RowWriter {
         }
         self.table.integrity.committed(&header, &changes);
         self.header = header;
+        *self.table.last_states.locked() = states;
         self.publish(heads, kept);
         outcomes
     }

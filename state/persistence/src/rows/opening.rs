@@ -128,6 +128,7 @@ impl RowWriter {
             heads: heads.into(),
             integrity: Integrity::new(&header),
             swept: header.swept.into(),
+            last_states: Default::default(),
             fenced: Default::default(),
         });
         shared.rows = Some(table.clone());

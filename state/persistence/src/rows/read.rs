@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
+use treewarden_base::sync::MutexExt;
+
 use super::findings::{Unreadable, damage};
 use super::head::Head;
 use super::{END, Entry, Found, JournalRow, Query, Request, RowBackend, Select, Span, Table};
@@ -210,6 +212,19 @@ impl Table {
             .read(Query(Request::Names(scan)))
             .await?
             .journals)
+    }
+
+    /// Returns the current state of a loaded journal, if the last commit has left it in memory.
+    pub(crate) fn recent_state(&self, name: &str) -> Option<Snapshot> {
+        let current = self.head(name)?.state()?;
+        let states = self.last_states.locked();
+        Some(
+            states
+                .iter()
+                .find(|it| it.starts(&current))?
+                .clone()
+                .into_snapshot(),
+        )
     }
 
     /// Returns the first events of a span of a loaded journal, or none at its end.

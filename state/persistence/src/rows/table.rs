@@ -16,7 +16,7 @@ use treewarden_base::sync::MutexExt;
 use super::head::Head;
 use super::integrity::Integrity;
 use super::read::heads;
-use super::{END, RowBackend, Select};
+use super::{END, Entry, RowBackend, Select};
 use crate::log::index::is_resident;
 use crate::log::{Binding, Shared};
 use crate::storage::{StorageError, StorageErrorKind};
@@ -31,6 +31,8 @@ pub(crate) struct Table {
     pub(crate) integrity: Integrity,
     /// It reaches the header with the next commit.
     pub(super) swept: AtomicU64,
+    /// The small states of the last commit, which subscribers are about to read.
+    pub(super) last_states: Mutex<Vec<Entry>>,
     /// Set when a load has found that another writer has the store.
     pub(crate) fenced: OnceLock<StorageError>,
 }

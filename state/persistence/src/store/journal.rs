@@ -309,6 +309,13 @@ impl Journal {
         self.store.run_read(read).await
     }
 
+    /// Returns the current state if it was just committed to a database, which saves a query. Not
+    /// part of the public API.
+    #[doc(hidden)]
+    pub fn recent_state(&self) -> Option<Snapshot> {
+        self.store.rows()?.recent_state(self.name())
+    }
+
     /// Returns the sequence number of the older snapshot, if the journal has two.
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {

@@ -108,6 +108,21 @@ async fn conversion_survives_a_kill_at_every_change() {
     }
 }
 
+#[tokio::test]
+async fn recent_state_is_the_current_one_or_absent() {
+    let database = Database::default();
+    let store = open(&database).await;
+    let journal = store.journal("job");
+    let put = |payload: &[u8]| journal.put(Expected::Any, NewEvent::new("state", 1, payload));
+    let recent = || journal.recent_state().map(|it| it.payload);
+    tokio::try_join!(put(b"first"), put(b"second")).unwrap();
+    assert_eq!(recent().unwrap(), b"second");
+    put(&[7; 1025]).await.unwrap();
+    assert_eq!(recent(), None);
+    tokio::try_join!(put(b"last"), journal.delete(Expected::Any)).unwrap();
+    assert_eq!(recent(), None);
+}
+
 /// Opens a log that makes no changes when it is idle.
 async fn open_quiet_log(database: &Database) -> Store {
     let options = StoreOptions::new().seal_after(Duration::MAX);
@@ -159,6 +174,36 @@ async fn switch_to_rows_waits_for_a_running_backup() {
     let store = open(&database).await;
     assert!(store.has_rows());
     assert_eq!(store.journals("key/").len(), 100);
+}
+
+#[tokio::test]
+async fn conversion_is_ready_to_switch_when_a_backup_ends() {
+    let database = Database::default();
+    let store = open_quiet_log(&database).await;
+    put_all(&store, 3, 10).await;
+    let cut = source(&store).cut().await.unwrap();
+    let waits_after = async |rows| {
+        until_async("the copy", async || {
+            database.contents().rows.count() >= rows
+        })
+        .await;
+        until_async("the wait", async || store.conversion_waits_for_backup()).await;
+    };
+    let backup = async {
+        waits_after(3).await;
+        let state = NewEvent::new("state", 1, b"new");
+        let journals = (0..500).map(|key| store.journal(format!("new/{key}")));
+        let writes = journals.fold(store.transaction(), |all, it| {
+            all.put(&it, Expected::Any, state)
+        });
+        writes.commit().await.unwrap();
+        waits_after(500).await;
+        database.contents().queries = 0;
+        drop(cut);
+    };
+    tokio::join!(store.convert_to_rows(), backup).0.unwrap();
+    assert_eq!(database.contents().queries, 1, "only the header is read");
+    assert_eq!(open(&database).await.journals("").len(), 503);
 }
 
 #[tokio::test]
