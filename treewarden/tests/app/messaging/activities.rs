@@ -670,25 +670,48 @@ fn call_of_an_activity_does_not_bring_its_deleted_entity_back() {
     });
 }
 
+/// Starts 16 activities that are about to call other entities, and adds node 3. Returns the key of
+/// an entity that has moved there.
+async fn start_moved_caller() -> (Cluster, Outside, String) {
+    let (mut app, outside) = start(3, ActivityOptions::new()).await;
+    outside.script.with(|it| it.held.insert("call".into()));
+    for key in 0..16 {
+        let task = Task::Calls(format!("receiver {key}"));
+        act(&app, &key.to_string(), [activity("a", task)]).await;
+    }
+    let added = app.add().await.unwrap();
+    let moved = until_some("a move", async || {
+        (0..16).find(|key| app.owner(key) == Some(added))
+    });
+    let moved = moved.await.to_string();
+    (app, outside, moved)
+}
+
+async fn allow_calls_briefly(outside: &Outside) {
+    outside.script.with(|it| it.held.clear());
+    sleep(SECOND / 20).await;
+    outside.script.with(|it| it.held.insert("call".into()));
+}
+
+#[test]
+fn call_of_an_activity_outlives_the_owner_of_its_own_entity() {
+    simulate_small(async || {
+        let (mut app, outside, moved) = start_moved_caller().await;
+        app.ready().await;
+        app.inject(3, NodeFault::PowerLoss);
+        allow_calls_briefly(&outside).await;
+        sleep(8 * SECOND).await;
+        assert_eq!(notes(&app, &format!("receiver {moved}")).await, ["called"]);
+    });
+}
+
 #[test]
 fn cancelled_activity_on_an_earlier_owner_cannot_call_other_entities() {
     simulate_small(async || {
-        let (mut app, outside) = start(3, ActivityOptions::new()).await;
-        outside.script.with(|it| it.held.insert("call".into()));
-        for key in 0..16 {
-            let task = Task::Calls(format!("receiver {key}"));
-            act(&app, &key.to_string(), [activity("a", task)]).await;
-        }
-        let added = app.add().await.unwrap();
-        let moved = until_some("a move", async || {
-            (0..16).find(|key| app.owner(key) == Some(added))
-        });
-        let moved = moved.await.to_string();
+        let (app, outside, moved) = start_moved_caller().await;
         act(&app, &moved, [cancel("a")]).await;
         assert_eq!(outside.running(), 16);
-        outside.script.with(|it| it.held.clear());
-        sleep(SECOND / 20).await;
-        outside.script.with(|it| it.held.insert("call".into()));
+        allow_calls_briefly(&outside).await;
         sleep(2 * SECOND).await;
         for key in (0..16).map(|it| it.to_string()) {
             let calls = notes(&app, &format!("receiver {key}")).await;
