@@ -15,19 +15,13 @@ pub(crate) struct UserKey {
     pub(crate) user: u64,
 }
 
-/// A key can outlast an erasure in logs and backups, so a real service would hash the name.
-#[derive(EntityKey)]
-pub(crate) struct NameKey {
-    tenant: String,
-    name: String,
-}
-
-/// The user who has a name.
+/// The user who has a name. A key can outlast an erasure in logs and backups, so a real service
+/// would hash the name.
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "name", version = 1)]
 pub(crate) struct Name(Option<u64>);
 
-#[treewarden::entity(name = "names", key = NameKey)]
+#[treewarden::entity(name = "names", key = String)]
 impl Name {
     pub(crate) fn claim(&mut self, user: u64) -> bool {
         *self.0.get_or_insert(user) == user
@@ -131,10 +125,8 @@ impl User {
     }
 
     fn names(&self, cx: &Context<Self>) -> [NameClient; 2] {
-        [&self.login, &self.email].map(|name| {
-            let (tenant, name) = (self.tenant.clone(), name.to_lowercase());
-            cx.of::<Name>(NameKey { tenant, name })
-        })
+        let key = |name: &str| UserKey::tenant_prefix(&self.tenant) + &name.to_lowercase();
+        [&self.login, &self.email].map(|name| cx.of::<Name>(key(name)))
     }
 
     fn release_names(&self, cx: &mut Context<Self>) {
