@@ -281,10 +281,11 @@ async fn fetch_from_others(shared: &Shared) {
     join_all(members.iter().map(|member| &member.id).map(fetch)).await;
 }
 
-/// Returns the other members that are alive.
+/// Returns the other members that are alive or only suspected. One late reply on a busy network
+/// causes a suspicion, which must not end a drain.
 pub(crate) fn others(node: &Node) -> Vec<MemberInfo> {
     let mut members = node.members();
-    members.retain(|member| matches!(member.state, State::Alive));
+    members.retain(|member| matches!(member.state, State::Alive | State::Suspect));
     members
 }
 

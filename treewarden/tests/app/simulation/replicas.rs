@@ -9,6 +9,7 @@ use futures_util::future::{join_all, try_join_all};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 use treewarden::app::{App, AppConfig, Context, Entities, Stored};
+use treewarden::cluster::membership::State;
 use treewarden::runtime::{EventSink, Failure, System, SystemEvent};
 use treewarden::testkit::{NodeFault, Simulation, TestCluster, TestClusterBuilder};
 use treewarden_test_support::{TempDir, soak, temp_dir};
@@ -266,6 +267,24 @@ fn replica_that_reaches_only_the_database_stands_aside() {
             cluster.ready().await;
             count_all(cluster.node(aside), 2).await;
         }
+    });
+}
+
+#[test]
+fn drain_continues_while_its_only_successor_is_suspected() {
+    simulate_small(async || {
+        let builder = TestClusterBuilder::new(2).cluster_on_postgres(URL);
+        let starting = builder.start(|app| Ok(app.node().cloned().zip(app.sharding().cloned())));
+        let mut cluster = starting.await.unwrap();
+        let (node, sharding) = cluster.node(0).clone().unwrap();
+        cluster.partition(&[1]);
+        while node.members()[0].state != State::Suspect {
+            sleep(SECOND / 100).await;
+        }
+        let draining = cluster.spawn(0, async move { sharding.drain(30 * SECOND).await });
+        sleep(SECOND / 100).await;
+        cluster.heal();
+        assert_eq!(draining.await.unwrap(), 0);
     });
 }
 
