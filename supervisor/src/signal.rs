@@ -55,8 +55,9 @@ pub enum Signal {
 pub async fn terminated() -> io::Result<Signal> {
     #[cfg(unix)]
     {
-        let mut signals = heard::listen()?;
-        Ok(signals.next().await)
+        let signal = heard::listen()?.next().await;
+        heard::record();
+        Ok(signal)
     }
     #[cfg(not(unix))]
     {
@@ -121,6 +122,14 @@ mod heard {
             program::ends_when(has_come);
         }
         Signals::new()
+    }
+
+    /// Records a signal before its listener can exit. Tokio wakes the listeners one by one, so the
+    /// supervisor could otherwise see that exit first, and restart the child.
+    pub(super) fn record() {
+        if let Some(first) = FIRST.get() {
+            *first.locked() = First::HasCome;
+        }
     }
 
     fn has_come() -> bool {
