@@ -1,7 +1,7 @@
 //! `bulk`: the memory of a bulk operation, and its effect on the latency of other calls.
 //!
-//! Each round is a process. It measures calls while the operation is paused and while it runs, and
-//! then exits without a shutdown. The last round checks that each entity was visited once.
+//! Each round is a process. It measures calls while the operation is paused and while it runs, by
+//! turns, and then exits without a shutdown. The last round checks that each entity was visited once.
 
 use std::path::Path;
 use std::process::{Command, exit};
@@ -84,13 +84,22 @@ async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
         job.start().await?;
         exit(UNFINISHED);
     }
-    admin.pause(&billing).await?;
-    let paused = latency(&other, 3 * SECOND).await?;
-    admin.resume(&billing).await?;
+    let by_turns = async {
+        let (mut paused, mut running) = (Vec::new(), Vec::new());
+        for _ in 0..5 {
+            admin.pause(&billing).await?;
+            paused.push(latency(&other, 2 * SECOND).await?);
+            admin.resume(&billing).await?;
+            // A paused operation polls at this interval.
+            sleep(2 * SECOND).await;
+            running.push(latency(&other, 4 * SECOND).await?);
+        }
+        Ok::<_, Failure>([paused, running].map(|it| stats::median(it).expect("it has five turns")))
+    };
     tokio::select! {
-        running = latency(&other, 90 * SECOND) => {
-            let memory = memory::peak_resident_bytes() as f64 / 1e6;
-            println!("{paused:>10.2}{:>13.2}{memory:>12.0}", running?);
+        medians = by_turns => {
+            let ([paused, running], memory) = (medians?, memory::peak_resident_bytes() as f64 / 1e6);
+            println!("{paused:>10.2}{running:>13.2}{memory:>12.0}");
             exit(UNFINISHED);
         }
         job = job.wait_until(|it| it.0.is_some()) => match job?.0 {
