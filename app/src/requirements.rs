@@ -58,3 +58,25 @@ impl<T> AsText for Shown<'_, T> {
         None
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[expect(clippy::needless_borrow, reason = "`#[entity]` generates this call")]
+    fn state_is_shown_as_json_or_else_in_its_debug_form() {
+        #[derive(Debug, Serialize)]
+        struct Cart {
+            items: u8,
+        }
+        #[derive(Debug)]
+        struct OnlyDebug;
+        struct Opaque;
+
+        let cart = Cart { items: 2 };
+        assert_eq!((&&&Shown(&cart)).text().unwrap(), r#"{"items":2}"#);
+        assert_eq!((&&&Shown(&OnlyDebug)).text().unwrap(), "OnlyDebug");
+        assert_eq!((&&&Shown(&Opaque)).text(), None);
+    }
+}
