@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
-use treewarden_cluster::membership::{NodeId, State};
+use treewarden_cluster::membership::NodeId;
 use treewarden_persistence::storage::{Replicas, StorageError, StorageErrorKind, StorageFuture};
 use treewarden_runtime::Failure;
 
@@ -35,10 +35,8 @@ impl Replicas for Shared {
 }
 
 pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(), Failure> {
-    let members = shared.node.members().into_iter();
-    let alive = members.filter(|member| member.state == State::Alive);
-    let nodes = alive.map(|member| member.id).chain([shared.node.id()]);
-    let nodes: Vec<NodeId> = nodes.collect();
+    let mut nodes = shared.peers();
+    nodes.push(shared.node.id());
     let holders = holders(shared);
     let is_alive = |name: &String| nodes.iter().any(|node| node.name.as_str() == name);
     if let Some(name) = holders.iter().find(|name| !is_alive(name)) {

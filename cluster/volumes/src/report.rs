@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use treewarden_cluster::membership::State;
 use treewarden_runtime::{Action, Failure, System};
 
 use crate::group::Status;
@@ -53,15 +52,10 @@ impl VolumeReport {
 
 pub(crate) async fn report(shared: &Shared) -> Report {
     let me = shared.node.id();
-    let members = shared.node.members().into_iter();
-    let members = members.filter(|member| member.state == State::Alive && member.id != me);
-    let asked = members.map(|member| async move {
-        let remote = shared.remote_to(&member.id);
+    let asked = shared.peers().into_iter().map(|peer| async move {
+        let remote = shared.remote_to(&peer);
         let ask = remote.ask(|reply| Message::Report { reply });
-        Some((
-            member.id.name.to_string(),
-            ask.timeout(ANSWER_MAX).await.ok()?,
-        ))
+        Some((peer.name.to_string(), ask.timeout(ANSWER_MAX).await.ok()?))
     });
     let mut heard: BTreeMap<String, Vec<(u16, Status)>> =
         join_all(asked).await.into_iter().flatten().collect();

@@ -18,7 +18,7 @@ use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::membership::{NodeId, State};
+use treewarden_cluster::membership::NodeId;
 use treewarden_consensus::disks::Triage;
 use treewarden_consensus::engine::VoterId;
 use treewarden_consensus::host::{Stop, create_private_directory};
@@ -650,10 +650,8 @@ async fn greet(shared: Arc<Shared>, node: NodeId) -> (String, Option<Greeting>) 
 pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     let me = shared.node.id();
     let mut asked = Vec::new();
-    for member in shared.node.members() {
-        if member.state == State::Alive && member.id != me {
-            asked.push(greet(shared.clone(), member.id));
-        }
+    for peer in shared.peers() {
+        asked.push(greet(shared.clone(), peer));
     }
     let mut heard = join_all(asked).await;
     heard.push((me.name.to_string(), shared.greeting()));

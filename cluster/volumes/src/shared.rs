@@ -165,6 +165,14 @@ impl Shared {
         }
     }
 
+    /// Returns the other nodes that may respond. That includes suspects, because one lost probe is
+    /// enough to suspect a healthy node.
+    pub(crate) fn peers(&self) -> Vec<NodeId> {
+        let mut members = self.node.members();
+        members.retain(|member| matches!(member.state, State::Alive | State::Suspect));
+        members.into_iter().map(|member| member.id).collect()
+    }
+
     pub(crate) fn remote_to(&self, node: &NodeId) -> RemoteRef<Message> {
         self.node.remote(node, &self.target)
     }

@@ -9,6 +9,7 @@ use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden::app::Entities;
 use treewarden::cluster::Node;
+use treewarden::cluster::membership::State;
 use treewarden::runtime::Failure;
 use treewarden::sharding::{range_count, range_of};
 use treewarden::testkit::NodeFault::{
@@ -302,5 +303,26 @@ fn forbidden_panic_in_a_task_fails_the_run() {
         Simulation::forbid_panics();
         let task = cluster.spawn(0, async { panic!("as the test asked") });
         assert!(task.await.is_err());
+    });
+}
+
+#[test]
+fn reports_and_purges_of_volumes_include_a_suspected_node() {
+    simulate_small(async || {
+        let mut cluster = start(3, Disks).await;
+        let node = cluster.node(0).node.clone();
+        let volumes = cluster.node(0).volumes.clone().unwrap();
+        cluster.partition(&[2]);
+        while node.members()[1].state != State::Suspect {
+            sleep(SECOND / 100).await;
+        }
+        let asking = async move { tokio::join!(volumes.report(), volumes.purge(30 * SECOND)) };
+        let asking = cluster.spawn(0, asking);
+        sleep(SECOND / 100).await;
+        cluster.heal();
+        let (report, purged) = asking.await.unwrap();
+        purged.unwrap();
+        let missing = report.volumes.values().map(|volume| volume.missing());
+        assert_eq!(missing.max(), Some(0));
     });
 }
