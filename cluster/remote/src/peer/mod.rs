@@ -465,18 +465,14 @@ impl Peer {
                 if reason == Nack::Undecodable && self.note_undecodable(channel) {
                     error = AskError::Incompatible;
                 }
-                self.fail_asks(error, note, |ask| {
-                    ask.channel == channel && ask.sequence == sequence
-                });
                 if reason == Nack::Gone {
                     // Another actor may have the name by now, so the next message reopens the
                     // channel.
-                    let mut aftermath = Aftermath::default();
-                    let mut state = self.locked();
-                    state.close_refused(channel, &self.config, &mut aftermath);
-                    drop(state);
-                    aftermath.settle();
+                    self.close_refused(channel);
                 }
+                self.fail_asks(error, note, |ask| {
+                    ask.channel == channel && ask.sequence == sequence
+                });
             }
             Frame::Closed { channel } => {
                 let mut aftermath = Aftermath::default();
@@ -486,14 +482,10 @@ impl Peer {
                 aftermath.settle();
             }
             Frame::OpenRefused { channel, reason } => {
+                let nacked = self.close_refused(channel);
+                self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
                 self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
-                let mut aftermath = Aftermath::default();
-                let mut state = self.locked();
-                let nacked = state.close_refused(channel, &self.config, &mut aftermath);
-                drop(state);
-                self.counters.add(LinkCount::MessagesNacked, nacked);
-                aftermath.settle();
             }
             Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
             Frame::Down { number, exit } => {
@@ -594,6 +586,19 @@ impl Peer {
         for ask in failed {
             ask.sink.fail(error, note.clone());
         }
+    }
+
+    /// Closes a channel that the receiver has refused, and returns how many messages it carried.
+    ///
+    /// Call this before failing the channel's asks. Otherwise a caller could send another ask on it
+    /// in between, and the receiver refuses a channel only once.
+    fn close_refused(&self, channel: u32) -> u64 {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        let sent = state.close_refused(channel, &self.config, &mut aftermath);
+        drop(state);
+        aftermath.settle();
+        sent
     }
 }
 

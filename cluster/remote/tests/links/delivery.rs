@@ -1,8 +1,15 @@
-use std::{sync::Arc, time::Duration};
+use std::{
+    future::poll_fn,
+    pin::{Pin, pin},
+    sync::{Arc, Mutex},
+    task::{Context, Wake, Waker},
+    time::Duration,
+};
 
 use serde::{Deserialize, Serialize};
 use treewarden_remote::{
-    ExposeError, LinkConfig, LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError,
+    ExposeError, LinkConfig, LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef,
+    RemoteTellError,
 };
 use treewarden_runtime::{
     AskError, Init, Mailbox, Overflow, Reply, SpawnOptions, System,
@@ -151,6 +158,37 @@ async fn an_unknown_name_is_an_error_for_asks_and_counted_for_tells() {
     // The link is still open.
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     assert_eq!(b.count(LinkCount::LinksAccepted), 1);
+}
+
+/// Sends a second ask from the waker of the first one, and returns its result. No caller on another
+/// thread could retry sooner.
+async fn ask_and_retry_at_once(remote: RemoteRef<Msg>) -> Result<(), RemoteAskError> {
+    struct Retry<F>(Mutex<Pin<Box<F>>>, tokio::sync::Notify);
+    impl<F: Future> Wake for Retry<F> {
+        fn wake(self: Arc<Self>) {
+            let mut cx = Context::from_waker(Waker::noop());
+            assert!(self.0.lock().unwrap().as_mut().poll(&mut cx).is_pending());
+            self.1.notify_one();
+        }
+    }
+    let ask = |remote: RemoteRef<Msg>| async move { remote.ask(Msg::Noted).await.map(drop) };
+    let mut first = pin!(ask(remote.clone()));
+    let retry = Arc::new(Retry(Mutex::new(Box::pin(ask(remote))), <_>::default()));
+    let waker = Waker::from(retry.clone());
+    let mut cx = Context::from_waker(&waker);
+    assert!(first.as_mut().poll(&mut cx).is_pending());
+    soon(retry.1.notified()).await;
+    soon(first).await.unwrap_err();
+    soon(poll_fn(|cx| retry.0.lock().unwrap().as_mut().poll(cx))).await
+}
+
+#[tokio::test]
+async fn immediate_retry_to_an_unknown_name_is_refused_too() {
+    let (a, b, _) = pair().await;
+    assert_eq!(
+        ask_and_retry_at_once(a.remote(&b, "unknown")).await,
+        Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget))
+    );
 }
 
 #[tokio::test]
