@@ -36,6 +36,8 @@ pub mod random;
 #[doc(hidden)]
 pub mod seeds;
 #[doc(hidden)]
+pub mod sort;
+#[doc(hidden)]
 pub mod sync;
 #[doc(hidden)]
 pub mod text;
