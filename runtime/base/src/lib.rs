@@ -39,6 +39,9 @@ pub mod seeds;
 pub mod sort;
 #[doc(hidden)]
 pub mod sync;
+#[cfg(feature = "task")]
+#[doc(hidden)]
+pub mod task;
 #[doc(hidden)]
 pub mod text;
 #[cfg(feature = "tls")]

@@ -25,7 +25,7 @@ use std::{
 };
 
 use pin_project_lite::pin_project;
-use tokio::{sync::Notify, task::JoinHandle};
+use tokio::sync::Notify;
 use treewarden_base::env::thread::spawn_blocking;
 
 use crate::{
@@ -311,9 +311,9 @@ impl<F: Future> Future for Caught<F> {
 }
 
 /// Work on the blocking pool. Dropping this cancels the work if it has not started.
-struct Blocking<T>(JoinHandle<T>);
+struct Blocking<T>(treewarden_base::task::Task<T>);
 
-impl<T> Future for Blocking<T> {
+impl<T: 'static> Future for Blocking<T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<T> {

@@ -9,9 +9,15 @@ use std::time::{Duration, Instant};
 
 use super::{Process, is_simulated, simulated};
 use crate::sync::MutexExt;
+#[cfg(feature = "task")]
+use crate::task::{AnyOutput, Task};
 
 /// Starts a detached thread.
 pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
+    spawn_boxed(name, Box::new(work))
+}
+
+fn spawn_boxed(name: &str, work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
     match simulated() {
         Some(process) => process.spawn_thread(Box::pin(async { work() })),
         None => drop(thread::Builder::new().name(name.into()).spawn(work)?),
@@ -22,9 +28,15 @@ pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()>
 /// Like tokio's `spawn_blocking`.
 #[cfg(feature = "task")]
 #[track_caller]
-pub fn spawn_blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> tokio::task::JoinHandle<T> {
+pub fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Task<T> {
+    Task::new(spawn_boxed_blocking(Box::new(|| Box::new(work()))))
+}
+
+#[cfg(feature = "task")]
+#[track_caller]
+fn spawn_boxed_blocking(
+    work: Box<dyn FnOnce() -> AnyOutput + Send>,
+) -> tokio::task::JoinHandle<AnyOutput> {
     #[cfg(feature = "simulation")]
     if let Some(process) = simulated() {
         use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -32,16 +44,15 @@ pub fn spawn_blocking<T: Send + 'static>(
         let (done, result) = tokio::sync::oneshot::channel();
         let work = async { drop(done.send(catch_unwind(AssertUnwindSafe(work)))) };
         process.spawn_thread(Box::pin(work));
-        let output: super::BoxFuture<'static, T> = Box::pin(async {
+        return tokio::spawn(async {
             match result.await {
                 Ok(result) => result.unwrap_or_else(|panic| resume_unwind(panic)),
                 // The process has been killed.
                 Err(_) => std::future::pending().await,
             }
         });
-        return tokio::spawn(output);
     }
-    tokio::task::spawn_blocking(work)
+    crate::task::spawn_boxed_blocking(work)
 }
 
 /// Blocks the current thread for this long.

@@ -20,17 +20,28 @@ pub fn thread_of(path: &str) -> std::thread::Builder {
     std::thread::Builder::new().name(path.replace('\0', ""))
 }
 
-/// Polls the run loop `host` of `cell` on this thread, until it ends.
+/// The work of an actor's thread. It is boxed, so that threads are compiled only once.
+pub(crate) type Serve = Box<dyn FnOnce() + Send>;
+
+/// Starts a thread that is named after `path`.
+pub(crate) fn start(path: &str, serve: Serve) -> std::io::Result<()> {
+    thread_of(path).spawn(serve).map(drop)
+}
+
+/// Returns work that polls the run loop `host` of `cell` on its thread, until it ends.
 pub(crate) fn serve<M: Send + 'static>(
-    runtime: &Handle,
-    cell: &Arc<Cell<M>>,
-    host: impl Future<Output = ()>,
-) {
-    let (over, is_over) = oneshot::channel();
-    let guard = RuntimeGuard(Arc::downgrade(cell));
-    runtime.spawn(erased(guard.hold(is_over)));
-    runtime.block_on(host);
-    let _: Result<(), ()> = over.send(());
+    runtime: Handle,
+    cell: Arc<Cell<M>>,
+    host: impl Future<Output = ()> + Send + 'static,
+) -> Serve {
+    let host = erased(host);
+    Box::new(move || {
+        let (over, is_over) = oneshot::channel();
+        let guard = RuntimeGuard(Arc::downgrade(&cell));
+        runtime.spawn(erased(guard.hold(is_over)));
+        runtime.block_on(host);
+        let _: Result<(), ()> = over.send(());
+    })
 }
 
 /// Dropping this guard ends the address at its next await.

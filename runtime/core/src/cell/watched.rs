@@ -81,13 +81,13 @@ where
     fn rescue(self: Arc<Self>, overrun: &Overrun, take: &dyn Fn() -> bool) -> bool {
         // Spawn the thread first. An address that was taken without a thread to serve it would be
         // lost.
-        type Serve = Box<dyn FnOnce() + Send>;
-        let (send, receive) = mpsc::sync_channel::<Serve>(1);
-        let spawned = thread::thread_of(&self.path()).spawn(move || {
+        let (send, receive) = mpsc::sync_channel::<thread::Serve>(1);
+        let wait = Box::new(move || {
             if let Ok(serve) = receive.recv() {
                 serve();
             }
         });
+        let spawned = thread::start(&self.path(), wait);
         if spawned.is_err() || !take() {
             return false;
         }
@@ -98,7 +98,7 @@ where
         self.cell.settle_stash(&ExitReason::Hung);
         let (runtime, cell, host) = (self.runtime.clone(), self.cell.clone(), self.host());
         // The thread is waiting to receive, so this cannot fail.
-        let _ = send.send(Box::new(move || thread::serve(&runtime, &cell, host)));
+        let _ = send.send(thread::serve(runtime, cell, host));
         self.report(overrun.clone());
         core.report(Life::Exited {
             incarnation,

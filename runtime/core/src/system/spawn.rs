@@ -279,6 +279,9 @@ impl System {
     /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn spawn_task(&self, runtime: &Handle, task: impl Future<Output = ()> + Send + 'static) {
+        // Each type of task takes hundreds of functions to compile. A debug build allocates instead.
+        #[cfg(debug_assertions)]
+        let task = crate::plumbing::erased(task);
         match &self.inner.task_scheduler {
             None => drop(runtime.spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(runtime.spawn(scheduler.pass(Box::pin(task)))),
@@ -312,6 +315,9 @@ impl System {
         if cfg!(all(tokio_unstable, feature = "console")) {
             return self.spawn_named_task(&Handle::current(), &cell.core.path(), task);
         }
+        // See `spawn_task`.
+        #[cfg(debug_assertions)]
+        let task = crate::plumbing::erased(task);
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(tokio::spawn(scheduler.pass(Box::pin(task)))),
@@ -333,12 +339,10 @@ impl System {
             #[cfg(not(feature = "console"))]
             ResolvedDispatcher::Task(runtime) => self.spawn_task(&runtime, host),
             ResolvedDispatcher::Thread(runtime) => {
-                let cell = cell.clone();
-                thread::thread_of(&cell.core.path())
-                    .spawn(move || thread::serve(&runtime, &cell, host))
-                    .map_err(|error| SpawnError::NoThread {
-                        cause: error.to_string().into(),
-                    })?;
+                let serve = thread::serve(runtime, cell.clone(), host);
+                thread::start(&cell.core.path(), serve).map_err(|error| SpawnError::NoThread {
+                    cause: error.to_string().into(),
+                })?;
             }
         }
         Ok(())

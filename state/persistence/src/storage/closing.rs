@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{oneshot, watch};
-use tokio::task::{JoinError, JoinHandle};
+use tokio::task::JoinError;
 use treewarden_base::env::{self, PerProcess};
 use treewarden_base::sync::MutexExt;
 
@@ -82,7 +82,7 @@ fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
         return None;
     }
     let (hold, released) = mpsc::channel();
-    runtime.spawn_blocking(move || released.recv());
+    treewarden_base::task::spawn_blocking(move || released.recv());
     Some(hold)
 }
 
@@ -91,7 +91,7 @@ fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
 pub(crate) async fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
-    struct Task<T>(JoinHandle<T>);
+    struct Task<T>(treewarden_base::task::Task<T>);
 
     impl<T> Drop for Task<T> {
         fn drop(&mut self) {
