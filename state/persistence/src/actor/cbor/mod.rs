@@ -31,12 +31,11 @@ mod digest;
 pub mod internal;
 mod items;
 mod nesting;
+mod path;
 mod unknown;
 
-use std::marker::PhantomData;
-
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer, Serialize};
 
 use self::nesting::LimitedWriter;
 use super::CodecError;
@@ -112,18 +111,23 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     let mut rest = bytes;
     match read(&mut rest) {
         Ok(value) if rest.is_empty() => Ok(value),
-        Ok(_) => {
-            let (end, length) = (bytes.len() - rest.len(), bytes.len());
-            Err(format!("the value ends after {end} of {length} bytes").into())
-        }
-        // Tracking the path is slow, so only a second attempt does it.
-        Err(error) => match read::<FailedAt<T>>(&mut &*bytes) {
-            Ok(FailedAt(Some(path), _)) => {
-                Err(format!("at `{}`: {}", Abbreviated(&path), describe(error)).into())
-            }
-            _ => Err(describe(error).into()),
-        },
+        Ok(_) => Err(unread_bytes(bytes, rest)),
+        Err(error) => Err(locate(error, bytes, rest, |rest| read::<T>(rest).err())),
     }
+}
+
+fn unread_bytes(bytes: &[u8], rest: &[u8]) -> CodecError {
+    let end = bytes.len() - rest.len();
+    format!("the value ends after {end} of {} bytes", bytes.len()).into()
+}
+
+/// Describes the error of a decoder that has stopped before `rest`.
+fn locate(error: ReadError, bytes: &[u8], rest: &[u8], decoder: path::Decoder) -> CodecError {
+    let path = path::of_failure(&bytes[..bytes.len() - rest.len()], &error, decoder);
+    if path.is_empty() {
+        return describe(error).into();
+    }
+    format!("at `{}`: {}", Abbreviated(&path), describe(error)).into()
 }
 
 /// Checks the name and version of a stored value against those that a type can decode.
@@ -176,19 +180,5 @@ fn describe(error: ReadError) -> String {
         ReadError::Syntax(offset) => format!("invalid CBOR at byte {offset}"),
         ReadError::Semantic(_, cause) => cause,
         ReadError::RecursionLimitExceeded => "the value is nested too deeply".to_owned(),
-    }
-}
-
-/// The path of the field or variant at which decoding a `T` fails, unless it is the value itself.
-struct FailedAt<T>(Option<String>, PhantomData<T>);
-
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for FailedAt<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let error = serde_path_to_error::deserialize::<_, T>(deserializer).err();
-        let error = error.filter(|error| error.path().iter().next().is_some());
-        Ok(Self(
-            error.map(|error| error.path().to_string()),
-            PhantomData,
-        ))
     }
 }
