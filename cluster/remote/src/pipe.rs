@@ -17,6 +17,7 @@ use tokio::{
     sync::{Notify, watch},
     time::timeout,
 };
+use treewarden_base::task;
 
 use super::{
     alarm::{Alarm, after},
@@ -198,7 +199,7 @@ pub(crate) async fn run(
 ) -> LinkError {
     let (ping_interval, silence_max) = (config.ping_interval, config.silence_max);
     let writing = write(of.clone(), half, ping_interval, silence_max, has_room);
-    let mut writing = tokio::spawn(writing);
+    let mut writing = task::spawn(writing);
     let why = tokio::select! {
         why = reading => why,
         why = &mut writing => {

@@ -12,6 +12,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::{
     EventSink, Severity, System, SystemEvent,
     protection::{Passage, ProtectionSnapshot},
@@ -250,7 +251,7 @@ impl Operate {
         };
         if is_due {
             let (system, shared) = (self.system.clone(), self.shared.clone());
-            let look = tokio::task::spawn_blocking(move || {
+            let look = task::spawn_blocking(move || {
                 let seen = system.protections().snapshot();
                 shared.note_guards(&seen);
             });
@@ -283,7 +284,7 @@ impl Operate {
         }
         let lag = lag_of(&self.shared.runtime).await;
         let operate = self.clone();
-        let reading = tokio::task::spawn_blocking(move || Arc::new(operate.read_now(lag)));
+        let reading = task::spawn_blocking(move || Arc::new(operate.read_now(lag)));
         match reading.await {
             Ok(reading) => {
                 *latest = Some(reading.clone());

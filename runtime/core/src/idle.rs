@@ -86,7 +86,7 @@ impl IdleList {
             let sweeper = Sweeper {
                 list: Arc::downgrade(self),
             };
-            runtime.spawn(sweeper.run());
+            runtime.spawn(crate::plumbing::erased(sweeper.run()));
         } else {
             holder.leave_list();
         }

@@ -44,10 +44,14 @@ impl OwnedTask {
             task: task.clone(),
         };
         let work = work(task.clone());
-        let spawned = tokio::spawn(async move {
+        let work = async move {
             let _owned = owned;
             work.await;
-        });
+        };
+        // See `System::spawn_task`.
+        #[cfg(debug_assertions)]
+        let work = crate::plumbing::erased(work);
+        let spawned = tokio::spawn(work);
         let _ = task.handle.set(spawned.abort_handle());
         // The incarnation may have ended before there was a handle.
         if task.is_over() {

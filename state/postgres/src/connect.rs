@@ -12,6 +12,7 @@ use tokio_postgres::{AsyncMessage, Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_rustls::rustls::{self, CertificateError};
 use treewarden_base::random::{Random, fresh_seed};
+use treewarden_base::task;
 
 use crate::address::{CONNECT_TIMEOUT, Server};
 use crate::error::has_transient_code;
@@ -237,7 +238,7 @@ impl Address {
 async fn open(config: &Config, tls: &MakeRustlsConnect) -> Result<Client, Error> {
     let (client, mut connection) = config.connect(tls.clone()).await?;
     // Pending requests fail when this task ends, so their callers report the error.
-    tokio::spawn(async move {
+    task::spawn(async move {
         while let Some(message) = poll_fn(|cx| connection.poll_message(cx)).await {
             match message {
                 // Only this warning distinguishes the commit from a replicated one. Its text

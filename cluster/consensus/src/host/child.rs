@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use treewarden_base::env::PerProcess;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::erased;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
 
@@ -105,7 +106,7 @@ impl Drop for Running {
                 .get()
                 .locked()
                 .push((self.dir.clone(), self.kill.clone()));
-            runtime.spawn(child);
+            runtime.spawn(erased(child));
         }
     }
 }

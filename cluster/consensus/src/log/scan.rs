@@ -7,6 +7,7 @@
 
 use std::fmt;
 
+use treewarden_base::sort;
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Reader, Storage, StorageError};
 
 use super::format::{self, Head, VERSION};
@@ -137,7 +138,7 @@ pub(super) fn scan(storage: &mut dyn Storage) -> Result<Scan, OpenError> {
         .into_iter()
         .filter_map(|info| Some((number_of(&info.name)?, info.name)))
         .collect();
-    files.sort();
+    sort::ascending(&mut files);
     let mut scan = Scan {
         files: files.clone(),
         read: None,

@@ -9,9 +9,10 @@ use openraft_rt_tokio::{TokioInstant, TokioMpsc, TokioMutex, TokioOneshot, Tokio
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 use tokio::sync::oneshot;
-use tokio::{task, time};
+use tokio::time;
 use treewarden_base::env::thread;
 use treewarden_base::random::fresh_seed;
+use treewarden_base::task;
 
 type Inner = openraft_rt_tokio::TokioRuntime;
 
@@ -20,8 +21,8 @@ type Inner = openraft_rt_tokio::TokioRuntime;
 pub struct TokioRuntime(Inner);
 
 impl AsyncRuntime for TokioRuntime {
-    type JoinError = task::JoinError;
-    type JoinHandle<T: OptionalSend + 'static> = task::JoinHandle<T>;
+    type JoinError = tokio::task::JoinError;
+    type JoinHandle<T: OptionalSend + 'static> = task::Task<T>;
     type Sleep = time::Sleep;
     type Instant = TokioInstant;
     type TimeoutError = time::error::Elapsed;
@@ -37,7 +38,7 @@ impl AsyncRuntime for TokioRuntime {
         T: Future + OptionalSend + 'static,
         T::Output: OptionalSend + 'static,
     {
-        Inner::spawn(future)
+        task::spawn(future)
     }
 
     fn sleep(duration: Duration) -> Self::Sleep {

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use treewarden_base::sort;
+
 use super::bootstrap::Greeting;
 use super::client::locate;
 use super::error::ConsensusError;
@@ -208,7 +210,7 @@ impl Voter {
             ));
         }
         let mut voters: Vec<VoterReport> = status.voters.iter().map(voter).collect();
-        voters.sort_by(|a, b| a.node.cmp(&b.node));
+        sort::by(&mut voters, |a, b| a.node.cmp(&b.node));
         let (leases, entries) = self
             .engine
             .read_stale(|state| (state.leases().len(), state.items("").count()));

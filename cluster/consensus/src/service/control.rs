@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixListener;
 use tokio::task::JoinSet;
+use treewarden_base::task::erased;
 
 use super::commands::COMMAND_TIMEOUT;
 use super::handle::Consensus;
@@ -163,11 +164,11 @@ pub(crate) async fn serve(listener: UnixListener, consensus: Consensus) {
         match listener.accept().await {
             Ok((stream, _)) => {
                 let consensus = consensus.clone();
-                clients.spawn(async move {
+                clients.spawn(erased(async move {
                     if let Err(error) = answer(stream, &consensus).await {
                         tracing::debug!(%error, "an admin client disconnected before the response");
                     }
-                });
+                }));
             }
             Err(error) => {
                 tracing::warn!(%error, "failed to accept a connection on the admin socket; retrying");

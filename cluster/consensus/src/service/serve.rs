@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::sort;
 
 use super::message::{Call, NotServed, Served, WireEntry};
 use super::voter::Voter;
@@ -100,7 +101,7 @@ impl Voter {
                 name.unwrap_or_else(|| format!("voter {id}"))
             };
             let mut names: Vec<String> = ids.into_iter().map(name).collect();
-            names.sort_unstable();
+            sort::ascending(&mut names);
             names
         };
         match refusal {
@@ -163,7 +164,7 @@ fn news(state: &State, prefix: &str, after: u64) -> News {
             },
         });
     let mut entries: Vec<WireEntry> = entries.collect();
-    entries.sort_by_key(|entry| entry.revision);
+    sort::by_key(&mut entries, |entry| entry.revision);
     News::Changes { entries, revision }
 }
 

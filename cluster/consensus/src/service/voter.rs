@@ -7,7 +7,9 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::erased;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
@@ -147,7 +149,7 @@ fn open_admin_socket(consensus: &Consensus) -> Option<JoinSet<()>> {
     match super::control::listen(&consensus.inner.dir) {
         Ok(listener) => {
             let mut socket = JoinSet::new();
-            socket.spawn(super::control::serve(listener, consensus.clone()));
+            socket.spawn(erased(super::control::serve(listener, consensus.clone())));
             Some(socket)
         }
         Err(error) => {
@@ -373,7 +375,7 @@ pub(crate) fn members(status: &Status) -> BTreeMap<u64, String> {
 /// Returns the sorted node names of the voters.
 pub(crate) fn voter_names(status: &Status) -> Vec<&str> {
     let mut names: Vec<&str> = status.voters.values().map(String::as_str).collect();
-    names.sort_unstable();
+    sort::ascending(&mut names);
     names
 }
 
@@ -381,7 +383,7 @@ pub(crate) fn voter_names(status: &Status) -> Vec<&str> {
 pub(crate) fn list_mismatch(node: &str, list: &[String], status: &Status) -> Option<String> {
     let mut listed: Vec<&str> = list.iter().map(String::as_str).collect();
     let found = voter_names(status);
-    listed.sort_unstable();
+    sort::ascending(&mut listed);
     (listed != found && !found.is_empty()).then(|| {
         format!(
             "the settings of {node} name the voters {}, but the current voters are {}; correct \
@@ -404,10 +406,10 @@ impl Ingress {
     ) {
         match self.0.calls.clone().try_acquire_owned() {
             Ok(permit) => {
-                tokio::spawn(async move {
+                tokio::spawn(erased(async move {
                     reply.send(call.await);
                     drop(permit);
-                });
+                }));
             }
             Err(_) => reply.send(Err(NotServed::NotReady {
                 why: format!("it has reached its limit of {CALLS_MAX} concurrent calls"),
@@ -434,10 +436,10 @@ impl Actor for Ingress {
                     reply.send(None);
                     return Ok(());
                 }
-                tokio::spawn(async move {
+                tokio::spawn(erased(async move {
                     let answer = voter.engine.receive(VoterId(from), &request).await;
                     reply.send(Some(answer.into()));
-                });
+                }));
             }
             Message::Call { call, reply } => {
                 self.serve(reply, async move { voter.serve(call).await })

@@ -2,6 +2,8 @@
 
 #![cfg(any(test, debug_assertions))]
 
+use treewarden_base::sort;
+
 use super::{Command, ENTRIES_MAX, ITEMS_BYTES_MAX, LEASES_MAX, State};
 
 /// Up to this size, the whole state is checked. Beyond it, only what the command has touched.
@@ -27,7 +29,7 @@ impl State {
             self.check_lease(index, name);
             tokens.push(lease.token);
         }
-        tokens.sort_unstable();
+        sort::ascending(&mut tokens);
         assert!(
             tokens.windows(2).all(|pair| pair[0] < pair[1]),
             "two leases have one token"

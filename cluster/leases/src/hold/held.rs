@@ -14,6 +14,7 @@ use tokio::time::{sleep, timeout};
 use treewarden_base::clock::Moment;
 use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::erased;
 
 use super::machine::{Change, End, Machine, Next, TTL_LEAST};
 
@@ -62,7 +63,7 @@ pub async fn hold(
     loop {
         match shared.step(&mut log).await {
             Change::Began(token) => {
-                let task = tokio::spawn(renew(shared.clone()));
+                let task = tokio::spawn(erased(renew(shared.clone())));
                 return Held {
                     shared,
                     token,

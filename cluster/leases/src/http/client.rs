@@ -16,6 +16,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::ServerName;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use super::url::Endpoint;
 use super::{Call, Reply};
@@ -207,7 +208,7 @@ where
     let begun = handshake(TokioIo::new(stream)).await;
     let (sender, connection) = begun.map_err(|error| explain(&error))?;
     // The task ends with the sender. A pending request receives its error.
-    tokio::spawn(async move { drop(connection.await) });
+    task::spawn(async move { drop(connection.await) });
     Ok(sender)
 }
 

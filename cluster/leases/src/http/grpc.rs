@@ -9,6 +9,7 @@ use hyper::header::{CONTENT_TYPE, TE};
 use hyper::{HeaderMap, Request};
 use percent_encoding::percent_decode;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use super::client::{RESPONSE_BYTES_MAX, explain, with_secrets};
 use super::{Http, url::Endpoint};
@@ -87,7 +88,7 @@ impl Grpc {
         let connected = h2::client::handshake(stream).await;
         let (sender, connection) = connected.map_err(|error| explain(&error))?;
         // The task ends with the last sender. Pending calls receive its error.
-        tokio::spawn(async move { drop(connection.await) });
+        task::spawn(async move { drop(connection.await) });
         let sender = sender.ready().await.map_err(|error| explain(&error))?;
         *self.connection.locked() = Some((number, sender.clone()));
         Ok(Some(sender))

@@ -8,6 +8,7 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
+use treewarden_base::task;
 use treewarden_postgres::{Address, ConnectErrorKind, describe, ends_session, is_transient};
 
 use super::statements::Statements;
@@ -44,7 +45,7 @@ impl Link {
             return Ok(client.clone());
         }
         let address = self.address.clone();
-        let connecting = tokio::spawn(timeout(CONNECT_MAX, async move {
+        let connecting = task::spawn(timeout(CONNECT_MAX, async move {
             let connected = address.connect().await;
             connected.map(|client| current.insert(Arc::new(client)).clone())
         }));

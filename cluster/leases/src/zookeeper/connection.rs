@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
+use treewarden_base::task;
 
 use super::wire::{self, FRAME_MAX, LOGIN, Operation, PING, Refusal, Reply};
 use crate::access::{Access, Secret};
@@ -119,7 +120,7 @@ impl Servers {
             }
         }
         let (requests, waiting) = mpsc::channel(WAITING_MAX);
-        tokio::spawn(serve(stream, waiting, session / 3));
+        task::spawn(serve(stream, waiting, session / 3));
         Ok(Connection {
             requests,
             last: AtomicI32::new(0),

@@ -19,6 +19,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::erased;
 
 use super::DatagramTransport;
 
@@ -212,12 +213,12 @@ impl<T: DatagramTransport> GatedDatagrams<T> {
             return;
         }
         let datagram = datagram.to_vec();
-        runtime.spawn(async move {
+        runtime.spawn(erased(async move {
             tokio::time::sleep(delay).await;
             shared.delayed.fetch_sub(1, Ordering::Relaxed);
             // Losses are not reported, as on a real network.
             let _ = inner.try_send_to(&datagram, to);
-        });
+        }));
     }
 }
 

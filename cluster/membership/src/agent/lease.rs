@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use treewarden_base::task;
 
 use super::run::Command;
 use crate::partition::{Lease, LeaseAnswer};
@@ -23,10 +24,10 @@ impl LeaseDesk {
     /// Requests the lease in a separate task, so that the agent keeps handling packets.
     pub(super) fn ask(&self, number: u64, owner: NodeId) {
         let (lease, timeout, commands) = (self.lease.clone(), self.timeout, self.commands.clone());
-        tokio::spawn(async move {
+        task::spawn(async move {
             // The provider may panic, so it runs in a nested task. Without a result, the policy
             // would never decide.
-            let asked = tokio::spawn(async move {
+            let asked = task::spawn(async move {
                 match lease {
                     Some(lease) => tokio::time::timeout(timeout, lease.acquire(&owner))
                         .await

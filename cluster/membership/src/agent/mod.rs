@@ -36,6 +36,7 @@ use std::net::SocketAddr;
 
 use tokio::sync::{broadcast, mpsc};
 use treewarden_base::env::net::{TcpListener, UdpSocket};
+use treewarden_base::task::erased;
 
 use lease::LeaseDesk;
 use prepared::Prepared;
@@ -184,12 +185,12 @@ impl Agent {
             .filter(|seed| seed.addr().is_none())
             .collect();
         if !changing.is_empty() {
-            tokio::spawn(seeds::look_again_and_again(
+            tokio::spawn(erased(seeds::look_again_and_again(
                 changing,
                 config.resolver,
                 config.resolve_interval,
                 commands.downgrade(),
-            ));
+            )));
         }
         let streams = Streams::start(
             incoming,
@@ -230,7 +231,7 @@ impl Agent {
             handle.view(),
             conduct,
         );
-        tokio::spawn(shell.run(inbox));
+        tokio::spawn(erased(shell.run(inbox)));
         Ok(handle)
     }
 }

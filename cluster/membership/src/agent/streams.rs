@@ -19,6 +19,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use treewarden_base::env::net::{TcpListener, TcpStream};
+use treewarden_base::task::erased;
 
 use super::run::Command;
 use super::socket::Closable;
@@ -115,7 +116,7 @@ impl Streams {
             }
         };
         if let Some(source) = source {
-            tasks.spawn(answer_all(source, terms.clone()));
+            tasks.spawn(erased(answer_all(source, terms.clone())));
         }
         Self {
             terms,
@@ -137,13 +138,13 @@ impl Streams {
             return;
         };
         let terms = self.terms.clone();
-        self.tasks.spawn(async move {
+        self.tasks.spawn(erased(async move {
             let _permit = permit;
             let within = call.within;
             if let Ok(Err(error)) = timeout(within, place(call, keyring, &terms)).await {
                 tracing::trace!(%error, "a member was not reached over a stream");
             }
-        });
+        }));
     }
 
     /// Returns the number of incoming streams that were rejected or failed.
@@ -167,13 +168,13 @@ async fn answer_all(mut incoming: Source, terms: Terms) {
             continue; // Close it unread. The peer still has its datagram probes.
         };
         let terms = terms.clone();
-        tasks.spawn(async move {
+        tasks.spawn(erased(async move {
             let _permit = permit;
             if let Ok(Err(error)) = timeout(ANSWER_WITHIN, answer(stream, &terms)).await {
                 terms.refused.fetch_add(1, Ordering::Relaxed);
                 tracing::debug!(%error, "an incoming gossip stream failed");
             }
-        });
+        }));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use treewarden_base::task::erased;
 use treewarden_runtime::{ExitReason, Monitor, MonitorEvent};
 
 use super::{Answering, InboundLink};
@@ -37,7 +38,7 @@ impl InboundLink<'_> {
             self.answering.clone(),
             self.config.queue_bytes_max,
         );
-        let handle = self.tasks.spawn(watching);
+        let handle = self.tasks.spawn(erased(watching));
         match self.monitors.insert(number, handle) {
             None => Ok(()),
             Some(_) => Err(LinkError::Rules("it used the number of a monitor twice")),

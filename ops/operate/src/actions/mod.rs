@@ -8,6 +8,7 @@ mod audit;
 mod routes;
 mod runs;
 
+use treewarden_base::task;
 use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemEvent};
 
 use self::runs::{PROGRESS, Progress};
@@ -97,7 +98,7 @@ impl Operate {
             let system = system.clone();
             async move {
                 let entities = entities_of(&system).await;
-                let trees = tokio::task::spawn_blocking(move || system.snapshot().to_string());
+                let trees = task::spawn_blocking(move || system.snapshot().to_string());
                 Ok(trees.await? + &entities)
             }
         })
@@ -144,7 +145,7 @@ impl Operate {
             return action.act(order).await.map_err(ActError::Failed);
         }
         let (operate, action) = (self.clone(), action.clone());
-        let acting = self.shared.runtime.spawn(async move {
+        let acting = task::spawn_on(&self.shared.runtime, async move {
             let value = match &*order.value {
                 "" => String::new(),
                 value => format!(" {value}"),

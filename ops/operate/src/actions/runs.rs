@@ -13,6 +13,7 @@ use futures_util::{
 };
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
+use treewarden_base::task;
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 
 /// How long a request waits for the result. It is far below the timeouts of proxies.
@@ -78,7 +79,7 @@ impl Runs {
         }
         self.0.locked().insert(id.clone(), run.clone());
         let runs = self.clone();
-        tokio::spawn(async move {
+        task::spawn(async move {
             run.result.await;
             sleep(KEEP).await;
             runs.0.locked().remove(&id);

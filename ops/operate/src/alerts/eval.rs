@@ -2,6 +2,8 @@
 
 use std::{borrow::Cow, collections::BTreeMap, time::SystemTime};
 
+use treewarden_base::sort;
+
 use super::{
     Expr, Fold, Operator, Series,
     history::{History, Labels, Point, seconds},
@@ -121,7 +123,7 @@ fn quantiles(quantile: f64, buckets: BTreeMap<Labels, f64>) -> BTreeMap<Labels, 
         }
     }
     let values = histograms.into_iter().filter_map(|(labels, mut buckets)| {
-        buckets.sort_by(|one, other| one.0.total_cmp(&other.0));
+        sort::by(&mut buckets, |one, other| one.0.total_cmp(&other.0));
         Some((labels, quantile_of(quantile, &buckets)?))
     });
     values.collect()

@@ -14,6 +14,8 @@ mod tests;
 
 use std::time::SystemTime;
 
+use treewarden_base::sort;
+use treewarden_base::task;
 use treewarden_runtime::Setup;
 
 use crate::Operate;
@@ -77,13 +79,15 @@ impl Audit {
         let (mut findings, mut left_out) = (Vec::new(), 0);
         for rule in rules() {
             let mut found = (rule.find)(picture);
-            found.sort();
+            sort::ascending(&mut found);
             found.dedup_by(|a, b| a.0 == b.0);
             left_out += found.len().saturating_sub(FINDINGS_MAX);
             let told = found.into_iter().take(FINDINGS_MAX);
             findings.extend(told.map(|(path, reason)| Finding { rule, path, reason }));
         }
-        findings.sort_by_key(|finding| std::cmp::Reverse(finding.rule.risk));
+        sort::by_key(&mut findings, |finding| {
+            std::cmp::Reverse(finding.rule.risk)
+        });
         Self {
             at: picture.now,
             findings,
@@ -116,7 +120,7 @@ impl Operate {
             setups.extend(load::of(&operate));
             Audit::of(&Picture::of(&setups, &figures, operate.core_children()))
         };
-        match tokio::task::spawn_blocking(look).await {
+        match task::spawn_blocking(look).await {
             Ok(audit) => audit,
             Err(error) => std::panic::resume_unwind(error.into_panic()),
         }

@@ -11,6 +11,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use super::{HealthReason, HealthReport};
 
@@ -78,7 +79,7 @@ impl Pulse {
                 liveness: Arc::downgrade(&self.0),
                 polled: false,
             };
-            runtime.spawn(async move { probe.note_polled() });
+            task::spawn_on(runtime, async move { probe.note_polled() });
         }
         report
     }

@@ -28,6 +28,7 @@ use axum::{
     middleware::{from_fn_with_state, map_request},
 };
 use tokio::{runtime::Runtime, sync::watch};
+use treewarden_base::task;
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Shutdown};
 
@@ -132,7 +133,7 @@ impl Operate {
             let router = self.page(listen.hosts, access, token);
             listeners.push((Connections::new(page, acceptor), router));
         }
-        runtime.get().spawn(self.clone().time_problems());
+        task::spawn_on(runtime.get().handle(), self.clone().time_problems());
         let thread = thread::Builder::new().name("operate".into());
         thread.spawn(move || runtime.get().block_on(run(listeners, stopped)))?;
 
@@ -152,7 +153,7 @@ impl Operate {
             tokio::time::sleep(CHECK_EVERY).await;
             let operate = self.clone();
             // A check that panics also fails the probes, which report it.
-            let _ = tokio::task::spawn_blocking(move || operate.ready_by_itself()).await;
+            let _ = task::spawn_blocking(move || operate.ready_by_itself()).await;
         }
     }
 

@@ -8,6 +8,7 @@ use std::{
     collections::{HashMap, hash_map::Entry},
 };
 
+use treewarden_base::sort;
 use treewarden_runtime::{MetricFamily, MetricKind};
 
 /// Gauges whose lowest value is the worst.
@@ -47,7 +48,7 @@ fn merge_samples(family: &mut MetricFamily) {
             }
         }
         let mut key = sample.labels.clone();
-        key.sort();
+        sort::ascending(&mut key);
         match positions.entry(key) {
             Entry::Vacant(entry) => {
                 entry.insert(family.samples.len());

@@ -13,6 +13,7 @@ use opentelemetry_proto::tonic::collector::metrics::v1::ExportMetricsServiceRequ
 use prost::Message;
 use serde_json::{Value, json};
 use tokio::time::{MissedTickBehavior, interval};
+use treewarden_base::task;
 use treewarden_runtime::{MetricFamily, MetricKind, Sample};
 
 use super::families;
@@ -115,7 +116,7 @@ impl Operate {
             interval.tick().await;
             let request = request(&*self.reading().await, &exporter, self.shared.since);
             let exporter = exporter.clone();
-            let sent = tokio::task::spawn_blocking(move || send(&exporter, &request)).await;
+            let sent = task::spawn_blocking(move || send(&exporter, &request)).await;
             let sent = sent.unwrap_or_else(|error| Err(error.to_string()));
             log.record(sent.err().as_deref());
         }

@@ -22,6 +22,7 @@ use axum::{
 };
 use futures_util::stream;
 use serde_json::{Map, Value};
+use treewarden_base::task;
 
 use super::{EVENTS_MAX, View, bad, json};
 use crate::{
@@ -234,7 +235,7 @@ impl Viewer {
         };
         let (system, wanted) = (self.operate.system().clone(), self.wanted.clone());
         let begin = Instant::now();
-        let looked = tokio::task::spawn_blocking(move || {
+        let looked = task::spawn_blocking(move || {
             let rows = lookout.look(&system, &wanted);
             (lookout, rows)
         });

@@ -6,6 +6,7 @@
 
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 
+use treewarden_base::sort;
 use treewarden_runtime::{NodeReading, Slice, Totals, group_of};
 
 use super::GroupReading;
@@ -76,7 +77,7 @@ impl Groups {
             .map(|group| GroupReading::new(group.name.clone()))
             .collect();
         let mut found: Vec<_> = found.0.into_values().collect();
-        found.sort_by(|a, b| {
+        sort::by(&mut found, |a, b| {
             let key = |group: &GroupReading| Reverse(group.children());
             key(a).cmp(&key(b)).then_with(|| a.name.cmp(&b.name))
         });

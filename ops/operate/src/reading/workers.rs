@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::{runtime::Handle, time::Instant};
+use treewarden_base::task;
 
 /// The longest wait for the empty task.
 const LAG_MAX: Duration = Duration::from_secs(1);
@@ -45,7 +46,7 @@ impl WorkersReading {
 /// How long an empty task waits until that runtime polls it. Takes a second at most.
 pub(crate) async fn lag_of(runtime: &Handle) -> Duration {
     let asked = Instant::now();
-    let polled = runtime.spawn(async move { asked.elapsed() });
+    let polled = task::spawn_on(runtime, async move { asked.elapsed() });
     match tokio::time::timeout(LAG_MAX, polled).await {
         Ok(Ok(lag)) => lag,
         // Not polled in time, or the runtime is gone.

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
-use tokio::task::{JoinHandle, spawn_blocking};
+use treewarden_base::task::{Task, spawn_blocking};
 use treewarden_runtime::System;
 
 use crate::page::unix_millis;
@@ -25,7 +25,7 @@ pub(super) struct Backup {
 pub(super) struct Cache {
     backups: Vec<Backup>,
     read_at: Option<Instant>,
-    reading: Option<JoinHandle<Vec<Backup>>>,
+    reading: Option<Task<Vec<Backup>>>,
 }
 
 impl Cache {

@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::sort;
 use treewarden_runtime::{Action, Failure};
 
 use super::{
@@ -66,8 +67,7 @@ impl Row for EntityType {
         }
         self.hot_keys.extend(other.hot_keys);
         self.hot_keys.retain(|hot| hot.percent > 0);
-        self.hot_keys
-            .sort_by_key(|hot| std::cmp::Reverse(hot.percent));
+        sort::by_key(&mut self.hot_keys, |hot| std::cmp::Reverse(hot.percent));
         self.hot_keys.truncate(HOT_KEYS_MAX);
         self.active += other.active;
         self.queued += other.queued;

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
+use treewarden_base::task;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use crate::Operate;
@@ -48,7 +49,7 @@ pub(super) async fn run_within(
     let order = ActionOrder::by("dashboard").value(value);
     let acting = async move { tokio::time::timeout(limit, action.act(order)).await };
     // The second timeout is for a runtime whose threads are all blocked.
-    match tokio::time::timeout(limit, operate.shared.runtime.spawn(acting)).await {
+    match tokio::time::timeout(limit, task::spawn_on(&operate.shared.runtime, acting)).await {
         Ok(Ok(Ok(result))) => result,
         Ok(Err(panic)) => Err(panic.into()),
         Ok(Ok(Err(_))) | Err(_) => Err(Failure::msg(format!("no response within {limit:?}"))),

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use treewarden_base::sort;
 
 use super::{
     ROWS_MAX, Service,
@@ -95,9 +96,7 @@ impl Whole {
                 is_missed,
             });
         }
-        whole
-            .events
-            .sort_by_key(|event| Reverse(event["at"].as_u64()));
+        sort::by_key(&mut whole.events, |event| Reverse(event["at"].as_u64()));
         whole.events.truncate(ROWS_MAX);
         Some(whole)
     }
@@ -143,7 +142,9 @@ impl Whole {
             }
         }
         if let Some((_, rest)) = findings.split_first_mut() {
-            rest.sort_by_key(|it| !is_about_member(it) && it["caused_by"].is_null());
+            sort::by_key(rest, |event| {
+                !is_about_member(event) && event["caused_by"].is_null()
+            });
         }
     }
 

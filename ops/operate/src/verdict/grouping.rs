@@ -5,6 +5,8 @@ use std::{
     time::Duration,
 };
 
+use treewarden_base::sort;
+
 use super::Finding;
 use crate::{
     Reading,
@@ -52,7 +54,9 @@ pub(super) fn grouped(mut findings: Vec<Finding>, reading: &Reading) -> Vec<Find
     for finding in findings.iter_mut().filter(|it| may_explain(&root, it)) {
         finding.caused_by = Some(root.path.clone());
     }
-    findings.sort_by_key(|finding| (!is_lost(finding), finding.caused_by.is_none()));
+    sort::by_key(&mut findings, |finding| {
+        (!is_lost(finding), finding.caused_by.is_none())
+    });
     findings
 }
 
@@ -64,7 +68,7 @@ fn sort_layers(findings: &mut [Finding]) {
         .filter(|it| has_layer(it))
         .cloned()
         .collect();
-    sorted.sort_by_key(layer);
+    sort::by_key(&mut sorted, layer);
     let positions = findings.iter_mut().filter(|it| has_layer(it));
     for (position, finding) in positions.zip(sorted) {
         *position = finding;

@@ -9,6 +9,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
+use treewarden_base::sort;
 use treewarden_runtime::Severity;
 
 use super::Finding;
@@ -140,7 +141,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
     let mut courses: BTreeMap<&Arc<str>, Course<'_>> = BTreeMap::new();
     // Repeats are merged into one event, so events are ordered by their last occurrence.
     let mut in_time: Vec<_> = events.iter().collect();
-    in_time.sort_by_key(|event| (event.last_at, event.number));
+    sort::by_key(&mut in_time, |event| (event.last_at, event.number));
     for event in in_time {
         courses.entry(&event.path).or_default().note(event);
     }
@@ -174,7 +175,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
         finding.drags = with_it.map(|(other, _)| (*other).clone()).collect();
         findings.push((first.number, finding));
     }
-    findings.sort_by_key(|(first, _)| *first);
+    sort::by_key(&mut findings, |(first, _)| *first);
     findings.into_iter().map(|(_, finding)| finding).collect()
 }
 

@@ -169,7 +169,7 @@ impl DeadlockDetector {
             // A runtime that shuts down drops the task at once, and the drop takes the lock.
             drop(state);
             let looking = Looking(Arc::downgrade(self));
-            runtime.spawn(looking.run());
+            runtime.spawn(crate::plumbing::erased(looking.run()));
         }
     }
 

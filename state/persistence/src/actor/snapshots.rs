@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
+use treewarden_base::task;
 
 use super::recovery::Recovered;
 use super::stored::{CodecError, Stored};
@@ -268,7 +269,7 @@ impl Since {
         Some(Box::new(move || {
             // This ties the handle to the current journal, in case a later incarnation deletes it.
             let _ = saving.journal.last_sequence();
-            tokio::spawn(saving.run(encode));
+            task::spawn(saving.run(encode));
         }))
     }
 }

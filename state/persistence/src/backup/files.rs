@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use treewarden_base::lease::Token;
+use treewarden_base::sort;
 
 use super::place::list;
 use super::{Backup, BackupError, BackupReport, Progress, copy, guard};
@@ -322,7 +323,7 @@ pub(super) fn journals_of(shared: &Shared) -> Vec<JournalInfo> {
     // A last sequence number of 0 means that the journal has a name but was never written to.
     let written = index.journals().filter(|journal| journal.last > 0);
     let mut journals: Vec<JournalInfo> = written.map(JournalInfo::of).collect();
-    journals.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+    sort::by(&mut journals, |a, b| a.name.cmp(&b.name));
     journals
 }
 

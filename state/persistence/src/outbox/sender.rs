@@ -13,6 +13,7 @@ use tokio::sync::OwnedMutexGuard;
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task::erased;
 use treewarden_resilience::Dice;
 use treewarden_runtime::{Failure, Panic};
 use treewarden_supervisor::TaskContext;
@@ -164,9 +165,9 @@ where
         {
             let bytes = self.bytes_of(begin.id).await?;
             let (options, deliver) = (self.options.clone(), self.deliver.clone());
-            let task = self.running.spawn(async move {
+            let task = self.running.spawn(erased(async move {
                 attempt::<T, F, Fut>(&bytes, begin.attempt, &options, &deliver).await
-            });
+            }));
             self.letters.insert(task.id(), begin.id);
         }
         Ok(())

@@ -15,7 +15,7 @@ mod lane;
 mod task;
 mod timer;
 
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 
 use treewarden_base::env::thread;
@@ -26,21 +26,28 @@ pub(crate) use self::timer::{Alarm, sleep};
 
 /// Blocks the current thread on a future that needs no runtime.
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
+    let mut future = pin!(future);
+    let mut output = None;
+    run_to_end(pin!(std::future::poll_fn(|cx| {
+        output = Some(std::task::ready!(future.as_mut().poll(cx)));
+        Poll::Ready(())
+    })));
+    output.expect("the future has finished")
+}
+
+fn run_to_end(future: Pin<&mut dyn Future<Output = ()>>) {
     // A tokio task that has used up its budget would wait for its next turn, which does not come
     // while it blocks.
     let mut future = pin!(tokio::task::coop::unconstrained(future));
     // The futures of a blocking storage are ready at once.
     let mut cx = Context::from_waker(Waker::noop());
-    if let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
-        return output;
+    if future.as_mut().poll(&mut cx).is_ready() {
+        return;
     }
     let waker = thread::unparker();
     let mut cx = Context::from_waker(&waker);
-    loop {
-        match future.as_mut().poll(&mut cx) {
-            Poll::Ready(output) => return output,
-            Poll::Pending => thread::park(),
-        }
+    while future.as_mut().poll(&mut cx).is_pending() {
+        thread::park();
     }
 }
 

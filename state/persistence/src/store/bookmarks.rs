@@ -13,6 +13,7 @@ use crate::AppendError;
 use crate::log::format::varint;
 use crate::log::{Hold, Shared};
 use treewarden_base::env::HashMap;
+use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 
 const PREFIX: &str = "$follower/";
@@ -68,7 +69,7 @@ impl Store {
             }
         });
         let mut kept: Vec<_> = kept.collect();
-        kept.sort_unstable_by(|a, b| a.follower.cmp(&b.follower));
+        sort::by(&mut kept, |a, b| a.follower.cmp(&b.follower));
         kept
     }
 
@@ -77,7 +78,7 @@ impl Store {
         let named = self.inner.bookmarks.named();
         let behind = named.iter().filter(|(_, it)| it.kept().segment <= segment);
         let mut names: Vec<_> = behind.map(|(name, _)| name.clone()).collect();
-        names.sort_unstable();
+        sort::ascending(&mut names);
         names
     }
 

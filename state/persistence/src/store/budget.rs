@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use treewarden_base::env;
+use treewarden_base::sort;
 use treewarden_base::sync::MutexExt;
 
 use super::queue::Queue;
@@ -122,7 +123,7 @@ enum Round {
 
 async fn round(members: &mut Vec<Member>, budget: u64) -> Round {
     members.retain_mut(|member| member.measure().is_some());
-    members.sort_by_key(|member| std::cmp::Reverse(member.excess));
+    sort::by_key(members, |member| std::cmp::Reverse(member.excess));
     let mut excess: u64 = members.iter().map(|member| member.excess).sum();
     if excess <= budget {
         return Round::Within;

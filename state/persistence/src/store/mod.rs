@@ -51,6 +51,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, watch};
+use treewarden_base::sort;
 
 pub use self::appending::{Appended, Appending};
 use self::bookmarks::Bookmarks;
@@ -229,7 +230,7 @@ impl Store {
         let listed = listed.filter(|(_, journal)| is_listed(journal, prefix));
         let mut listed: Vec<_> = listed.map(|(at, found)| (at, found.name.clone())).collect();
         drop(index);
-        listed.sort_unstable_by_key(|(number, _)| *number);
+        sort::by_key(&mut listed, |(number, _)| *number);
         listed.into_iter().map(|(_, name)| name).collect()
     }
 

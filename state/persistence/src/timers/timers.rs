@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::task::erased;
 use treewarden_runtime::ActorRef;
 
 use super::error::TimersError;
@@ -162,7 +163,7 @@ impl<M: Send + 'static> Timers<M> {
         } else if !self.shared.schedule().is_empty() {
             let (shared, actor) = (self.shared.clone(), self.actor.clone());
             let ringing = ring(shared, actor, self.message);
-            self.task = Some(Task(tokio::spawn(ringing)));
+            self.task = Some(Task(tokio::spawn(erased(ringing))));
         }
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::{Action, ActionOrder, Failure, Severity, SystemEvent};
 
 use super::{Progress, Removal, Removing};
@@ -102,7 +103,7 @@ async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<St
         old: old.into(),
         progress,
     });
-    tokio::spawn(run(weak, removal, sender));
+    task::spawn(run(weak, removal, sender));
     Ok(format!("started to {verb} {old}"))
 }
 

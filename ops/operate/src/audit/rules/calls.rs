@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use treewarden_base::sort;
+
 use super::{Found, in_words};
 use crate::audit::picture::{Call, Picture};
 
@@ -69,7 +71,7 @@ pub(super) fn retries_multiply(picture: &Picture) -> Found {
         }
     }
     // Each caller is reported once, with its highest number of attempts.
-    found.sort_by(|a, b| (&a.1, b.0).cmp(&(&b.1, a.0)));
+    sort::by(&mut found, |a, b| (&a.1, b.0).cmp(&(&b.1, a.0)));
     found.dedup_by(|a, b| a.1 == b.1);
     found
         .into_iter()

@@ -5,6 +5,8 @@ use std::{
     time::{Duration, SystemTime},
 };
 
+use treewarden_base::sort;
+
 use super::{DAY, Found, in_words};
 use crate::audit::picture::{Member, Picture};
 
@@ -108,7 +110,7 @@ const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 pub(super) fn certificates_together(picture: &Picture) -> Found {
     let of_member = |member: &Member| member.certificate_ends;
     let mut ends: Vec<_> = picture.members.iter().filter_map(of_member).collect();
-    ends.sort_unstable();
+    sort::ascending(&mut ends);
     let all = picture.members.len();
     // If fewer certificates expire together, a majority of the nodes keeps running.
     let at_once = all.div_ceil(2).max(2);

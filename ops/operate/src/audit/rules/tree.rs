@@ -1,5 +1,7 @@
 //! Rules about supervised children and pools of workers.
 
+use treewarden_base::sort;
+
 use super::Found;
 use crate::audit::picture::{Child, Picture};
 
@@ -31,7 +33,9 @@ pub(super) fn low_intensity(picture: &Picture) -> Found {
     let mut tasks: Vec<_> = fragile(picture)
         .filter(|(child, ..)| child.is_task)
         .collect();
-    tasks.sort_by_key(|(child, tree, crashes)| (*tree, *crashes, &child.path));
+    sort::by_key(&mut tasks, |(child, tree, crashes)| {
+        (*tree, *crashes, &child.path)
+    });
     tasks.dedup_by_key(|(_, tree, _)| *tree);
     let found = tasks.into_iter().map(|(child, tree, crashes)| {
         let reason = match crashes {

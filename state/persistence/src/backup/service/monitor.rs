@@ -12,6 +12,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System};
 
 use super::chain::ServiceBackupInfo;
@@ -146,7 +147,7 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     runs.push_back(run.clone());
     drop(runs);
     let (reply, is_full) = (format!("started the run {}", run.number), kind == "full");
-    tokio::spawn(async move {
+    task::spawn(async move {
         let taken = inner.take(is_full, &run.progress).await;
         run.outcome
             .get_or_init(|| taken.map_err(|error| error.to_string()));

@@ -9,6 +9,8 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use treewarden_base::sort;
+
 use crate::backup::{Moment, Utc};
 
 /// The files of an unfinished backup are removed after this time, if a later one has finished.
@@ -118,6 +120,8 @@ pub(super) fn expired(files: &[Name], age: impl Fn(Id) -> Duration, keep: Durati
         false => file.id < newest.id && age(file.id) > ABANDONED_AFTER.min(keep),
     };
     let mut expired: Vec<_> = files.iter().copied().filter(is_expired).collect();
-    expired.sort_by_key(|file| (file.kind != Kind::Manifest, std::cmp::Reverse(file.id)));
+    sort::by_key(&mut expired, |file| {
+        (file.kind != Kind::Manifest, std::cmp::Reverse(file.id))
+    });
     expired
 }

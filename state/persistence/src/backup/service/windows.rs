@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use super::archive::Archive;
 use super::error::Result;
@@ -76,7 +77,7 @@ impl Windows {
     fn window(&self, key: Key) -> Window {
         let mut recent = self.recent.locked();
         if recent.is_empty() {
-            tokio::spawn(expire(Arc::downgrade(&self.recent)));
+            task::spawn(expire(Arc::downgrade(&self.recent)));
         }
         let cached = recent.iter().position(|(other, _)| *other == key);
         let cached = cached.and_then(|at| recent.remove(at));

@@ -8,6 +8,8 @@ use std::mem::take;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use treewarden_base::sort;
+
 use super::checkpoint::lengths;
 use super::files::{Disk, Files};
 use super::lookup::prepare;
@@ -346,7 +348,7 @@ impl Deferred {
             .filter(|(mark, _)| mark.kind.is_of_a_journal() && mark.subject < end);
         let mut changes =
             Vec::from_iter(filed.map(|(mark, records)| (mark.subject, mark.changes(records))));
-        changes.sort_unstable_by_key(|(number, _)| *number);
+        sort::by_key(&mut changes, |(number, _)| *number);
         changes
     }
 }

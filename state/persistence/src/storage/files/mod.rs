@@ -29,6 +29,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use treewarden_base::env::fs::{self, File};
+use treewarden_base::sort;
 
 use self::ahead::Ahead;
 use self::claim::Claim;
@@ -249,7 +250,7 @@ impl Storage for Files {
             };
             files.push(FileInfo { name, length });
         }
-        files.sort_by(|a, b| a.name.cmp(&b.name));
+        sort::by(&mut files, |a, b| a.name.cmp(&b.name));
         Ok(files)
     }
 

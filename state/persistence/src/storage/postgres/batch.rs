@@ -18,6 +18,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row};
+use treewarden_base::task::erased;
 use treewarden_postgres::SHOW_WARNINGS;
 
 use super::failure::Failure;
@@ -149,7 +150,7 @@ impl Batches {
                 share
             };
             let (queue, calls) = mpsc::channel(4 * CALLS_MAX);
-            runtime.spawn(collect(pool.clone(), calls, share));
+            runtime.spawn(erased(collect(pool.clone(), calls, share)));
             queue
         });
         Self {
@@ -201,10 +202,10 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
         }
         batch.sort_by(|a, b| a.call.schema.cmp(&b.call.schema));
         let pool = pool.clone();
-        let running = tokio::spawn(async move {
+        let running = tokio::spawn(erased(async move {
             execute(&pool, batch).await;
             drop(slot);
-        });
+        }));
         let _ = timeout(OVERLAP, running).await;
     }
 }

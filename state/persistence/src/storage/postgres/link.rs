@@ -1,11 +1,15 @@
 //! A store's link to its server, which runs and retries its requests.
 
+use std::any::Any;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
+use futures_util::TryFutureExt;
+use futures_util::future::BoxFuture;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::Row;
+use treewarden_base::task;
 
 use super::batch::Call;
 use super::cache::Cache;
@@ -22,6 +26,10 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 const LOCKED_MIN: Duration = Duration::from_secs(10);
 /// How often a request is repeated because the tables have changed under it.
 const OUTDATED_MAX: u32 = 3;
+
+type Reply = Box<dyn Any + Send>;
+/// Requests are boxed, so that the task and the retries are compiled once.
+type Request = Box<dyn FnMut(Attempt) -> BoxFuture<'static, Result<Reply, Failure>> + Send>;
 
 /// A storage shares its link with its readers.
 pub(super) struct Link {
@@ -93,24 +101,25 @@ impl Link {
     /// no connection returns to the pool within a transaction.
     pub(super) async fn request<T, F>(
         self: &Arc<Self>,
-        request: impl FnMut(Attempt) -> F + Send + 'static,
+        mut request: impl FnMut(Attempt) -> F + Send + 'static,
     ) -> Result<T, Failure>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, Failure>> + Send + 'static,
     {
-        let running = self.server.runtime.spawn(self.clone().repeat(request));
+        let request: Request = Box::new(move |attempt| {
+            Box::pin(request(attempt).map_ok(|reply| Box::new(reply) as Reply))
+        });
+        self.run(request).await.map(task::downcast)
+    }
+
+    async fn run(self: &Arc<Self>, request: Request) -> Result<Reply, Failure> {
+        let running = task::spawn_on(&self.server.runtime, self.clone().repeat(request));
         let panicked = |_| Failure::found(Failed, "a request to the server has panicked");
         running.await.map_err(panicked)?
     }
 
-    async fn repeat<T, F>(
-        self: Arc<Self>,
-        mut request: impl FnMut(Attempt) -> F,
-    ) -> Result<T, Failure>
-    where
-        F: Future<Output = Result<T, Failure>>,
-    {
+    async fn repeat(self: Arc<Self>, mut request: Request) -> Result<Reply, Failure> {
         let pool = &self.server.pool;
         let (mut is_again, mut failing_since, mut locked_since) = (false, None, None);
         let (mut pause, mut outdated) = (PAUSE, 0);

@@ -6,6 +6,7 @@ use futures_util::future::try_join_all;
 use tokio::sync::Mutex;
 use tokio_postgres::Row;
 use tokio_postgres::error::SqlState;
+use treewarden_base::sort;
 
 use super::failure::Failure;
 use super::home::Home;
@@ -83,7 +84,7 @@ impl Chunks {
                 chunks.push((at as u64, row.try_get(row.len() - 1)?));
             }
         }
-        chunks.sort_by_key(|(at, _)| *at);
+        sort::by_key(&mut chunks, |(at, _)| *at);
         Ok(chunks)
     }
 }
@@ -166,7 +167,7 @@ impl Link {
         });
         let missing = || Failure::found(NotFound, "there is no store");
         let mut files = listing.await?.ok_or_else(missing)?;
-        files.sort_by(|(a, _), (b, _)| a.name.cmp(&b.name));
+        sort::by(&mut files, |(a, _), (b, _)| a.name.cmp(&b.name));
         Ok(files)
     }
 

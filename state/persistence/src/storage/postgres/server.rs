@@ -5,6 +5,7 @@ use std::thread;
 
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Mutex, oneshot};
+use treewarden_base::task::erased;
 use treewarden_postgres::Address;
 
 use super::batch::Batches;
@@ -50,8 +51,8 @@ impl Server {
             Failure::found(Failed, text)
         })?;
         let pool = Arc::new(Pool::new(address, limits));
-        runtime.spawn(pool.clone().close_idle_connections());
-        runtime.spawn(pool.clone().search_for_new_primary());
+        runtime.spawn(erased(pool.clone().close_idle_connections()));
+        runtime.spawn(erased(pool.clone().search_for_new_primary()));
         Ok(Self {
             batches: Batches::start(&pool, &runtime),
             pool,

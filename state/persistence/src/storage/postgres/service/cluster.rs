@@ -10,6 +10,7 @@ use tokio::time::timeout;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use super::{Guard, PostgresService, RECORD, Service};
 use crate::storage::StorageError;
@@ -67,9 +68,9 @@ impl PostgresService {
             self.check().await?;
         }
         let (service, own) = (self.0.clone(), server.clone());
-        let running = server
-            .runtime
-            .spawn(async move { service.exchange(&own, &requests, highest).await });
+        let running = task::spawn_on(&server.runtime, async move {
+            service.exchange(&own, &requests, highest).await
+        });
         let result = running
             .await
             .map_err(|_| failed("the request has panicked"))?;

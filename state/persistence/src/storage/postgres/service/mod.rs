@@ -23,6 +23,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use tokio::sync::SetOnce;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 
 use self::claims::Claims;
 pub(super) use self::cluster::CLUSTER_TABLE;
@@ -160,12 +161,10 @@ impl PostgresService {
     pub async fn check(&self) -> Result<(), StorageError> {
         // A task completes its transaction even if this future is dropped.
         let service = self.0.clone();
-        let checking = self
-            .0
-            .link
-            .server
-            .runtime
-            .spawn(async move { service.poll().await });
+        let checking = task::spawn_on(
+            &self.0.link.server.runtime,
+            async move { service.poll().await },
+        );
         let panicked = |_| Err(Failure::found(Failed, "the check has panicked"));
         let checked = checking.await.unwrap_or_else(panicked);
         checked.map_err(|failure| self.0.error(failure))
