@@ -1,7 +1,7 @@
 //! A supervision tree inside a web service that keeps its own `main`, runtime and signal handling.
 //!
 //! ```sh
-//! cargo run --example embed [ADDRESS]
+//! cargo run -p treewarden-examples --example embed [ADDRESS]
 //!
 //! # in another terminal
 //! curl localhost:8080

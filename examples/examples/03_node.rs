@@ -1,6 +1,7 @@
 //! A cluster node that you start by hand.
 //!
-//! Run `cargo run --example node`. It prints the command that starts a second node in another terminal. The two greet
+//! Run `cargo run -p treewarden-examples --example node`.
+//! It prints the command that starts a second node in another terminal. The two greet
 //! each other, and each prints what it sees of the other. Then stop one with Ctrl-C, or with `kill -9`, and watch the
 //! other. `-- --help` lists the options.
 

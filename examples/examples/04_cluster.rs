@@ -1,6 +1,6 @@
 //! Counts the words of text files on a cluster of real processes, while workers crash and one process is killed.
 //!
-//! Run `cargo run --release --example cluster`; `-- --help` lists the options.
+//! Run `cargo run --release -p treewarden-examples --example cluster`; `-- --help` lists the options.
 //!
 //! The launcher starts this program again for each node. `treewarden_wordcount` explains how it works.
 

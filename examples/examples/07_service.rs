@@ -1,7 +1,7 @@
 //! An order service that survives overload and crashes. It responds with 503 when it is full, and
 //! shuts down on SIGTERM without breaking a connection.
 //!
-//! Run `cargo run --release --example service [ADDRESS]`. In another terminal:
+//! Run `cargo run --release -p service [ADDRESS]`. In another terminal:
 //!
 //! ```sh
 //! curl localhost:8080/products
@@ -17,9 +17,9 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use order_service::{Bank, Settings, start};
 use treewarden::config::{Config, Sources};
 use treewarden::supervisor::run;
-use treewarden_examples::service::{Bank, Settings, start};
 
 #[tokio::main]
 async fn main() -> ExitCode {

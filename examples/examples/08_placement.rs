@@ -1,6 +1,6 @@
 //! Four nodes in two zones keep an actor running on two of them, while one node dies and another leaves.
 //!
-//! Run `cargo run --example placement`. Here the nodes share a process, but each could run in its own.
+//! Run `cargo run -p treewarden-examples --example placement`. Here the nodes share a process, but each could run in its own.
 
 use std::{sync::Arc, time::Duration};
 

@@ -2,8 +2,8 @@
 //! `docs/guides/embedding.md` explains each step.
 //!
 //! ```sh
-//! cargo run --example adopting            # with a tree
-//! cargo run --example adopting -- before  # on tokio alone
+//! cargo run -p treewarden-examples --example adopting            # with a tree
+//! cargo run -p treewarden-examples --example adopting -- before  # on tokio alone
 //! ```
 //!
 //! The database fails after five seconds and recovers after ten. Ctrl-C stops the service.

@@ -2,7 +2,7 @@
 //! that the total stays exact.
 //!
 //! ```text
-//! cargo run --release --example transfers -- --help
+//! cargo run --release -p treewarden-examples --example transfers -- --help
 //! ```
 //!
 //! It starts five processes on loopback with the default configuration. Three of them are voters of

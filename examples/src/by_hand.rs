@@ -235,7 +235,9 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
     let certs = options.certs.map_or(String::new(), |certs| {
         format!(" --certs {} --name NAME", certs.display())
     });
-    println!("  cargo run --example node -- --listen {other} --seed {here}{certs}");
+    println!(
+        "  cargo run -p treewarden-examples --example node -- --listen {other} --seed {here}{certs}"
+    );
     let watch = async {
         for member in &known {
             tell(&node, &name, Event::MemberJoined(member.clone())).await;

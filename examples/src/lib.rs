@@ -1,29 +1,30 @@
 //! The examples of Treewarden, and the code they share.
 //!
-//! Each command runs one example:
+//! These examples are packages that build only what they use. Run one with `cargo run -p NAME`.
 //!
-//! - `cargo run --example hello`: a supervised actor
-//! - `cargo run --example macro`: the same actor, written as methods
-//! - `cargo run --example embed`: a supervision tree inside a web service
-//! - `cargo run --example adopting`: background loops that move from `tokio::spawn` to a tree
-//! - `cargo run --example overload`: a service under ten times its load
-//! - `cargo run --release --example service`: an order service behind HTTP, with all parts together
-//! - `cargo run --example counter`: a durable counter that runs alone, on PostgreSQL or as a
-//!   cluster
-//! - `cargo run --example orders`: durable orders with a saga, an expiry timer and a read model
-//! - `cargo run --example assistant`: a multi-tenant AI chat with streamed answers, quotas, billing
-//!   and erasure.
-//! - `cargo run --example auction`: live bids in a browser, a slow job, a nightly report and an
-//!   indexed view
-//! - `cargo run --release --example transfers`: money that stays exact while the nodes of a cluster
-//!   are killed
-//! - `cargo run -p treewarden-bank -- kill`: a bank whose books balance although its process is
-//!   killed repeatedly
-//! - `cargo run --example node`: a cluster node, and the command that starts the next one; see
-//!   `docs/guides/cluster.md`
-//! - `cargo run --example placement`: actors that keep running while nodes die and leave
-//! - `cargo run --release --example cluster`: three processes that count words together while parts
-//!   of them are killed
+//! | Name | Shows |
+//! |---|---|
+//! | `hello` | A supervised actor |
+//! | `service` | An order service behind HTTP, on plain actors |
+//! | `counter` | A durable counter that runs alone, on PostgreSQL or as a cluster |
+//! | `auction` | Live bids in a browser, a slow job, a nightly report and an indexed view |
+//! | `treewarden-bank` | With `-- kill`, books that balance although their process is killed |
+//!
+//! The others share a larger build. Run one with `cargo run -p treewarden-examples --example NAME`.
+//!
+//! | Name | Shows |
+//! |---|---|
+//! | `macro` | The actor of `hello`, written as methods |
+//! | `embed` | A supervision tree inside a web service |
+//! | `adopting` | Background loops that move from `tokio::spawn` to a tree |
+//! | `overload` | A service under ten times its load |
+//! | `orders` | Durable orders with a saga, an expiry timer and a read model |
+//! | `assistant` | A multi-tenant AI chat with streamed answers, quotas, billing and erasure |
+//! | `auction` | The same auction, which here also runs on PostgreSQL and as a cluster |
+//! | `transfers` | Money that stays exact while nodes are killed; add `--release` |
+//! | `node` | A cluster node, and the command that starts the next one |
+//! | `placement` | Actors that keep running while nodes die and leave |
+//! | `cluster` | Three processes that count words while parts of them are killed; add `--release` |
 //!
 //! The example files are short. Longer code, and code that is tested elsewhere, is in this library.
 #![forbid(unsafe_code)]
@@ -31,9 +32,10 @@
 pub mod adopting;
 pub mod by_hand;
 pub mod embed;
-pub mod service;
 pub mod transfers;
-pub mod web;
+
+// The order service is a separate crate, so that it builds without the cluster.
+pub use order_service::{self as service, web};
 
 // The word count is as large as all other examples together, so it is a separate crate.
 pub use treewarden_wordcount::{self as wordcount, netns};

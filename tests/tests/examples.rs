@@ -85,7 +85,7 @@ fn node(arguments: &[&str]) -> (Run, String, String) {
     let mut node = Run::start(&built("examples/node"), all);
     let line = node.line_with(" listens on ");
     let address = line.split([' ', ';']).nth(3).unwrap().to_string();
-    let command = node.line_with("cargo run --example node");
+    let command = node.line_with("cargo run -p treewarden-examples --example node");
     (node, address, command)
 }
 

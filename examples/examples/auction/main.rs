@@ -1,8 +1,9 @@
 //! A marketplace with live auctions, a slow job that waits for approval, a nightly report and a
 //! seller's page.
 //!
-//! Run it, and open <http://127.0.0.1:8080> in two windows. The same program runs on PostgreSQL and
-//! under `treewarden dev`. Start reading at `market.rs`. It has no authentication.
+//! Run `cargo run -p auction`, and open <http://127.0.0.1:8080> in two windows. To run it on
+//! PostgreSQL or under `treewarden dev`, build it with `-p treewarden-examples --example auction`.
+//! Start reading at `market.rs`. It has no authentication.
 
 mod appraisal;
 mod auction;

@@ -124,7 +124,7 @@ fn every_file_of_tests_is_run() {
 fn only_end_to_end_tests_can_be_skipped() {
     let root = treewarden_test_support::repository();
     let workspace = fs::read_to_string(root.join("Cargo.toml")).unwrap();
-    let members = workspace.split_once("default-members = [").unwrap().1;
+    let members = workspace.split_once("members = [").unwrap().1;
     let members = members
         .split(']')
         .next()
@@ -132,7 +132,10 @@ fn only_end_to_end_tests_can_be_skipped() {
         .split('"')
         .skip(1)
         .step_by(2);
-    for member in members.filter(|it| !["tests/book", "tests/support"].contains(it)) {
+    let exempt = ["examples/gamedays", "tests", "tests/book", "tests/support"];
+    for member in
+        members.filter(|member| !exempt.contains(member) && !member.starts_with("benches"))
+    {
         let mut source = String::new();
         read_all(&root.join(member).join("src"), &mut source);
         read_all(&root.join(member).join("tests"), &mut source);

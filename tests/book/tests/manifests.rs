@@ -23,40 +23,93 @@ fn no_dependency_is_a_prerelease() {
     assert_eq!(Vec::from_iter(locked_prereleases()), []);
 }
 
-/// Returns each package of the default members' build with its features, for these kinds of
-/// dependencies.
-fn features(edges: &str) -> BTreeSet<String> {
+/// Returns the lines of `cargo tree`, which has each package of a build with its features.
+fn tree(arguments: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--offline", "--prefix=none", "--format={p} [{f}]"])
-        .args(["--edges", edges])
+        .args(arguments)
         .current_dir(repository())
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout).unwrap();
-    let lines = text.lines().map(|line| line.trim_end_matches(" (*)"));
-    lines.map(str::to_owned).collect()
+    let lines = text.lines().filter(|line| !line.is_empty());
+    lines
+        .map(|line| line.trim_end_matches(" (*)").to_owned())
+        .collect()
+}
+
+/// Returns the arguments with which `cargo test-rest` selects its packages.
+fn rest() -> Vec<&'static str> {
+    let config = include_str!("../../../.cargo/config.toml");
+    let alias = config.split_once("test-rest = [").unwrap().1;
+    let arguments = alias.split(']').next().unwrap().split('"');
+    arguments.filter(|text| text.starts_with("--")).collect()
 }
 
 #[test]
-fn build_and_tests_share_their_features() {
-    let (built, tested) = (features("no-dev"), features("normal,build,dev"));
-    let differing = built.difference(&tested).collect::<Vec<_>>();
-    assert!(
-        differing.is_empty(),
-        "the tests enable more features of these; add those to tests/book/Cargo.toml: {differing:#?}"
+fn each_package_is_tested_by_one_command() {
+    let roots = |selection: &[&str]| -> BTreeSet<String> {
+        let lines = tree(&[selection, &["--depth=0"]].concat());
+        let names = lines.iter().filter_map(|line| line.split(' ').next());
+        names.map(str::to_owned).collect()
+    };
+    let end_to_end = ["-ptreewarden-tests", "-ptreewarden-gamedays"];
+    let mut tested: Vec<_> = [&[][..], &rest(), &end_to_end]
+        .into_iter()
+        .flat_map(roots)
+        .collect();
+    tested.sort();
+    assert_eq!(
+        tested,
+        roots(&["--workspace"]).into_iter().collect::<Vec<_>>()
     );
 }
 
 #[test]
+fn all_test_commands_share_one_build() {
+    let whole = tree(&["--workspace"]);
+    for selection in [Vec::new(), rest()] {
+        let part = tree(&selection);
+        let differing: Vec<_> = part.difference(&whole).collect();
+        assert!(
+            differing.is_empty(),
+            "other tests enable more features of these; add those to tests/book/Cargo.toml: {differing:#?}"
+        );
+    }
+}
+
+#[test]
+fn demonstrations_build_only_what_they_use() {
+    let test_only = ["simulation", "skewed-clocks", "etcd", "wordcount"];
+    for (package, unused) in [
+        ("hello", "treewarden-operate"),
+        ("service", "treewarden-persistence"),
+        ("auction", "treewarden-consensus"),
+        ("counter", "object_store"),
+    ] {
+        for line in tree(&["--edges=no-dev", "--package", package]) {
+            // The directory of the checkout can contain any word.
+            let name = line.split(' ').next().unwrap();
+            let features = line.rsplit('[').next().unwrap();
+            let is_used = |word: &&str| name.contains(word) || features.contains(word);
+            assert!(
+                name != unused && !test_only.iter().any(is_used),
+                "{package} builds {line}"
+            );
+        }
+    }
+}
+
+#[test]
 fn tests_do_not_instrument_tokio() {
-    let tested = features("normal,build,dev");
+    let tested = tree(&["--workspace"]);
     let tokio: Vec<_> = tested
         .iter()
-        .filter(|it| it.starts_with("tokio v"))
+        .filter(|line| line.starts_with("tokio v"))
         .collect();
     assert!(
-        !tokio.is_empty() && tokio.iter().all(|it| !it.contains("tracing")),
+        !tokio.is_empty() && tokio.iter().all(|line| !line.contains("tracing")),
         "{tokio:?}"
     );
 }

@@ -98,7 +98,7 @@ impl History {
 
     fn fail(&self, what: &str) -> ! {
         panic!(
-            "seed {}: {what}\n{}\n{}\nreplay: TREEWARDEN_SEED={} cargo test --test simulators singleton_simulation",
+            "seed {}: {what}\n{}\n{}\nreplay: TREEWARDEN_SEED={} cargo test --workspace --test simulators singleton_simulation",
             self.seed, self.world.trace, self.log, self.seed
         )
     }

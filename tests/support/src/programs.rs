@@ -17,7 +17,7 @@ pub fn built(program: &str) -> String {
     let shown = path.display();
     assert!(
         path.is_file(),
-        "{shown} does not exist; build it with `cargo test --no-run`"
+        "{shown} does not exist; build it with `cargo test --workspace --no-run`"
     );
     shown.to_string()
 }

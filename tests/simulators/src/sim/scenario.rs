@@ -286,7 +286,7 @@ impl Scenario {
             self.gone,
             world.trace,
             format_args!(
-                "TREEWARDEN_SEED={} cargo test --test simulators membership_simulation -- --nocapture",
+                "TREEWARDEN_SEED={} cargo test --workspace --test simulators membership_simulation -- --nocapture",
                 self.seed
             ),
         )

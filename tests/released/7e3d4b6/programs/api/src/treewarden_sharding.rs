@@ -28,69 +28,28 @@ use treewarden_sharding::KeyPage as _;
 fn f22(it: treewarden_sharding::KeyPage) -> std::vec::Vec<std::string::String> { it.keys }
 fn f23(it: treewarden_sharding::KeyPage) -> std::option::Option<std::string::String> { it.next }
 fn f24(it: treewarden_sharding::KeyPage) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize { it }
-use treewarden_sharding::KindReport as _;
-fn f25(it: treewarden_sharding::KindReport) -> usize { it.ranges }
-fn f26(it: treewarden_sharding::KindReport) -> u64 { it.messages }
-fn f27(it: treewarden_sharding::KindReport) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize { it }
-fn f28<'de>(it: treewarden_sharding::KindReport) -> impl serde::de::Deserialize<'de> { it }
 use treewarden_sharding::Leaving as _;
 fn f29<'this>(_0: &'this treewarden_sharding::Leaving) -> bool { <treewarden_sharding::Leaving>::has_started(_0) }
 async fn f30<'this>(_0: &'this treewarden_sharding::Leaving) { <treewarden_sharding::Leaving>::started(_0).await }
 fn f31(it: treewarden_sharding::Leaving) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_sharding::NameError as _;
 fn f32(it: treewarden_sharding::NameError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::error::Error + std::fmt::Display { it }
-use treewarden_sharding::NodeReport as _;
-fn f33(it: treewarden_sharding::NodeReport) -> usize { it.ranges }
-fn f34(it: treewarden_sharding::NodeReport) -> usize { it.arriving }
-fn f35(it: treewarden_sharding::NodeReport) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize { it }
-fn f36<'de>(it: treewarden_sharding::NodeReport) -> impl serde::de::Deserialize<'de> { it }
 use treewarden_sharding::RANGES as _;
 fn f37() -> usize { treewarden_sharding::RANGES }
-use treewarden_sharding::RemoteKey as _;
-use treewarden_sharding::Report as _;
-fn f38(it: treewarden_sharding::Report) -> std::string::String { it.name }
-fn f39(it: treewarden_sharding::Report) -> std::string::String { it.node }
-fn f40(it: treewarden_sharding::Report) -> bool { it.has_session }
-fn f41(it: treewarden_sharding::Report) -> u64 { it.version }
-fn f42(it: treewarden_sharding::Report) -> std::collections::btree_map::BTreeMap<std::string::String, treewarden_sharding::NodeReport> { it.nodes }
-fn f43(it: treewarden_sharding::Report) -> usize { it.unowned }
-fn f44(it: treewarden_sharding::Report) -> std::collections::btree_map::BTreeMap<std::string::String, treewarden_sharding::KindReport> { it.kinds }
 fn f45(it: treewarden_sharding::Report) -> std::vec::Vec<treewarden_sharding::EntityLocation> { it.ranges }
-fn f46(it: treewarden_sharding::Report) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize + std::fmt::Display { it }
-fn f47<'de>(it: treewarden_sharding::Report) -> impl serde::de::Deserialize<'de> { it }
-use treewarden_sharding::ShardedReminders as _;
 async fn f48<'this, K: treewarden_sharding::RemoteKey, R: treewarden::Stored + std::marker::Send + 'static>(_0: &'this treewarden_sharding::ShardedReminders<K, R>, _1: & K, _2: (impl std::convert::Into<std::string::String>), _3: std::time::Duration, _4: R) -> std::result::Result<(), treewarden_runtime::Failure> where K: , R:  { <treewarden_sharding::ShardedReminders<K, R>>::set(_0, _1, _2, _3, _4).await }
 async fn f49<'this, K: treewarden_sharding::RemoteKey, R: treewarden::Stored + std::marker::Send + 'static>(_0: &'this treewarden_sharding::ShardedReminders<K, R>, _1: & K, _2: (impl std::convert::Into<std::string::String>)) -> std::result::Result<bool, treewarden_runtime::Failure> where K: , R:  { <treewarden_sharding::ShardedReminders<K, R>>::cancel(_0, _1, _2).await }
 async fn f50<'this, K: treewarden_sharding::RemoteKey, R: treewarden::Stored + std::marker::Send + 'static>(_0: &'this treewarden_sharding::ShardedReminders<K, R>, _1: & K) -> std::result::Result<(), treewarden_runtime::Failure> where K: , R:  { <treewarden_sharding::ShardedReminders<K, R>>::cancel_all(_0, _1).await }
 async fn f51<'this, K: treewarden_sharding::RemoteKey, R: treewarden::Stored + std::marker::Send + 'static>(_0: &'this treewarden_sharding::ShardedReminders<K, R>, _1: & K) -> std::result::Result<(), treewarden_runtime::Failure> where K: , R:  { <treewarden_sharding::ShardedReminders<K, R>>::remember(_0, _1).await }
 async fn f52<'this, K: treewarden_sharding::RemoteKey, R: treewarden::Stored + std::marker::Send + 'static>(_0: &'this treewarden_sharding::ShardedReminders<K, R>, _1: & K) -> std::result::Result<(), treewarden_runtime::Failure> where K: , R:  { <treewarden_sharding::ShardedReminders<K, R>>::forget(_0, _1).await }
 fn f53<K: , R: >(it: treewarden_sharding::ShardedReminders<K, R>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug where K: , R:  { it }
-use treewarden_sharding::Sharding as _;
 fn f54<'this>(_0: &'this treewarden_sharding::Sharding) -> treewarden_sharding::Admin { <treewarden_sharding::Sharding>::admin(_0) }
 fn f55<'this, K: treewarden_entities::Key, M: std::marker::Send + 'static>(_0: &'this treewarden_sharding::Sharding, _1: & treewarden_entities::Entities<K, M>, _2: (impl std::ops::Fn(& K) -> std::string::String + std::marker::Send + std::marker::Sync + 'static)) { <treewarden_sharding::Sharding>::timers_named::<K, M>(_0, _1, _2) }
 fn f56<'this>(_0: &'this treewarden_sharding::Sharding, _1: treewarden_persistence::backup::service::BackupConfig) -> treewarden_persistence::backup::service::Backups { <treewarden_sharding::Sharding>::backups(_0, _1) }
 fn f57<'this>(_0: &'this treewarden_sharding::Sharding, _1: treewarden_persistence::backup::service::RestoreSource) { <treewarden_sharding::Sharding>::restore_from(_0, _1) }
-fn f58(_0: std::sync::Arc<treewarden_cluster::Node>, _1: treewarden_sharding::ShardingConfig) -> std::result::Result<treewarden_sharding::Sharding, treewarden_sharding::NameError> { <treewarden_sharding::Sharding>::new(_0, _1) }
-fn f59<'this, E: >(_0: &'this treewarden_sharding::Sharding, _1: treewarden_entities::Kind<E>) -> std::result::Result<treewarden_entities::Entities<E::Key, E::Msg>, treewarden_sharding::NameError> where E: treewarden_entities::Entity, E::Key: treewarden_sharding::RemoteKey, E::Msg: treewarden_remote::RemoteMessage { <treewarden_sharding::Sharding>::kind::<E>(_0, _1) }
-fn f60<'this, E: >(_0: &'this treewarden_sharding::Sharding, _1: treewarden_entities::Kind<E>, _2: & treewarden_sharding::Stores) -> std::result::Result<treewarden_entities::Entities<E::Key, E::Msg>, treewarden_sharding::NameError> where E: treewarden_entities::Entity, E::Key: treewarden_sharding::RemoteKey, E::Msg: treewarden_remote::RemoteMessage { <treewarden_sharding::Sharding>::kind_with_stores::<E>(_0, _1, _2) }
 fn f61<'this, K: , M: , R: >(_0: &'this treewarden_sharding::Sharding, _1: & treewarden_entities::Entities<K, M>, _2: & treewarden_sharding::Stores) -> treewarden_sharding::ShardedReminders<K, R> where K: treewarden_sharding::RemoteKey, M: std::convert::From<R> + std::marker::Send + 'static, R: treewarden::Stored + std::marker::Send + 'static { <treewarden_sharding::Sharding>::reminders::<K, M, R>(_0, _1, _2) }
-fn f62<'this>(_0: &'this treewarden_sharding::Sharding) -> treewarden_supervisor::Child { <treewarden_sharding::Sharding>::child(_0) }
-async fn f63<'this>(_0: &'this treewarden_sharding::Sharding, _1: std::time::Duration) -> usize { <treewarden_sharding::Sharding>::drain(_0, _1).await }
 async fn f64<'this>(_0: &'this treewarden_sharding::Sharding, _1: & str, _2: u16) -> std::result::Result<(), treewarden_runtime::Failure> { <treewarden_sharding::Sharding>::accept_store_loss(_0, _1, _2).await }
 fn f65<'this>(_0: &'this treewarden_sharding::Sharding, _1: & (impl treewarden_entities::Key)) -> treewarden_sharding::EntityLocation { <treewarden_sharding::Sharding>::locate(_0, _1) }
-fn f66<'this>(_0: &'this treewarden_sharding::Sharding) -> treewarden_sharding::Report { <treewarden_sharding::Sharding>::report(_0) }
-fn f67(it: treewarden_sharding::Sharding) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_sharding::ShardingConfig as _;
-fn f68(_0: (impl std::convert::Into<std::string::String>), _1: & treewarden_consensus::Consensus) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::new(_0, _1) }
-fn f69(_0: (impl std::convert::Into<std::string::String>), _1: std::sync::Arc<(dyn treewarden::lease::Lease)>) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::by_leases(_0, _1) }
-fn f70(_0: treewarden_sharding::ShardingConfig, _1: std::time::Duration) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::session(_0, _1) }
-fn f71(_0: treewarden_sharding::ShardingConfig, _1: std::time::Duration) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::hand_over_within(_0, _1) }
 fn f72(_0: treewarden_sharding::ShardingConfig, _1: std::time::Duration) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::delivery_timeout(_0, _1) }
-fn f73(_0: treewarden_sharding::ShardingConfig, _1: std::time::Duration) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::patience(_0, _1) }
-fn f74(_0: treewarden_sharding::ShardingConfig, _1: usize) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::moves_max(_0, _1) }
-fn f75(_0: treewarden_sharding::ShardingConfig, _1: std::time::Duration) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::balance_after(_0, _1) }
-fn f76(_0: treewarden_sharding::ShardingConfig, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_sharding::ShardingConfig { <treewarden_sharding::ShardingConfig>::version(_0, _1) }
-fn f77(it: treewarden_sharding::ShardingConfig) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
 use treewarden_sharding::StoredEvent as _;
 fn f78(it: treewarden_sharding::StoredEvent) -> u64 { it.sequence }
 fn f79(it: treewarden_sharding::StoredEvent) -> std::string::String { it.name }
@@ -99,26 +58,8 @@ fn f81(it: treewarden_sharding::StoredEvent) -> bytes::Bytes { it.payload }
 fn f82<'this>(_0: &'this treewarden_sharding::StoredEvent) -> std::string::String { <treewarden_sharding::StoredEvent>::to_json(_0) }
 fn f83(it: treewarden_sharding::StoredEvent) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize { it }
 fn f84<'de>(it: treewarden_sharding::StoredEvent) -> impl serde::de::Deserialize<'de> { it }
-use treewarden_sharding::Stores as _;
 async fn f85<'this, K: treewarden_entities::Key>(_0: &'this treewarden_sharding::Stores, _1: & str, _2: & K, _3: treewarden::lease::Token) -> std::result::Result<treewarden_persistence::Journal, treewarden_persistence::OpenError> { <treewarden_sharding::Stores>::journal_of::<K>(_0, _1, _2, _3).await }
-async fn f86<'this>(_0: &'this treewarden_sharding::Stores, _1: & (impl treewarden_entities::Key), _2: treewarden::lease::Token) -> std::result::Result<treewarden_persistence::Journal, treewarden_persistence::OpenError> { <treewarden_sharding::Stores>::journal(_0, _1, _2).await }
-fn f87<'this, F: >(_0: &'this treewarden_sharding::Stores, _1: (impl std::convert::Into<std::string::String>), _2: (impl std::ops::Fn(u16, treewarden_persistence::Store) -> F + std::marker::Send + std::marker::Sync + 'static)) where F: std::future::Future<Output = std::result::Result<(), treewarden_runtime::Failure>> + std::marker::Send + 'static { <treewarden_sharding::Stores>::for_each_range::<F>(_0, _1, _2) }
 fn f88<'this, F: >(_0: &'this treewarden_sharding::Stores, _1: (impl std::convert::Into<std::string::String>), _2: (impl std::ops::Fn(u16, treewarden_persistence::Store, treewarden_sharding::Leaving) -> F + std::marker::Send + std::marker::Sync + 'static)) where F: std::future::Future<Output = std::result::Result<(), treewarden_runtime::Failure>> + std::marker::Send + 'static { <treewarden_sharding::Stores>::for_each_range_gracefully::<F>(_0, _1, _2) }
-fn f89<S: treewarden_persistence::storage::Storage>(_0: (impl std::ops::Fn(u16) -> S + std::marker::Send + std::marker::Sync + 'static)) -> treewarden_sharding::Stores { <treewarden_sharding::Stores>::new::<S>(_0) }
-async fn f90<'this>(_0: &'this treewarden_sharding::Stores, _1: treewarden_entities::ShardId, _2: treewarden::lease::Token) -> std::result::Result<treewarden_persistence::Store, treewarden_persistence::OpenError> { <treewarden_sharding::Stores>::store(_0, _1, _2).await }
-fn f91<'this>(_0: &'this treewarden_sharding::Stores) -> (impl std::ops::Fn(treewarden_entities::ShardId, treewarden::lease::Token) -> std::pin::Pin<std::boxed::Box<(dyn std::future::Future<Output = std::result::Result<treewarden_persistence::Store, treewarden_runtime::Failure>> + std::marker::Send)>> + std::marker::Send + std::marker::Sync + 'static) { <treewarden_sharding::Stores>::by_shard(_0) }
-fn f92(it: treewarden_sharding::Stores) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_sharding::Whereabouts as _;
-use treewarden_sharding::Why as _;
-fn f93() -> treewarden_sharding::Why { treewarden_sharding::Why::Free {  } }
-fn f94() -> treewarden_sharding::Why { treewarden_sharding::Why::Lost {  } }
-fn f95() -> treewarden_sharding::Why { treewarden_sharding::Why::Drain {  } }
-fn f96() -> treewarden_sharding::Why { treewarden_sharding::Why::Balance {  } }
-fn f97() -> treewarden_sharding::Why { treewarden_sharding::Why::Overdue {  } }
-fn f98() -> treewarden_sharding::Why { treewarden_sharding::Why::Done {  } }
-fn f99(_0: treewarden_sharding::Why) -> &'static str { <treewarden_sharding::Why>::kind(_0) }
-fn f100(it: treewarden_sharding::Why) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize { it }
-fn f101<'de>(it: treewarden_sharding::Why) -> impl serde::de::Deserialize<'de> { it }
 use treewarden_sharding::range_of as _;
 fn f102(_0: & (impl treewarden_entities::Key)) -> u16 { treewarden_sharding::range_of(_0) }
 use treewarden_sharding::range_of_shard as _;

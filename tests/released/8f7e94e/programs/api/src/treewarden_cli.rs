@@ -69,40 +69,10 @@ fn f55<'this>(_0: &'this treewarden_cli::audit::Report) -> serde_json::value::Va
 fn f56(it: treewarden_cli::audit::Report) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
 use treewarden_cli::audit::run as _;
 fn f57(_0: & treewarden_cli::audit::Audit) -> std::result::Result<treewarden_cli::audit::Report, treewarden_cli::audit::AuditError> { treewarden_cli::audit::run(_0) }
-use treewarden_cli::certs as _;
-use treewarden_cli::certs::Authority as _;
-fn f58(_0: & str, _1: u32) -> std::result::Result<treewarden_cli::certs::Authority, treewarden_cli::certs::CertsError> { <treewarden_cli::certs::Authority>::generate(_0, _1) }
-fn f59(_0: treewarden_cli::certs::Issued) -> std::result::Result<treewarden_cli::certs::Authority, treewarden_cli::certs::CertsError> { <treewarden_cli::certs::Authority>::from_pem(_0) }
-fn f60<'this>(_0: &'this treewarden_cli::certs::Authority) -> &'this treewarden_cli::certs::Issued { <treewarden_cli::certs::Authority>::issued(_0) }
-fn f61<'this>(_0: &'this treewarden_cli::certs::Authority, _1: & treewarden_cluster::transport::Identity, _2: u32) -> std::result::Result<treewarden_cli::certs::Issued, treewarden_cli::certs::CertsError> { <treewarden_cli::certs::Authority>::issue(_0, _1, _2) }
-fn f62(it: treewarden_cli::certs::Authority) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cli::certs::CertsError as _;
-fn f63(_0: treewarden_cluster::transport::IdentityError) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Name { 0: _0 } }
-fn f64() -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::ReservedName {  } }
-fn f65(_existing: std::string::String, _wanted: std::string::String) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::OtherCluster { existing: _existing, wanted: _wanted } }
-fn f66(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Read { path: _path, source: _source } }
-fn f67(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Write { path: _path, source: _source } }
 fn f68(_0: treewarden_cluster::transport::CredentialsError) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Unusable { 0: _0 } }
 fn f69() -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::KeyForm {  } }
 fn f70() -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::OtherKey {  } }
-fn f71(_0: rcgen::Error) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Issue { 0: _0 } }
-fn f72(_0: treewarden_cluster::datagram::KeyError) -> treewarden_cli::certs::CertsError { treewarden_cli::certs::CertsError::Key { 0: _0 } }
 fn f73<'this>(_0: &'this treewarden_cli::certs::CertsError) -> bool { <treewarden_cli::certs::CertsError>::is_of_input(_0) }
-fn f74(it: treewarden_cli::certs::CertsError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cli::certs::Issued as _;
-fn f75(_certificate: std::string::String, _key: std::string::String) -> treewarden_cli::certs::Issued { treewarden_cli::certs::Issued { certificate: _certificate, key: _key } }
-fn f76(it: treewarden_cli::certs::Issued) -> std::string::String { it.certificate }
-fn f77(it: treewarden_cli::certs::Issued) -> std::string::String { it.key }
-fn f78(it: treewarden_cli::certs::Issued) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cli::certs::Plan as _;
-fn f79(_dir: std::path::PathBuf, _cluster: std::option::Option<std::string::String>, _nodes: std::vec::Vec<std::string::String>, _days: u32) -> treewarden_cli::certs::Plan { treewarden_cli::certs::Plan { dir: _dir, cluster: _cluster, nodes: _nodes, days: _days } }
-fn f80(it: treewarden_cli::certs::Plan) -> std::path::PathBuf { it.dir }
-fn f81(it: treewarden_cli::certs::Plan) -> std::option::Option<std::string::String> { it.cluster }
-fn f82(it: treewarden_cli::certs::Plan) -> std::vec::Vec<std::string::String> { it.nodes }
-fn f83(it: treewarden_cli::certs::Plan) -> u32 { it.days }
-fn f84(it: treewarden_cli::certs::Plan) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cli::certs::write as _;
-fn f85(_0: & treewarden_cli::certs::Plan) -> std::result::Result<std::vec::Vec<std::path::PathBuf>, treewarden_cli::certs::CertsError> { treewarden_cli::certs::write(_0) }
 use treewarden_cli::chaos as _;
 use treewarden_cli::chaos::ChaosError as _;
 fn f86(_0: std::string::String) -> treewarden_cli::chaos::ChaosError { treewarden_cli::chaos::ChaosError::Usage { 0: _0 } }
@@ -139,29 +109,8 @@ fn f108() -> treewarden_cli::entities::Look { <treewarden_cli::entities::Look>::
 fn f109(it: treewarden_cli::entities::Look) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default { it }
 use treewarden_cli::entities::run as _;
 fn f110(_0: & treewarden_cli::entities::Look, _1: & mut (dyn std::io::Write)) -> std::result::Result<(), treewarden_cli::act::ActError> { treewarden_cli::entities::run(_0, _1) }
-use treewarden_cli::member as _;
-use treewarden_cli::member::MemberError as _;
-fn f111(_0: treewarden_cluster::node::NodeFileError) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::File { 0: _0 } }
-fn f112(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::KeyFile { path: _path, source: _source } }
-fn f113(_path: std::path::PathBuf, _source: treewarden_cluster::datagram::KeyError) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::Key { path: _path, source: _source } }
-fn f114(_0: treewarden_cluster::agent::AgentError) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::Agent { 0: _0 } }
-fn f115(_0: std::io::Error) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::System { 0: _0 } }
-fn f116(_0: std::io::Error) -> treewarden_cli::member::MemberError { treewarden_cli::member::MemberError::Output { 0: _0 } }
-fn f117(it: treewarden_cli::member::MemberError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cli::member::Plan as _;
-fn f118(_node: std::string::String, _cluster: std::string::String, _bind: std::net::SocketAddr, _advertise: std::option::Option<std::net::SocketAddr>, _seeds: std::vec::Vec<treewarden_cluster::agent::Seed>, _key: std::option::Option<std::path::PathBuf>, _preset: treewarden_cluster::agent::Preset) -> treewarden_cli::member::Plan { treewarden_cli::member::Plan { node: _node, cluster: _cluster, bind: _bind, advertise: _advertise, seeds: _seeds, key: _key, preset: _preset } }
-fn f119(it: treewarden_cli::member::Plan) -> std::string::String { it.node }
-fn f120(it: treewarden_cli::member::Plan) -> std::string::String { it.cluster }
-fn f121(it: treewarden_cli::member::Plan) -> std::net::SocketAddr { it.bind }
-fn f122(it: treewarden_cli::member::Plan) -> std::option::Option<std::net::SocketAddr> { it.advertise }
-fn f123(it: treewarden_cli::member::Plan) -> std::vec::Vec<treewarden_cluster::agent::Seed> { it.seeds }
-fn f124(it: treewarden_cli::member::Plan) -> std::option::Option<std::path::PathBuf> { it.key }
-fn f125(it: treewarden_cli::member::Plan) -> treewarden_cluster::agent::Preset { it.preset }
 fn f126(_0: treewarden_cli::member::Plan) -> std::result::Result<treewarden_membership::AgentConfig, treewarden_cli::member::MemberError> { <treewarden_cli::member::Plan>::into_config(_0) }
-fn f127(it: treewarden_cli::member::Plan) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cli::member::config_from_file as _;
 fn f128(_0: & std::path::Path) -> std::result::Result<treewarden_membership::AgentConfig, treewarden_cli::member::MemberError> { treewarden_cli::member::config_from_file(_0) }
-use treewarden_cli::member::run as _;
 fn f129(_0: treewarden_membership::AgentConfig, _1: & mut (impl std::io::Write)) -> std::result::Result<(), treewarden_cli::member::MemberError> { treewarden_cli::member::run(_0, _1) }
 use treewarden_cli::new as _;
 use treewarden_cli::new::NewError as _;

@@ -1,109 +1,32 @@
 //! What `treewarden_cluster` offered, used with the types of then. Written by `tests/released/record`, and never by hand.
-use treewarden_cluster::Node as _;
-async fn f1<'this>(_0: &'this treewarden_cluster::Node, _1: & str) -> std::result::Result<(), treewarden_cluster::agent::CallError> { <treewarden_cluster::Node>::cordon(_0, _1).await }
-async fn f2<'this>(_0: &'this treewarden_cluster::Node) -> std::result::Result<(), treewarden_cluster::agent::CallError> { <treewarden_cluster::Node>::uncordon(_0).await }
-fn f3<'this>(_0: &'this treewarden_cluster::Node) -> bool { <treewarden_cluster::Node>::is_cordoned(_0) }
 async fn f4<'this>(_0: &'this treewarden_cluster::Node, _1: std::time::Duration) -> treewarden_cluster::node::Drained { <treewarden_cluster::Node>::retire(_0, _1).await }
-async fn f5<'this>(_0: &'this treewarden_cluster::Node, _1: std::time::Duration) -> treewarden_cluster::node::Drained { <treewarden_cluster::Node>::drain(_0, _1).await }
-async fn f6(_0: & treewarden_runtime::System, _1: treewarden_cluster::NodeConfig) -> std::result::Result<treewarden_cluster::Node, treewarden_cluster::NodeError> { <treewarden_cluster::Node>::start(_0, _1).await }
 fn f7<'this>(_0: &'this treewarden_cluster::Node) -> treewarden_membership::NodeId { <treewarden_cluster::Node>::id(_0) }
-fn f8<'this>(_0: &'this treewarden_cluster::Node) -> std::net::SocketAddr { <treewarden_cluster::Node>::local_addr(_0) }
-fn f9<'this>(_0: &'this treewarden_cluster::Node) -> &'this treewarden_runtime::System { <treewarden_cluster::Node>::system(_0) }
 fn f10<'this>(_0: &'this treewarden_cluster::Node) -> std::vec::Vec<treewarden_membership::MemberInfo> { <treewarden_cluster::Node>::members(_0) }
 fn f11<'this>(_0: &'this treewarden_cluster::Node, _1: & str) -> std::option::Option<treewarden_membership::MemberInfo> { <treewarden_cluster::Node>::member(_0, _1) }
-fn f12<'this>(_0: &'this treewarden_cluster::Node) -> treewarden_cluster::agent::Events { <treewarden_cluster::Node>::events(_0) }
 fn f13<'this>(_0: &'this treewarden_cluster::Node) -> &'this treewarden_membership::AgentHandle { <treewarden_cluster::Node>::agent(_0) }
 fn f14<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::Node, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<(), treewarden_remote::ExposeError> { <treewarden_cluster::Node>::expose::<M>(_0, _1, _2) }
 fn f15<'this, W: treewarden_remote::RemoteMessage, M: std::convert::From<W> + std::marker::Send + 'static>(_0: &'this treewarden_cluster::Node, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<(), treewarden_remote::ExposeError> { <treewarden_cluster::Node>::expose_also::<W, M>(_0, _1, _2) }
-fn f16<'this>(_0: &'this treewarden_cluster::Node, _1: & str) -> bool { <treewarden_cluster::Node>::withdraw(_0, _1) }
 fn f17<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::Node, _1: & treewarden_membership::NodeId, _2: & str) -> treewarden_remote::RemoteRef<M> { <treewarden_cluster::Node>::remote::<M>(_0, _1, _2) }
 fn f18<'this>(_0: &'this treewarden_cluster::Node) -> &'this treewarden_remote::LinkCounters { <treewarden_cluster::Node>::counters(_0) }
-fn f19<'this>(_0: &'this treewarden_cluster::Node) -> treewarden_cluster::groups::ClusterGroups { <treewarden_cluster::Node>::groups(_0) }
 fn f20<'this>(_0: &'this treewarden_cluster::Node, _1: & str, _2: (impl std::convert::Into<treewarden_cluster::singleton::SingletonOptions>)) -> treewarden_cluster::singleton::SingletonElection { <treewarden_cluster::Node>::singleton(_0, _1, _2) }
 fn f21<'this>(_0: &'this treewarden_cluster::Node) -> std::option::Option<&'this treewarden_cluster::node::ConsensusSettings> { <treewarden_cluster::Node>::consensus_settings(_0) }
-async fn f22<'this>(_0: &'this treewarden_cluster::Node) -> std::result::Result<(), treewarden_cluster::agent::CallError> { <treewarden_cluster::Node>::leave(_0).await }
-async fn f23<'this>(_0: &'this treewarden_cluster::Node) { <treewarden_cluster::Node>::shutdown(_0).await }
-fn f24(it: treewarden_cluster::Node) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::NodeConfig as _;
-fn f25(_0: (impl std::convert::Into<std::string::String>), _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::new(_0, _1) }
-fn f26(_0: treewarden_cluster::NodeConfig, _1: std::net::SocketAddr) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::listen(_0, _1) }
-fn f27(_0: treewarden_cluster::NodeConfig, _1: std::net::SocketAddr) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::advertise(_0, _1) }
-fn f28(_0: treewarden_cluster::NodeConfig, _1: (impl std::iter::IntoIterator<Item = (impl std::convert::Into<treewarden_cluster::agent::Seed>)>)) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::seeds(_0, _1) }
-fn f29(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::datagram::Key) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::key(_0, _1) }
-fn f30(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::datagram::Keyring) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::keyring(_0, _1) }
-fn f31(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::agent::Preset) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::preset(_0, _1) }
-fn f32(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::membership::Config) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::membership(_0, _1) }
-fn f33(_0: treewarden_cluster::NodeConfig, _1: (impl treewarden_cluster::partition::PartitionPolicy + 'static)) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::policy(_0, _1) }
 fn f34(_0: treewarden_cluster::NodeConfig, _1: std::sync::Arc<(dyn treewarden::lease::Lease)>) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::partition_by_lease(_0, _1) }
-fn f35(_0: treewarden_cluster::NodeConfig, _1: (impl treewarden_cluster::partition::Lease + 'static)) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::lease(_0, _1) }
-fn f36(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::agent::Rejoin) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::rejoin(_0, _1) }
 fn f37(_0: treewarden_cluster::NodeConfig, _1: treewarden_membership::Metadata) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::metadata(_0, _1) }
 fn f38(_0: treewarden_cluster::NodeConfig) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::secondary(_0) }
 fn f39(_0: treewarden_cluster::NodeConfig, _1: (impl std::convert::Into<std::string::String>), _2: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::value(_0, _1, _2) }
-fn f40(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::transport::Credentials) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::credentials(_0, _1) }
-fn f41(_0: treewarden_cluster::NodeConfig) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::plaintext_links_on_loopback(_0) }
 fn f42(_0: treewarden_cluster::NodeConfig, _1: treewarden_remote::LinkConfig) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::links(_0, _1) }
 fn f43(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::agent::Gate) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::gate(_0, _1) }
 fn f44(_0: treewarden_cluster::NodeConfig, _1: treewarden_cluster::node::ConsensusSettings) -> treewarden_cluster::NodeConfig { <treewarden_cluster::NodeConfig>::consensus(_0, _1) }
 fn f45<'this>(_0: &'this treewarden_cluster::NodeConfig) -> std::option::Option<&'this treewarden_cluster::node::ConsensusSettings> { <treewarden_cluster::NodeConfig>::consensus_settings(_0) }
 fn f46(_0: treewarden_cluster::NodeConfig) -> std::result::Result<(), treewarden_cluster::NodeError> { <treewarden_cluster::NodeConfig>::check(_0) }
 fn f47(_0: treewarden_cluster::NodeConfig) -> std::result::Result<treewarden_membership::AgentConfig, treewarden_cluster::NodeError> { <treewarden_cluster::NodeConfig>::into_membership_alone(_0) }
-fn f48(_0: (impl std::convert::AsRef<std::path::Path>)) -> std::result::Result<treewarden_cluster::NodeConfig, treewarden_cluster::node::NodeFileError> { <treewarden_cluster::NodeConfig>::from_file(_0) }
-fn f49(_0: & str) -> std::result::Result<treewarden_cluster::NodeConfig, treewarden_cluster::node::NodeFileError> { <treewarden_cluster::NodeConfig>::from_toml(_0) }
-fn f50(it: treewarden_cluster::NodeConfig) -> impl std::marker::Send + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::NodeError as _;
-fn f51(_addr: std::net::SocketAddr, _protocol: treewarden_cluster::node::Protocol) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::AddressInUse { addr: _addr, protocol: _protocol } }
-fn f52(_addr: std::net::SocketAddr, _protocol: treewarden_cluster::node::Protocol, _source: std::io::Error) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::Bind { addr: _addr, protocol: _protocol, source: _source } }
-fn f53() -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::KeyNeeded {  } }
-fn f54() -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::LinkSecurityNeeded {  } }
-fn f55(_addr: std::net::SocketAddr) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::PlaintextBeyondLoopback { addr: _addr } }
-fn f56(_found: treewarden_cluster::transport::Identity, _wanted: std::string::String) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::WrongCredentials { found: _found, wanted: _wanted } }
 fn f57(_0: treewarden_remote::LinkConfigError) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::Links { 0: _0 } }
-fn f58(_0: treewarden_cluster::agent::AgentError) -> treewarden_cluster::NodeError { treewarden_cluster::NodeError::Agent { 0: _0 } }
-fn f59(it: treewarden_cluster::NodeError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::agent as _;
-use treewarden_cluster::agent::Agent as _;
-use treewarden_cluster::agent::AgentConfig as _;
-use treewarden_cluster::agent::AgentError as _;
-fn f60(_0: treewarden_cluster::membership::NameError) -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::Name { 0: _0 } }
-fn f61(_0: treewarden_cluster::membership::CommandError) -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::Settings { 0: _0 } }
-fn f62(_addr: std::net::SocketAddr) -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::AddressInUse { addr: _addr } }
-fn f63(_addr: std::net::SocketAddr, _source: std::io::Error) -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::Bind { addr: _addr, source: _source } }
-fn f64(_bind: std::net::SocketAddr) -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::AdvertiseNeeded { bind: _bind } }
-fn f65() -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::LeaseNeeded {  } }
-fn f66() -> treewarden_cluster::agent::AgentError { treewarden_cluster::agent::AgentError::Randomness {  } }
-fn f67(it: treewarden_cluster::agent::AgentError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::agent::AgentHandle as _;
-use treewarden_cluster::agent::AgentStats as _;
-fn f68(_membership: treewarden_cluster::membership::Stats, _refusals: treewarden_cluster::datagram::Refusals, _send_errors: u64, _receive_errors: u64, _streams_refused: u64, _seeds_failed: u64) -> treewarden_cluster::agent::AgentStats { treewarden_cluster::agent::AgentStats { membership: _membership, refusals: _refusals, send_errors: _send_errors, receive_errors: _receive_errors, streams_refused: _streams_refused, seeds_failed: _seeds_failed } }
-fn f69(it: treewarden_cluster::agent::AgentStats) -> treewarden_cluster::membership::Stats { it.membership }
-fn f70(it: treewarden_cluster::agent::AgentStats) -> treewarden_cluster::datagram::Refusals { it.refusals }
-fn f71(it: treewarden_cluster::agent::AgentStats) -> u64 { it.send_errors }
-fn f72(it: treewarden_cluster::agent::AgentStats) -> u64 { it.receive_errors }
-fn f73(it: treewarden_cluster::agent::AgentStats) -> u64 { it.streams_refused }
-fn f74(it: treewarden_cluster::agent::AgentStats) -> u64 { it.seeds_failed }
-fn f75(it: treewarden_cluster::agent::AgentStats) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::agent::CallError as _;
-fn f76(_0: treewarden_cluster::membership::CommandError) -> treewarden_cluster::agent::CallError { treewarden_cluster::agent::CallError::Refused { 0: _0 } }
-fn f77(_0: treewarden_cluster::datagram::KeyError) -> treewarden_cluster::agent::CallError { treewarden_cluster::agent::CallError::Key { 0: _0 } }
-fn f78() -> treewarden_cluster::agent::CallError { treewarden_cluster::agent::CallError::NoKeyring {  } }
-fn f79() -> treewarden_cluster::agent::CallError { treewarden_cluster::agent::CallError::Stopped {  } }
-fn f80(it: treewarden_cluster::agent::CallError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::agent::DatagramTransport as _;
-fn f81<'this, This: treewarden_cluster::agent::DatagramTransport>(_0: &'this This) -> (impl std::future::Future<Output = std::io::Result<()>> + std::marker::Send) { <This as treewarden_cluster::agent::DatagramTransport>::readable(_0) }
-fn f82<'this, This: treewarden_cluster::agent::DatagramTransport>(_0: &'this This, _1: & mut [u8]) -> std::io::Result<(usize,std::net::SocketAddr,)> { <This as treewarden_cluster::agent::DatagramTransport>::try_recv_from(_0, _1) }
-fn f83<'this, This: treewarden_cluster::agent::DatagramTransport>(_0: &'this This, _1: & [u8], _2: std::net::SocketAddr) -> std::io::Result<usize> { <This as treewarden_cluster::agent::DatagramTransport>::try_send_to(_0, _1, _2) }
-fn f84<'this, This: treewarden_cluster::agent::DatagramTransport>(_0: &'this This, _1: std::net::SocketAddr) -> bool { <This as treewarden_cluster::agent::DatagramTransport>::is_open(_0, _1) }
-fn f85<'this, This: treewarden_cluster::agent::DatagramTransport>(_0: &'this This) -> std::io::Result<std::net::SocketAddr> { <This as treewarden_cluster::agent::DatagramTransport>::local_addr(_0) }
 use treewarden_cluster::agent::Direction as _;
 fn f86() -> treewarden_cluster::agent::Direction { treewarden_cluster::agent::Direction::In {  } }
 fn f87() -> treewarden_cluster::agent::Direction { treewarden_cluster::agent::Direction::Out {  } }
 fn f88(it: treewarden_cluster::agent::Direction) { match it { treewarden_cluster::agent::Direction::In { .. } => {}, treewarden_cluster::agent::Direction::Out { .. } => {} } }
 fn f89(it: treewarden_cluster::agent::Direction) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord { it }
-use treewarden_cluster::agent::Events as _;
 async fn f90<'this>(_0: &'this mut treewarden_cluster::agent::Events) -> std::option::Option<treewarden_membership::Event> { <treewarden_cluster::agent::Events>::next(_0).await }
-fn f91<'this>(_0: &'this treewarden_cluster::agent::Events) -> u64 { <treewarden_cluster::agent::Events>::missed(_0) }
-fn f92(it: treewarden_cluster::agent::Events) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
 use treewarden_cluster::agent::Gate as _;
 fn f93() -> treewarden_cluster::agent::Gate { <treewarden_cluster::agent::Gate>::new() }
 fn f94<'this>(_0: &'this treewarden_cluster::agent::Gate, _1: std::net::SocketAddr) { <treewarden_cluster::agent::Gate>::cut(_0, _1) }
@@ -119,105 +42,12 @@ fn f102(it: treewarden_cluster::agent::Impairment) -> bool { it.is_cut }
 fn f103(it: treewarden_cluster::agent::Impairment) -> std::time::Duration { it.delay }
 fn f104(it: treewarden_cluster::agent::Impairment) -> std::option::Option<u64> { it.bytes_per_second }
 fn f105(it: treewarden_cluster::agent::Impairment) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::agent::Notices as _;
-async fn f106<'this>(_0: &'this mut treewarden_cluster::agent::Notices) -> std::option::Option<treewarden_cluster::membership::Notice> { <treewarden_cluster::agent::Notices>::next(_0).await }
-fn f107<'this>(_0: &'this treewarden_cluster::agent::Notices) -> u64 { <treewarden_cluster::agent::Notices>::missed(_0) }
-fn f108(it: treewarden_cluster::agent::Notices) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::agent::Preset as _;
-fn f109() -> treewarden_cluster::agent::Preset { treewarden_cluster::agent::Preset::Local {  } }
-fn f110() -> treewarden_cluster::agent::Preset { treewarden_cluster::agent::Preset::Lan {  } }
-fn f111() -> treewarden_cluster::agent::Preset { treewarden_cluster::agent::Preset::Wan {  } }
-fn f112(it: treewarden_cluster::agent::Preset) { match it { treewarden_cluster::agent::Preset::Local { .. } => {}, treewarden_cluster::agent::Preset::Lan { .. } => {}, treewarden_cluster::agent::Preset::Wan { .. } => {} } }
-fn f113(_0: treewarden_cluster::agent::Preset) -> treewarden_cluster::membership::Config { <treewarden_cluster::agent::Preset>::membership(_0) }
-fn f114(_0: treewarden_cluster::agent::Preset) -> std::time::Duration { <treewarden_cluster::agent::Preset>::stable_after(_0) }
-fn f115(it: treewarden_cluster::agent::Preset) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::agent::Rejoin as _;
-fn f116() -> treewarden_cluster::agent::Rejoin { treewarden_cluster::agent::Rejoin::Automatically {  } }
-fn f117() -> treewarden_cluster::agent::Rejoin { treewarden_cluster::agent::Rejoin::Never {  } }
-fn f118(it: treewarden_cluster::agent::Rejoin) { match it { treewarden_cluster::agent::Rejoin::Automatically { .. } => {}, treewarden_cluster::agent::Rejoin::Never { .. } => {} } }
-fn f119(it: treewarden_cluster::agent::Rejoin) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::agent::ResolveFuture as _;
-use treewarden_cluster::agent::Resolver as _;
-fn f120<'r, This: treewarden_cluster::agent::Resolver>(_0: &'r This, _1: &'r str) -> treewarden_cluster::agent::ResolveFuture<'r> { <This as treewarden_cluster::agent::Resolver>::resolve(_0, _1) }
-use treewarden_cluster::agent::Security as _;
-fn f121(_0: treewarden_cluster::datagram::Keyring) -> treewarden_cluster::agent::Security { treewarden_cluster::agent::Security::Keyring { 0: _0 } }
-fn f122() -> treewarden_cluster::agent::Security { treewarden_cluster::agent::Security::PlaintextForLoopback {  } }
-fn f123(it: treewarden_cluster::agent::Security) { match it { treewarden_cluster::agent::Security::Keyring { .. } => {}, treewarden_cluster::agent::Security::PlaintextForLoopback { .. } => {} } }
-fn f124(it: treewarden_cluster::agent::Security) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::agent::Seed as _;
-fn f125(_0: std::net::SocketAddr) -> treewarden_cluster::agent::Seed { treewarden_cluster::agent::Seed::Addr { 0: _0 } }
-fn f126(_0: std::string::String) -> treewarden_cluster::agent::Seed { treewarden_cluster::agent::Seed::Host { 0: _0 } }
-fn f127(_0: std::path::PathBuf) -> treewarden_cluster::agent::Seed { treewarden_cluster::agent::Seed::File { 0: _0 } }
-fn f128(it: treewarden_cluster::agent::Seed) { match it { treewarden_cluster::agent::Seed::Addr { .. } => {}, treewarden_cluster::agent::Seed::Host { .. } => {}, treewarden_cluster::agent::Seed::File { .. } => {} } }
-fn f129(it: treewarden_cluster::agent::Seed) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::convert::From<std::net::SocketAddr> + std::str::FromStr<Err = treewarden_cluster::agent::SeedError> { it }
-use treewarden_cluster::agent::SeedError as _;
-fn f130(_text: std::string::String) -> treewarden_cluster::agent::SeedError { treewarden_cluster::agent::SeedError { text: _text } }
-fn f131(it: treewarden_cluster::agent::SeedError) -> std::string::String { it.text }
-fn f132(it: treewarden_cluster::agent::SeedError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::agent::SystemResolver as _;
-fn f133() -> treewarden_cluster::agent::SystemResolver { treewarden_cluster::agent::SystemResolver }
-fn f134(it: treewarden_cluster::agent::SystemResolver) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + treewarden_cluster::agent::Resolver { it }
-use treewarden_cluster::agent::seeds_from_env as _;
-fn f135(_0: & str) -> std::result::Result<std::vec::Vec<treewarden_cluster::agent::Seed>, treewarden_cluster::agent::SeedError> { treewarden_cluster::agent::seeds_from_env(_0) }
-use treewarden_cluster::datagram as _;
-use treewarden_cluster::datagram::Courier as _;
-use treewarden_cluster::datagram::Entropy as _;
-use treewarden_cluster::datagram::GREETING as _;
-fn f136() -> [u8; 4] { treewarden_cluster::datagram::GREETING }
-use treewarden_cluster::datagram::Key as _;
 fn f137(_0: (impl std::convert::AsRef<std::path::Path>)) -> std::result::Result<treewarden_cluster::datagram::Key, treewarden_cluster::datagram::KeyFileError> { <treewarden_cluster::datagram::Key>::from_file(_0) }
-fn f138(_0: [u8; 32]) -> treewarden_cluster::datagram::Key { <treewarden_cluster::datagram::Key>::from_bytes(_0) }
-fn f139(_0: & str) -> std::result::Result<treewarden_cluster::datagram::Key, treewarden_cluster::datagram::KeyError> { <treewarden_cluster::datagram::Key>::from_hex(_0) }
-fn f140() -> std::result::Result<treewarden_cluster::datagram::Key, treewarden_cluster::datagram::KeyError> { <treewarden_cluster::datagram::Key>::generate() }
-fn f141<'this>(_0: &'this treewarden_cluster::datagram::Key) -> std::string::String { <treewarden_cluster::datagram::Key>::to_hex(_0) }
-fn f142(it: treewarden_cluster::datagram::Key) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Debug { it }
-use treewarden_cluster::datagram::KeyError as _;
-fn f143(_digits: usize) -> treewarden_cluster::datagram::KeyError { treewarden_cluster::datagram::KeyError::Length { digits: _digits } }
-fn f144() -> treewarden_cluster::datagram::KeyError { treewarden_cluster::datagram::KeyError::Digit {  } }
-fn f145() -> treewarden_cluster::datagram::KeyError { treewarden_cluster::datagram::KeyError::Randomness {  } }
-fn f146() -> treewarden_cluster::datagram::KeyError { treewarden_cluster::datagram::KeyError::Unknown {  } }
-fn f147() -> treewarden_cluster::datagram::KeyError { treewarden_cluster::datagram::KeyError::InUse {  } }
-fn f148(it: treewarden_cluster::datagram::KeyError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
 use treewarden_cluster::datagram::KeyFileError as _;
 fn f149(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cluster::datagram::KeyFileError { treewarden_cluster::datagram::KeyFileError::Read { path: _path, source: _source } }
 fn f150(_path: std::path::PathBuf, _source: treewarden_cluster::datagram::KeyError) -> treewarden_cluster::datagram::KeyFileError { treewarden_cluster::datagram::KeyFileError::Key { path: _path, source: _source } }
 fn f151(it: treewarden_cluster::datagram::KeyFileError) { match it { treewarden_cluster::datagram::KeyFileError::Read { .. } => {}, treewarden_cluster::datagram::KeyFileError::Key { .. } => {} } }
 fn f152(it: treewarden_cluster::datagram::KeyFileError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::datagram::Keyring as _;
-fn f153(_0: treewarden_cluster::datagram::Key) -> treewarden_cluster::datagram::Keyring { <treewarden_cluster::datagram::Keyring>::new(_0) }
-fn f154<'this>(_0: &'this mut treewarden_cluster::datagram::Keyring, _1: treewarden_cluster::datagram::Key) { <treewarden_cluster::datagram::Keyring>::add(_0, _1) }
-fn f155<'this>(_0: &'this mut treewarden_cluster::datagram::Keyring, _1: & treewarden_cluster::datagram::Key) -> std::result::Result<(), treewarden_cluster::datagram::KeyError> { <treewarden_cluster::datagram::Keyring>::use_key(_0, _1) }
-fn f156<'this>(_0: &'this mut treewarden_cluster::datagram::Keyring, _1: & treewarden_cluster::datagram::Key) -> std::result::Result<(), treewarden_cluster::datagram::KeyError> { <treewarden_cluster::datagram::Keyring>::remove(_0, _1) }
-fn f157(it: treewarden_cluster::datagram::Keyring) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::datagram::Line as _;
-use treewarden_cluster::datagram::NONCE_BYTES as _;
-fn f158() -> usize { treewarden_cluster::datagram::NONCE_BYTES }
-use treewarden_cluster::datagram::OPENING_BYTES as _;
-fn f159() -> usize { treewarden_cluster::datagram::OPENING_BYTES }
-use treewarden_cluster::datagram::OVERHEAD_BYTES_MAX as _;
-fn f160() -> usize { treewarden_cluster::datagram::OVERHEAD_BYTES_MAX }
-use treewarden_cluster::datagram::Opened as _;
-fn f161(_0: std::vec::Vec<u8>) -> treewarden_cluster::datagram::Opened { treewarden_cluster::datagram::Opened::Payload { 0: _0 } }
-fn f162(_0: std::vec::Vec<std::vec::Vec<u8>>) -> treewarden_cluster::datagram::Opened { treewarden_cluster::datagram::Opened::Answer { 0: _0 } }
-fn f163(it: treewarden_cluster::datagram::Opened) { match it { treewarden_cluster::datagram::Opened::Payload { .. } => {}, treewarden_cluster::datagram::Opened::Answer { .. } => {} } }
-fn f164(it: treewarden_cluster::datagram::Opened) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::datagram::Refusal as _;
-fn f165() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Malformed {  } }
-fn f166() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Version {  } }
-fn f167() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Unauthentic {  } }
-fn f168() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Replayed {  } }
-fn f169() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Unproven {  } }
-fn f170() -> treewarden_cluster::datagram::Refusal { treewarden_cluster::datagram::Refusal::Unasked {  } }
-fn f171(it: treewarden_cluster::datagram::Refusal) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::datagram::Refusals as _;
-fn f172(_malformed: u64, _unauthentic: u64, _replayed: u64, _unproven: u64) -> treewarden_cluster::datagram::Refusals { treewarden_cluster::datagram::Refusals { malformed: _malformed, unauthentic: _unauthentic, replayed: _replayed, unproven: _unproven } }
-fn f173(it: treewarden_cluster::datagram::Refusals) -> u64 { it.malformed }
-fn f174(it: treewarden_cluster::datagram::Refusals) -> u64 { it.unauthentic }
-fn f175(it: treewarden_cluster::datagram::Refusals) -> u64 { it.replayed }
-fn f176(it: treewarden_cluster::datagram::Refusals) -> u64 { it.unproven }
-fn f177(it: treewarden_cluster::datagram::Refusals) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::datagram::SEAL_BYTES as _;
-fn f178() -> usize { treewarden_cluster::datagram::SEAL_BYTES }
 use treewarden_cluster::datagram::SecureSessions as _;
 fn f179(_0: & str, _1: treewarden_cluster::membership::BootUid, _2: treewarden_cluster::datagram::Keyring, _3: treewarden_cluster::datagram::Entropy, _4: usize) -> treewarden_cluster::datagram::SecureSessions { <treewarden_cluster::datagram::SecureSessions>::new(_0, _1, _2, _3, _4) }
 fn f180<'this>(_0: &'this treewarden_cluster::datagram::SecureSessions) -> &'this treewarden_cluster::datagram::Keyring { <treewarden_cluster::datagram::SecureSessions>::keyring(_0) }
@@ -233,29 +63,10 @@ fn f188(_0: std::option::Option<treewarden_cluster::datagram::Keyring>, _1: & st
 fn f189<'this>(_0: &'this mut treewarden_cluster::datagram::SecureStream, _1: & [u8], _2: [u8; 24]) -> std::vec::Vec<u8> { <treewarden_cluster::datagram::SecureStream>::seal(_0, _1, _2) }
 fn f190<'this>(_0: &'this mut treewarden_cluster::datagram::SecureStream, _1: & [u8]) -> std::result::Result<std::vec::Vec<u8>, treewarden_cluster::datagram::Refusal> { <treewarden_cluster::datagram::SecureStream>::open(_0, _1) }
 fn f191(it: treewarden_cluster::datagram::SecureStream) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::datagram::opening as _;
-fn f192(_0: bool, _1: & [u8; 16]) -> [u8; 22] { treewarden_cluster::datagram::opening(_0, _1) }
-use treewarden_cluster::datagram::read_opening as _;
-fn f193(_0: & [u8; 22], _1: bool) -> std::result::Result<[u8; 16], treewarden_cluster::datagram::Refusal> { treewarden_cluster::datagram::read_opening(_0, _1) }
-use treewarden_cluster::groups as _;
-use treewarden_cluster::groups::Address as _;
 fn f194(_node: treewarden_membership::NodeId, _target: std::string::String) -> treewarden_cluster::groups::Address { treewarden_cluster::groups::Address { node: _node, target: _target } }
 fn f195(it: treewarden_cluster::groups::Address) -> treewarden_membership::NodeId { it.node }
-fn f196(it: treewarden_cluster::groups::Address) -> std::string::String { it.target }
-fn f197(it: treewarden_cluster::groups::Address) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + serde::ser::Serialize + std::fmt::Display { it }
-fn f198<'de>(it: treewarden_cluster::groups::Address) -> impl serde::de::Deserialize<'de> { it }
-use treewarden_cluster::groups::Change as _;
-fn f199(_group: std::string::String, _member: treewarden_cluster::groups::Address) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::Joined { group: _group, member: _member } }
-fn f200(_group: std::string::String, _member: treewarden_cluster::groups::Address) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::Left { group: _group, member: _member } }
-fn f201(_name: std::string::String, _holder: std::option::Option<treewarden_cluster::groups::Address>) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::Name { name: _name, holder: _holder } }
-fn f202(_name: std::string::String, _loser: treewarden_cluster::groups::Address, _holder: treewarden_cluster::groups::Address) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::NameLost { name: _name, loser: _loser, holder: _holder } }
 fn f203(_node: treewarden_membership::NodeId) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::Unreachable { node: _node } }
 fn f204(_node: treewarden_membership::NodeId) -> treewarden_cluster::groups::Change { treewarden_cluster::groups::Change::Reachable { node: _node } }
-fn f205(it: treewarden_cluster::groups::Change) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::groups::Changes as _;
-async fn f206<'this>(_0: &'this mut treewarden_cluster::groups::Changes) -> std::option::Option<treewarden_cluster::groups::Change> { <treewarden_cluster::groups::Changes>::next(_0).await }
-fn f207<'this>(_0: &'this treewarden_cluster::groups::Changes) -> u64 { <treewarden_cluster::groups::Changes>::missed(_0) }
-fn f208(it: treewarden_cluster::groups::Changes) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
 use treewarden_cluster::groups::ClusterAsk as _;
 fn f209<'of, M: , T: , F: >(_0: treewarden_cluster::groups::ClusterAsk<'of, M, T, F>, _1: std::time::Duration) -> treewarden_cluster::groups::ClusterAsk<'of, M, T, F> { <treewarden_cluster::groups::ClusterAsk<'of, M, T, F>>::timeout(_0, _1) }
 fn f210<'of, M: , T: , F: >(_0: treewarden_cluster::groups::ClusterAsk<'of, M, T, F>, _1: tokio::time::Instant) -> treewarden_cluster::groups::ClusterAsk<'of, M, T, F> { <treewarden_cluster::groups::ClusterAsk<'of, M, T, F>>::deadline(_0, _1) }
@@ -265,90 +76,26 @@ fn f213<'a, M: , T: , F: >(it: treewarden_cluster::groups::ClusterAsk<'a, M, T, 
 fn f214<'a, M: , T: , F: >(it: treewarden_cluster::groups::ClusterAsk<'a, M, T, F>) -> impl std::marker::Unpin where F: std::marker::Unpin, M: , T: , F:  { it }
 fn f215<'a, M: , T: , F: >(it: treewarden_cluster::groups::ClusterAsk<'a, M, T, F>) -> impl std::future::IntoFuture<Output = std::result::Result<T, treewarden_remote::RemoteAskError>, IntoFuture = std::pin::Pin<std::boxed::Box<(dyn std::future::Future<Output = <treewarden_cluster::groups::ClusterAsk<'a, M, T, F> as std::future::IntoFuture>::Output> + std::marker::Send + 'a)>>> where M: treewarden_remote::RemoteMessage, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M + std::marker::Send + std::marker::Unpin + 'a, M: , T: , F:  { it }
 fn f216<'of, M: std::marker::Send + 'static, T: , F: >(it: treewarden_cluster::groups::ClusterAsk<'of, M, T, F>) -> impl std::fmt::Debug { it }
-use treewarden_cluster::groups::ClusterGroups as _;
 fn f217<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<(), treewarden_cluster::groups::GroupError> { <treewarden_cluster::groups::ClusterGroups>::join::<M>(_0, _1, _2) }
 fn f218<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> bool { <treewarden_cluster::groups::ClusterGroups>::leave::<M>(_0, _1, _2) }
 fn f219<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<(), treewarden_cluster::groups::GroupError> { <treewarden_cluster::groups::ClusterGroups>::register::<M>(_0, _1, _2) }
-fn f220<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str) -> bool { <treewarden_cluster::groups::ClusterGroups>::unregister(_0, _1) }
-fn f221<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str) -> std::vec::Vec<treewarden_cluster::groups::Found> { <treewarden_cluster::groups::ClusterGroups>::addresses(_0, _1) }
 fn f222<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str) -> std::vec::Vec<treewarden_cluster::groups::ClusterRef<M>> { <treewarden_cluster::groups::ClusterGroups>::members::<M>(_0, _1) }
 fn f223<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & treewarden_runtime::ActorRef<M>) -> treewarden_cluster::groups::Address { <treewarden_cluster::groups::ClusterGroups>::address::<M>(_0, _1) }
-fn f224<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str) -> std::option::Option<treewarden_cluster::groups::Found> { <treewarden_cluster::groups::ClusterGroups>::whereis(_0, _1) }
 fn f225<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str) -> std::option::Option<treewarden_cluster::groups::ClusterRef<M>> { <treewarden_cluster::groups::ClusterGroups>::find::<M>(_0, _1) }
-fn f226<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups) -> treewarden_cluster::groups::Changes { <treewarden_cluster::groups::ClusterGroups>::changes(_0) }
-fn f227<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups) -> u64 { <treewarden_cluster::groups::ClusterGroups>::refused(_0) }
-fn f228<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups) -> u64 { <treewarden_cluster::groups::ClusterGroups>::generation(_0) }
 fn f229<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: treewarden_runtime::Routing) -> treewarden_cluster::groups::GroupRouter<M> { <treewarden_cluster::groups::ClusterGroups>::router::<M>(_0, _1, _2) }
 fn f230<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: treewarden_runtime::Routing) -> treewarden_cluster::groups::GroupRouter<M> { <treewarden_cluster::groups::ClusterGroups>::router_over_all_zones::<M>(_0, _1, _2) }
-fn f231<'this>(_0: &'this treewarden_cluster::groups::ClusterGroups, _1: & str, _2: treewarden_runtime::Routing) -> treewarden_cluster::groups::GroupRouterBuilder { <treewarden_cluster::groups::ClusterGroups>::router_builder(_0, _1, _2) }
-fn f232(it: treewarden_cluster::groups::ClusterGroups) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::groups::ClusterRef as _;
-fn f233<M: >(_0: treewarden_runtime::ActorRef<M>) -> treewarden_cluster::groups::ClusterRef<M> { treewarden_cluster::groups::ClusterRef::Local { 0: _0 } }
 fn f234<M: >(_0: treewarden_remote::RemoteRef<M>) -> treewarden_cluster::groups::ClusterRef<M> { treewarden_cluster::groups::ClusterRef::Remote { 0: _0 } }
-fn f235<M: >(it: treewarden_cluster::groups::ClusterRef<M>) { match it { treewarden_cluster::groups::ClusterRef::Local { .. } => {}, treewarden_cluster::groups::ClusterRef::Remote { .. } => {} } }
 fn f236<'this, M: treewarden_remote::RemoteMessage, T: , F: >(_0: &'this treewarden_cluster::groups::ClusterRef<M>, _1: F) -> treewarden_cluster::groups::ClusterAsk<'this, M, T, F> where M: , T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M { <treewarden_cluster::groups::ClusterRef<M>>::request::<T, F>(_0, _1) }
 fn f237<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterRef<M>, _1: M) -> std::result::Result<(), treewarden_cluster::groups::ClusterTellError<M>> where M:  { <treewarden_cluster::groups::ClusterRef<M>>::try_tell(_0, _1) }
 async fn f238<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterRef<M>, _1: M) -> std::result::Result<(), treewarden_cluster::groups::ClusterTellError<M>> where M:  { <treewarden_cluster::groups::ClusterRef<M>>::tell(_0, _1).await }
 async fn f239<'this, M: treewarden_remote::RemoteMessage, T: , F: >(_0: &'this treewarden_cluster::groups::ClusterRef<M>, _1: std::time::Duration, _2: F) -> std::result::Result<T, treewarden_remote::RemoteAskError> where M: , T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M + std::marker::Send + std::marker::Unpin { <treewarden_cluster::groups::ClusterRef<M>>::ask::<T, F>(_0, _1, _2).await }
 fn f240<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::ClusterRef<M>) -> bool where M:  { <treewarden_cluster::groups::ClusterRef<M>>::is_local(_0) }
 fn f241<'this, M: treewarden_remote::RemoteMessage, T: std::marker::Send + 'static>(_0: &'this treewarden_cluster::groups::ClusterRef<M>) -> treewarden_runtime::Recipient<T> where M: , M: std::convert::From<T> { <treewarden_cluster::groups::ClusterRef<M>>::recipient::<T>(_0) }
-fn f242<M: >(it: treewarden_cluster::groups::ClusterRef<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f243<M: >(it: treewarden_cluster::groups::ClusterRef<M>) -> impl std::marker::Unpin + std::clone::Clone where M:  { it }
 fn f244<T: std::marker::Send + 'static, M: treewarden_remote::RemoteMessage + std::convert::From<T>>(it: treewarden_cluster::groups::ClusterRef<M>) -> impl treewarden_runtime::Deliver<T> where M:  { it }
-fn f245<M: std::marker::Send + 'static>(it: treewarden_cluster::groups::ClusterRef<M>) -> impl std::fmt::Debug where M:  { it }
-use treewarden_cluster::groups::ClusterTellError as _;
-fn f246<M: >(_0: treewarden_runtime::TellError<M>) -> treewarden_cluster::groups::ClusterTellError<M> { treewarden_cluster::groups::ClusterTellError::Local { 0: _0 } }
 fn f247<M: >(_0: treewarden_remote::RemoteTellError<M>) -> treewarden_cluster::groups::ClusterTellError<M> { treewarden_cluster::groups::ClusterTellError::Remote { 0: _0 } }
-fn f248<M: >(it: treewarden_cluster::groups::ClusterTellError<M>) { match it { treewarden_cluster::groups::ClusterTellError::Local { .. } => {}, treewarden_cluster::groups::ClusterTellError::Remote { .. } => {} } }
-fn f249<M: >(_0: treewarden_cluster::groups::ClusterTellError<M>) -> M where M:  { <treewarden_cluster::groups::ClusterTellError<M>>::into_message(_0) }
-fn f250<'this, M: >(_0: &'this treewarden_cluster::groups::ClusterTellError<M>) -> bool where M:  { <treewarden_cluster::groups::ClusterTellError<M>>::is_full(_0) }
-fn f251<M: >(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f252<M: >(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::marker::Sync where M: std::marker::Sync, M:  { it }
-fn f253<M: >(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::marker::Unpin where M: std::marker::Unpin, M:  { it }
-fn f254<M: std::clone::Clone>(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::clone::Clone where M:  { it }
-fn f255<M: std::cmp::PartialEq>(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::cmp::PartialEq where M:  { it }
-fn f256<M: std::cmp::Eq>(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::cmp::Eq where M:  { it }
-fn f257<M: >(it: treewarden_cluster::groups::ClusterTellError<M>) -> impl std::fmt::Display + std::fmt::Debug + std::error::Error where M:  { it }
-use treewarden_cluster::groups::ENTRIES_MAX as _;
-fn f258() -> usize { treewarden_cluster::groups::ENTRIES_MAX }
-use treewarden_cluster::groups::Found as _;
-fn f259(_address: treewarden_cluster::groups::Address, _is_reachable: bool, _is_draining: bool, _is_cordoned: bool, _zone: std::string::String) -> treewarden_cluster::groups::Found { treewarden_cluster::groups::Found { address: _address, is_reachable: _is_reachable, is_draining: _is_draining, is_cordoned: _is_cordoned, zone: _zone } }
-fn f260(it: treewarden_cluster::groups::Found) -> treewarden_cluster::groups::Address { it.address }
-fn f261(it: treewarden_cluster::groups::Found) -> bool { it.is_reachable }
-fn f262(it: treewarden_cluster::groups::Found) -> bool { it.is_draining }
-fn f263(it: treewarden_cluster::groups::Found) -> bool { it.is_cordoned }
-fn f264(it: treewarden_cluster::groups::Found) -> std::string::String { it.zone }
-fn f265<'this>(_0: &'this treewarden_cluster::groups::Found) -> bool { <treewarden_cluster::groups::Found>::takes_work(_0) }
-fn f266(it: treewarden_cluster::groups::Found) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
 use treewarden_cluster::groups::GroupAsk as _;
-use treewarden_cluster::groups::GroupAskError as _;
-fn f267() -> treewarden_cluster::groups::GroupAskError { treewarden_cluster::groups::GroupAskError::NobodyEligible {  } }
 fn f268(_0: treewarden_remote::RemoteAskError) -> treewarden_cluster::groups::GroupAskError { treewarden_cluster::groups::GroupAskError::Failed { 0: _0 } }
-fn f269(it: treewarden_cluster::groups::GroupAskError) { match it { treewarden_cluster::groups::GroupAskError::NobodyEligible { .. } => {}, treewarden_cluster::groups::GroupAskError::Failed { .. } => {} } }
-fn f270<'this>(_0: &'this treewarden_cluster::groups::GroupAskError) -> bool { <treewarden_cluster::groups::GroupAskError>::is_safe_to_retry(_0) }
-fn f271(it: treewarden_cluster::groups::GroupAskError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::groups::GroupError as _;
-fn f272(_bytes: usize) -> treewarden_cluster::groups::GroupError { treewarden_cluster::groups::GroupError::NameLength { bytes: _bytes } }
-fn f273() -> treewarden_cluster::groups::GroupError { treewarden_cluster::groups::GroupError::TooManyEntries {  } }
-fn f274(_name: std::string::String, _holder: treewarden_cluster::groups::Address) -> treewarden_cluster::groups::GroupError { treewarden_cluster::groups::GroupError::NameTaken { name: _name, holder: _holder } }
 fn f275(_0: treewarden_remote::ExposeError) -> treewarden_cluster::groups::GroupError { treewarden_cluster::groups::GroupError::Expose { 0: _0 } }
-fn f276(it: treewarden_cluster::groups::GroupError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::groups::GroupGather as _;
-use treewarden_cluster::groups::GroupGathered as _;
-use treewarden_cluster::groups::GroupRouteError as _;
-fn f277<M: >(_0: M) -> treewarden_cluster::groups::GroupRouteError<M> { treewarden_cluster::groups::GroupRouteError::NobodyEligible { 0: _0 } }
-fn f278<M: >(_0: M) -> treewarden_cluster::groups::GroupRouteError<M> { treewarden_cluster::groups::GroupRouteError::Full { 0: _0 } }
-fn f279<M: >(_0: treewarden_cluster::groups::ClusterTellError<M>) -> treewarden_cluster::groups::GroupRouteError<M> { treewarden_cluster::groups::GroupRouteError::Failed { 0: _0 } }
-fn f280<M: >(it: treewarden_cluster::groups::GroupRouteError<M>) { match it { treewarden_cluster::groups::GroupRouteError::NobodyEligible { .. } => {}, treewarden_cluster::groups::GroupRouteError::Full { .. } => {}, treewarden_cluster::groups::GroupRouteError::Failed { .. } => {} } }
-fn f281<M: >(_0: treewarden_cluster::groups::GroupRouteError<M>) -> M where M:  { <treewarden_cluster::groups::GroupRouteError<M>>::into_message(_0) }
-fn f282<M: >(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f283<M: >(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::marker::Sync where M: std::marker::Sync, M:  { it }
-fn f284<M: >(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::marker::Unpin where M: std::marker::Unpin, M:  { it }
-fn f285<M: std::clone::Clone>(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::clone::Clone where M:  { it }
-fn f286<M: std::cmp::PartialEq>(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::cmp::PartialEq where M:  { it }
-fn f287<M: std::cmp::Eq>(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::cmp::Eq where M:  { it }
-fn f288<M: >(it: treewarden_cluster::groups::GroupRouteError<M>) -> impl std::fmt::Display + std::fmt::Debug + std::error::Error where M:  { it }
-use treewarden_cluster::groups::GroupRouter as _;
 async fn f289<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: M) -> std::result::Result<(), treewarden_cluster::groups::GroupRouteError<M>> where M:  { <treewarden_cluster::groups::GroupRouter<M>>::tell(_0, _1).await }
 async fn f290<'this, M: treewarden_remote::RemoteMessage, K: std::hash::Hash + std::marker::Sync + ?std::marker::Sized>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: & K, _2: M) -> std::result::Result<(), treewarden_cluster::groups::GroupRouteError<M>> where M:  { <treewarden_cluster::groups::GroupRouter<M>>::tell_by::<K>(_0, _1, _2).await }
 fn f291<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: M) -> std::result::Result<(), treewarden_cluster::groups::GroupRouteError<M>> where M:  { <treewarden_cluster::groups::GroupRouter<M>>::try_tell(_0, _1) }
@@ -363,451 +110,55 @@ fn f299<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluste
 fn f300<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: & treewarden_cluster::groups::Address, _2: std::option::Option<std::time::Duration>) -> bool where M:  { <treewarden_cluster::groups::GroupRouter<M>>::eject(_0, _1, _2) }
 fn f301<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: & treewarden_cluster::groups::Address) -> bool where M:  { <treewarden_cluster::groups::GroupRouter<M>>::readmit(_0, _1) }
 fn f302<'this, M: treewarden_remote::RemoteMessage>(_0: &'this treewarden_cluster::groups::GroupRouter<M>, _1: & treewarden_cluster::groups::Address, _2: bool) -> bool where M:  { <treewarden_cluster::groups::GroupRouter<M>>::report(_0, _1, _2) }
-fn f303<M: >(it: treewarden_cluster::groups::GroupRouter<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f304<M: >(it: treewarden_cluster::groups::GroupRouter<M>) -> impl std::marker::Unpin + std::clone::Clone + std::fmt::Debug where M:  { it }
-use treewarden_cluster::groups::GroupRouterBuilder as _;
-fn f305(_0: treewarden_cluster::groups::GroupRouterBuilder, _1: treewarden_runtime::Ejection) -> treewarden_cluster::groups::GroupRouterBuilder { <treewarden_cluster::groups::GroupRouterBuilder>::eject(_0, _1) }
-fn f306(_0: treewarden_cluster::groups::GroupRouterBuilder) -> treewarden_cluster::groups::GroupRouterBuilder { <treewarden_cluster::groups::GroupRouterBuilder>::over_all_zones(_0) }
-fn f307(_0: treewarden_cluster::groups::GroupRouterBuilder, _1: u64) -> treewarden_cluster::groups::GroupRouterBuilder { <treewarden_cluster::groups::GroupRouterBuilder>::seed(_0, _1) }
 fn f308<M: treewarden_remote::RemoteMessage>(_0: treewarden_cluster::groups::GroupRouterBuilder) -> treewarden_cluster::groups::GroupRouter<M> { <treewarden_cluster::groups::GroupRouterBuilder>::build::<M>(_0) }
-fn f309(it: treewarden_cluster::groups::GroupRouterBuilder) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::groups::GroupTooFew as _;
-use treewarden_cluster::groups::MemberLoad as _;
-fn f310(it: treewarden_cluster::groups::MemberLoad) -> treewarden_cluster::groups::Address { it.address }
-fn f311(it: treewarden_cluster::groups::MemberLoad) -> usize { it.in_flight }
-fn f312(it: treewarden_cluster::groups::MemberLoad) -> std::option::Option<usize> { it.queued }
-fn f313(it: treewarden_cluster::groups::MemberLoad) -> std::option::Option<std::time::Duration> { it.latency }
-fn f314(it: treewarden_cluster::groups::MemberLoad) -> bool { it.is_eligible }
-fn f315(it: treewarden_cluster::groups::MemberLoad) -> bool { it.is_ejected }
-fn f316(it: treewarden_cluster::groups::MemberLoad) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::groups::TOPIC_BYTES_MAX as _;
-fn f317() -> usize { treewarden_cluster::groups::TOPIC_BYTES_MAX }
-use treewarden_cluster::membership as _;
-use treewarden_cluster::membership::BootUid as _;
-fn f318(_0: u64) -> treewarden_cluster::membership::BootUid { treewarden_cluster::membership::BootUid { 0: _0 } }
-fn f319(it: treewarden_cluster::membership::BootUid) -> u64 { it.0 }
-fn f320(it: treewarden_cluster::membership::BootUid) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + serde::ser::Serialize + std::fmt::Display { it }
-fn f321<'de>(it: treewarden_cluster::membership::BootUid) -> impl serde::de::Deserialize<'de> { it }
-use treewarden_cluster::membership::CORDON as _;
-fn f322() -> &'static str { treewarden_cluster::membership::CORDON }
-use treewarden_cluster::membership::Claim as _;
-fn f323() -> treewarden_cluster::membership::Claim { treewarden_cluster::membership::Claim::Alive {  } }
 fn f324(_accuser: treewarden_membership::NodeName) -> treewarden_cluster::membership::Claim { treewarden_cluster::membership::Claim::Suspect { accuser: _accuser } }
 fn f325(_accuser: treewarden_membership::NodeName) -> treewarden_cluster::membership::Claim { treewarden_cluster::membership::Claim::Unreachable { accuser: _accuser } }
 fn f326(_reason: treewarden_cluster::membership::DownReason, _decider: treewarden_membership::NodeName) -> treewarden_cluster::membership::Claim { treewarden_cluster::membership::Claim::Down { reason: _reason, decider: _decider } }
-fn f327(it: treewarden_cluster::membership::Claim) { match it { treewarden_cluster::membership::Claim::Alive { .. } => {}, treewarden_cluster::membership::Claim::Suspect { .. } => {}, treewarden_cluster::membership::Claim::Unreachable { .. } => {}, treewarden_cluster::membership::Claim::Down { .. } => {} } }
-fn f328<'this>(_0: &'this treewarden_cluster::membership::Claim) -> treewarden_cluster::membership::State { <treewarden_cluster::membership::Claim>::state(_0) }
-fn f329<'this>(_0: &'this treewarden_cluster::membership::Claim, _1: u64, _2: & treewarden_cluster::membership::Claim, _3: u64) -> bool { <treewarden_cluster::membership::Claim>::beats(_0, _1, _2, _3) }
-fn f330(it: treewarden_cluster::membership::Claim) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::CommandError as _;
-fn f331(_0: treewarden_cluster::membership::ConfigError) -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::Config { 0: _0 } }
-fn f332(_0: treewarden_cluster::membership::MetadataError) -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::Metadata { 0: _0 } }
-fn f333(_0: treewarden_cluster::membership::NoticeError) -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::Notice { 0: _0 } }
-fn f334() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::UnknownMember {  } }
-fn f335() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::Myself {  } }
-fn f336() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::AlreadyDown {  } }
-fn f337() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::NotUp {  } }
-fn f338() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::NotDown {  } }
-fn f339() -> treewarden_cluster::membership::CommandError { treewarden_cluster::membership::CommandError::BootNotGreater {  } }
-fn f340(it: treewarden_cluster::membership::CommandError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error + std::convert::From<treewarden_cluster::membership::NoticeError> + std::convert::From<treewarden_cluster::membership::ConfigError> + std::convert::From<treewarden_cluster::membership::MetadataError> { it }
-use treewarden_cluster::membership::Config as _;
-fn f341(_probe_interval: std::time::Duration, _probe_timeout: std::time::Duration, _indirect_probes: usize, _stream_fallback: bool, _gossip_interval: std::time::Duration, _gossip_fanout: usize, _retransmit_factor: u32, _suspicion_alpha: f64, _suspicion_beta: f64, _suspicion_confirmations: usize, _health_max: u32, _lifeguard: treewarden_cluster::membership::Lifeguard, _sync_interval: std::time::Duration, _sync_packets_max: usize, _contact_interval: std::time::Duration, _pause_threshold: std::time::Duration, _tombstone_for: std::time::Duration, _leave_linger: std::time::Duration, _packet_bytes_max: usize, _members_max: usize, _wire_version_max: u8) -> treewarden_cluster::membership::Config { treewarden_cluster::membership::Config { probe_interval: _probe_interval, probe_timeout: _probe_timeout, indirect_probes: _indirect_probes, stream_fallback: _stream_fallback, gossip_interval: _gossip_interval, gossip_fanout: _gossip_fanout, retransmit_factor: _retransmit_factor, suspicion_alpha: _suspicion_alpha, suspicion_beta: _suspicion_beta, suspicion_confirmations: _suspicion_confirmations, health_max: _health_max, lifeguard: _lifeguard, sync_interval: _sync_interval, sync_packets_max: _sync_packets_max, contact_interval: _contact_interval, pause_threshold: _pause_threshold, tombstone_for: _tombstone_for, leave_linger: _leave_linger, packet_bytes_max: _packet_bytes_max, members_max: _members_max, wire_version_max: _wire_version_max } }
-fn f342(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.probe_interval }
-fn f343(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.probe_timeout }
-fn f344(it: treewarden_cluster::membership::Config) -> usize { it.indirect_probes }
-fn f345(it: treewarden_cluster::membership::Config) -> bool { it.stream_fallback }
-fn f346(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.gossip_interval }
-fn f347(it: treewarden_cluster::membership::Config) -> usize { it.gossip_fanout }
-fn f348(it: treewarden_cluster::membership::Config) -> u32 { it.retransmit_factor }
-fn f349(it: treewarden_cluster::membership::Config) -> f64 { it.suspicion_alpha }
-fn f350(it: treewarden_cluster::membership::Config) -> f64 { it.suspicion_beta }
-fn f351(it: treewarden_cluster::membership::Config) -> usize { it.suspicion_confirmations }
-fn f352(it: treewarden_cluster::membership::Config) -> u32 { it.health_max }
-fn f353(it: treewarden_cluster::membership::Config) -> treewarden_cluster::membership::Lifeguard { it.lifeguard }
-fn f354(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.sync_interval }
-fn f355(it: treewarden_cluster::membership::Config) -> usize { it.sync_packets_max }
-fn f356(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.contact_interval }
-fn f357(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.pause_threshold }
-fn f358(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.tombstone_for }
-fn f359(it: treewarden_cluster::membership::Config) -> std::time::Duration { it.leave_linger }
-fn f360(it: treewarden_cluster::membership::Config) -> usize { it.packet_bytes_max }
-fn f361(it: treewarden_cluster::membership::Config) -> usize { it.members_max }
-fn f362(it: treewarden_cluster::membership::Config) -> u8 { it.wire_version_max }
-fn f363() -> treewarden_cluster::membership::Config { <treewarden_cluster::membership::Config>::local() }
-fn f364() -> treewarden_cluster::membership::Config { <treewarden_cluster::membership::Config>::lan() }
-fn f365() -> treewarden_cluster::membership::Config { <treewarden_cluster::membership::Config>::wan() }
-fn f366<'this>(_0: &'this treewarden_cluster::membership::Config) -> std::result::Result<(), treewarden_cluster::membership::ConfigError> { <treewarden_cluster::membership::Config>::validate(_0) }
-fn f367<'this>(_0: &'this treewarden_cluster::membership::Config, _1: usize) -> u32 { <treewarden_cluster::membership::Config>::notice_transmits(_0, _1) }
-fn f368<'this>(_0: &'this treewarden_cluster::membership::Config, _1: usize) -> u32 { <treewarden_cluster::membership::Config>::retransmits(_0, _1) }
-fn f369<'this>(_0: &'this treewarden_cluster::membership::Config, _1: usize) -> (std::time::Duration,std::time::Duration,) { <treewarden_cluster::membership::Config>::suspicion_bounds(_0, _1) }
-fn f370<'this>(_0: &'this treewarden_cluster::membership::Config, _1: usize) -> usize { <treewarden_cluster::membership::Config>::confirmations(_0, _1) }
-fn f371(it: treewarden_cluster::membership::Config) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default { it }
-use treewarden_cluster::membership::ConfigError as _;
-fn f372() -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::TooShort {  } }
-fn f373() -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::TimeoutNotBelowInterval {  } }
-fn f374(_bytes: usize) -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::PacketSize { bytes: _bytes } }
-fn f375() -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::Suspicion {  } }
-fn f376() -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::Zero {  } }
-fn f377(_version: u8) -> treewarden_cluster::membership::ConfigError { treewarden_cluster::membership::ConfigError::WireVersion { version: _version } }
-fn f378(it: treewarden_cluster::membership::ConfigError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-fn f379(it: treewarden_cluster::membership::CommandError) -> impl std::convert::From<treewarden_cluster::membership::ConfigError> { it }
-use treewarden_cluster::membership::DownReason as _;
-fn f380() -> treewarden_cluster::membership::DownReason { treewarden_cluster::membership::DownReason::Left {  } }
-fn f381() -> treewarden_cluster::membership::DownReason { treewarden_cluster::membership::DownReason::Policy {  } }
-fn f382() -> treewarden_cluster::membership::DownReason { treewarden_cluster::membership::DownReason::Operator {  } }
-fn f383() -> treewarden_cluster::membership::DownReason { treewarden_cluster::membership::DownReason::Replaced {  } }
-fn f384(it: treewarden_cluster::membership::DownReason) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash { it }
-use treewarden_cluster::membership::Event as _;
-use treewarden_cluster::membership::INCARNATION_MAX as _;
-fn f385() -> u64 { treewarden_cluster::membership::INCARNATION_MAX }
-use treewarden_cluster::membership::Identity as _;
 fn f386(_id: treewarden_membership::NodeId, _addr: std::net::SocketAddr, _metadata: treewarden_membership::Metadata) -> treewarden_cluster::membership::Identity { treewarden_cluster::membership::Identity { id: _id, addr: _addr, metadata: _metadata } }
 fn f387(it: treewarden_cluster::membership::Identity) -> treewarden_membership::NodeId { it.id }
-fn f388(it: treewarden_cluster::membership::Identity) -> std::net::SocketAddr { it.addr }
 fn f389(it: treewarden_cluster::membership::Identity) -> treewarden_membership::Metadata { it.metadata }
-fn f390(it: treewarden_cluster::membership::Identity) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::membership::Lifeguard as _;
-fn f391(_local_health: bool, _dynamic_suspicion: bool, _buddy: bool) -> treewarden_cluster::membership::Lifeguard { treewarden_cluster::membership::Lifeguard { local_health: _local_health, dynamic_suspicion: _dynamic_suspicion, buddy: _buddy } }
-fn f392(it: treewarden_cluster::membership::Lifeguard) -> bool { it.local_health }
-fn f393(it: treewarden_cluster::membership::Lifeguard) -> bool { it.dynamic_suspicion }
-fn f394(it: treewarden_cluster::membership::Lifeguard) -> bool { it.buddy }
-fn f395() -> treewarden_cluster::membership::Lifeguard { <treewarden_cluster::membership::Lifeguard>::ALL }
-fn f396() -> treewarden_cluster::membership::Lifeguard { <treewarden_cluster::membership::Lifeguard>::NONE }
-fn f397(it: treewarden_cluster::membership::Lifeguard) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::Machine as _;
-fn f398<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & [std::net::SocketAddr]) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::join(_0, _1, _2) }
 fn f399<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & [std::net::SocketAddr]) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::join_resolved(_0, _1, _2) }
 fn f400<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & [treewarden_membership::MemberInfo]) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::take_over(_0, _1, _2) }
-fn f401<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::leave(_0, _1) }
 fn f402<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: treewarden_membership::Metadata) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::set_metadata(_0, _1, _2) }
 fn f403<'this>(_0: &'this treewarden_cluster::membership::Machine) -> u64 { <treewarden_cluster::membership::Machine>::epoch_seen(_0) }
 fn f404<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: u64) { <treewarden_cluster::membership::Machine>::note_epoch(_0, _1, _2) }
 fn f405<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & treewarden_membership::NodeName) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::down(_0, _1, _2) }
-fn f406<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: treewarden_cluster::membership::BootUid) -> std::result::Result<(), treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::rejoin(_0, _1, _2) }
-fn f407<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & str, _3: & [u8]) -> std::result::Result<u64, treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::post(_0, _1, _2, _3) }
-fn f408<'this>(_0: &'this mut treewarden_cluster::membership::Machine) -> std::option::Option<treewarden_cluster::membership::Notice> { <treewarden_cluster::membership::Machine>::poll_notice(_0) }
-fn f409<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: std::time::Duration) -> bool { <treewarden_cluster::membership::Machine>::is_in_touch(_0, _1, _2) }
 fn f410<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & treewarden_membership::NodeId, _3: std::time::Duration) -> bool { <treewarden_cluster::membership::Machine>::is_silent(_0, _1, _2, _3) }
 fn f411<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: & treewarden_membership::NodeId) { <treewarden_cluster::membership::Machine>::handle_refused(_0, _1, _2) }
-fn f412<'this>(_0: &'this mut treewarden_cluster::membership::Machine) -> std::option::Option<treewarden_cluster::membership::StreamCall> { <treewarden_cluster::membership::Machine>::poll_call(_0) }
 fn f413<'this>(_0: &'this treewarden_cluster::membership::Machine) -> treewarden_cluster::membership::BootUid { <treewarden_cluster::membership::Machine>::boot_seen(_0) }
 fn f414<'this>(_0: &'this treewarden_cluster::membership::Machine) -> bool { <treewarden_cluster::membership::Machine>::is_kept_out(_0) }
-fn f415<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration, _2: u64, _3: treewarden_cluster::partition::LeaseAnswer) { <treewarden_cluster::membership::Machine>::handle_lease(_0, _1, _2, _3) }
-fn f416(_0: std::time::Duration, _1: treewarden_cluster::membership::Config, _2: treewarden_cluster::membership::Identity, _3: std::boxed::Box<(dyn treewarden_cluster::partition::PartitionPolicy)>, _4: u64) -> std::result::Result<treewarden_cluster::membership::Machine, treewarden_cluster::membership::CommandError> { <treewarden_cluster::membership::Machine>::new(_0, _1, _2, _3, _4) }
 fn f417<'this>(_0: &'this treewarden_cluster::membership::Machine) -> &'this treewarden_membership::NodeId { <treewarden_cluster::membership::Machine>::id(_0) }
-fn f418<'this>(_0: &'this treewarden_cluster::membership::Machine) -> u64 { <treewarden_cluster::membership::Machine>::incarnation(_0) }
-fn f419<'this>(_0: &'this treewarden_cluster::membership::Machine) -> &'this std::sync::Arc<treewarden_cluster::membership::Record> { <treewarden_cluster::membership::Machine>::record(_0) }
-fn f420<'this>(_0: &'this treewarden_cluster::membership::Machine) -> treewarden_cluster::membership::State { <treewarden_cluster::membership::Machine>::state(_0) }
 fn f421<'this>(_0: &'this treewarden_cluster::membership::Machine) -> (impl std::iter::Iterator<Item = treewarden_membership::MemberInfo>) { <treewarden_cluster::membership::Machine>::members(_0) }
 fn f422<'this>(_0: &'this treewarden_cluster::membership::Machine, _1: & treewarden_membership::NodeName) -> std::option::Option<treewarden_membership::MemberInfo> { <treewarden_cluster::membership::Machine>::member(_0, _1) }
-fn f423<'this>(_0: &'this treewarden_cluster::membership::Machine) -> usize { <treewarden_cluster::membership::Machine>::live_count(_0) }
-fn f424<'this>(_0: &'this treewarden_cluster::membership::Machine) -> usize { <treewarden_cluster::membership::Machine>::unreachable_count(_0) }
-fn f425<'this>(_0: &'this treewarden_cluster::membership::Machine) -> u64 { <treewarden_cluster::membership::Machine>::digest(_0) }
-fn f426<'this>(_0: &'this treewarden_cluster::membership::Machine) -> u32 { <treewarden_cluster::membership::Machine>::health_counter(_0) }
-fn f427<'this>(_0: &'this treewarden_cluster::membership::Machine) -> (usize,u32,) { <treewarden_cluster::membership::Machine>::broadcasts_waiting(_0) }
-fn f428<'this>(_0: &'this treewarden_cluster::membership::Machine) -> (usize,u32,) { <treewarden_cluster::membership::Machine>::notices_waiting(_0) }
-fn f429<'this>(_0: &'this treewarden_cluster::membership::Machine) -> &'this treewarden_cluster::membership::Config { <treewarden_cluster::membership::Machine>::config(_0) }
-fn f430<'this>(_0: &'this treewarden_cluster::membership::Machine) -> treewarden_cluster::membership::Stats { <treewarden_cluster::membership::Machine>::stats(_0) }
-fn f431<'this>(_0: &'this mut treewarden_cluster::membership::Machine, _1: std::time::Duration) { <treewarden_cluster::membership::Machine>::handle_timeout(_0, _1) }
-fn f432<'this>(_0: &'this treewarden_cluster::membership::Machine) -> std::option::Option<std::time::Duration> { <treewarden_cluster::membership::Machine>::poll_timeout(_0) }
-fn f433<'this>(_0: &'this mut treewarden_cluster::membership::Machine) -> std::option::Option<treewarden_cluster::membership::Transmit> { <treewarden_cluster::membership::Machine>::poll_transmit(_0) }
 fn f434<'this>(_0: &'this mut treewarden_cluster::membership::Machine) -> std::option::Option<treewarden_membership::Event> { <treewarden_cluster::membership::Machine>::poll_event(_0) }
-fn f435(it: treewarden_cluster::membership::Machine) -> impl std::marker::Send + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::membership::MemberInfo as _;
-use treewarden_cluster::membership::Metadata as _;
-use treewarden_cluster::membership::MetadataError as _;
-fn f436(_bytes: usize) -> treewarden_cluster::membership::MetadataError { treewarden_cluster::membership::MetadataError::TooLarge { bytes: _bytes } }
-fn f437() -> treewarden_cluster::membership::MetadataError { treewarden_cluster::membership::MetadataError::TooLong {  } }
-fn f438() -> treewarden_cluster::membership::MetadataError { treewarden_cluster::membership::MetadataError::HealthAbove100 {  } }
-fn f439(it: treewarden_cluster::membership::MetadataError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-fn f440(it: treewarden_cluster::membership::CommandError) -> impl std::convert::From<treewarden_cluster::membership::MetadataError> { it }
-use treewarden_cluster::membership::NAME_BYTES_MAX as _;
-fn f441() -> usize { treewarden_cluster::membership::NAME_BYTES_MAX }
-use treewarden_cluster::membership::NOTICES_OF_ONES_OWN_MAX as _;
-fn f442() -> usize { treewarden_cluster::membership::NOTICES_OF_ONES_OWN_MAX }
-use treewarden_cluster::membership::NOTICE_BYTES_MAX as _;
-fn f443() -> usize { treewarden_cluster::membership::NOTICE_BYTES_MAX }
-use treewarden_cluster::membership::NOTICE_NAME_BYTES_MAX as _;
-fn f444() -> usize { treewarden_cluster::membership::NOTICE_NAME_BYTES_MAX }
-use treewarden_cluster::membership::NameError as _;
-fn f445() -> treewarden_cluster::membership::NameError { treewarden_cluster::membership::NameError::Empty {  } }
-fn f446(_bytes: usize) -> treewarden_cluster::membership::NameError { treewarden_cluster::membership::NameError::TooLong { bytes: _bytes } }
-fn f447() -> treewarden_cluster::membership::NameError { treewarden_cluster::membership::NameError::ControlCharacter {  } }
-fn f448(it: treewarden_cluster::membership::NameError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::membership::NodeId as _;
-use treewarden_cluster::membership::NodeName as _;
-use treewarden_cluster::membership::Notice as _;
 fn f449(_origin: treewarden_membership::NodeId, _number: u64, _name: std::sync::Arc<str>, _payload: std::sync::Arc<[u8]>, _unknown: std::boxed::Box<[u8]>) -> treewarden_cluster::membership::Notice { treewarden_cluster::membership::Notice { origin: _origin, number: _number, name: _name, payload: _payload, unknown: _unknown } }
 fn f450(it: treewarden_cluster::membership::Notice) -> treewarden_membership::NodeId { it.origin }
-fn f451(it: treewarden_cluster::membership::Notice) -> u64 { it.number }
-fn f452(it: treewarden_cluster::membership::Notice) -> std::sync::Arc<str> { it.name }
-fn f453(it: treewarden_cluster::membership::Notice) -> std::sync::Arc<[u8]> { it.payload }
-fn f454(it: treewarden_cluster::membership::Notice) -> std::boxed::Box<[u8]> { it.unknown }
-fn f455(it: treewarden_cluster::membership::Notice) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::NoticeError as _;
-fn f456(_bytes: usize) -> treewarden_cluster::membership::NoticeError { treewarden_cluster::membership::NoticeError::PayloadTooLarge { bytes: _bytes } }
-fn f457(_bytes: usize) -> treewarden_cluster::membership::NoticeError { treewarden_cluster::membership::NoticeError::NameTooLong { bytes: _bytes } }
-fn f458() -> treewarden_cluster::membership::NoticeError { treewarden_cluster::membership::NoticeError::TooManyWaiting {  } }
-fn f459() -> treewarden_cluster::membership::NoticeError { treewarden_cluster::membership::NoticeError::VersionPinned {  } }
-fn f460(it: treewarden_cluster::membership::NoticeError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-fn f461(it: treewarden_cluster::membership::CommandError) -> impl std::convert::From<treewarden_cluster::membership::NoticeError> { it }
-use treewarden_cluster::membership::PACKET_BYTES_MIN as _;
-fn f462() -> usize { treewarden_cluster::membership::PACKET_BYTES_MIN }
-use treewarden_cluster::membership::RECORD_BYTES_MAX as _;
-fn f463() -> usize { treewarden_cluster::membership::RECORD_BYTES_MAX }
-use treewarden_cluster::membership::Record as _;
-use treewarden_cluster::membership::State as _;
-fn f464() -> treewarden_cluster::membership::State { treewarden_cluster::membership::State::Alive {  } }
-fn f465() -> treewarden_cluster::membership::State { treewarden_cluster::membership::State::Suspect {  } }
-fn f466() -> treewarden_cluster::membership::State { treewarden_cluster::membership::State::Unreachable {  } }
-fn f467(_0: treewarden_cluster::membership::DownReason) -> treewarden_cluster::membership::State { treewarden_cluster::membership::State::Down { 0: _0 } }
-fn f468(it: treewarden_cluster::membership::State) { match it { treewarden_cluster::membership::State::Alive { .. } => {}, treewarden_cluster::membership::State::Suspect { .. } => {}, treewarden_cluster::membership::State::Unreachable { .. } => {}, treewarden_cluster::membership::State::Down { .. } => {} } }
-fn f469(_0: treewarden_cluster::membership::State) -> bool { <treewarden_cluster::membership::State>::is_reachable(_0) }
-fn f470(_0: treewarden_cluster::membership::State) -> bool { <treewarden_cluster::membership::State>::is_down(_0) }
-fn f471(it: treewarden_cluster::membership::State) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + std::fmt::Display { it }
-use treewarden_cluster::membership::Stats as _;
-fn f472(_packets_sent: u64, _bytes_sent: u64, _packets_received: u64, _packets_refused: u64, _versions_refused: u64, _probes_failed: u64, _stream_calls: u64, _stream_answers: u64, _refutations: u64, _syncs_started: u64, _members_refused: u64, _pauses: u64, _notices_posted: u64, _notices_arrived: u64, _notices_repeated: u64, _notices_superseded: u64, _notices_replaced: u64, _notices_cut_short: u64, _notices_refused: u64, _notices_unread: u64) -> treewarden_cluster::membership::Stats { treewarden_cluster::membership::Stats { packets_sent: _packets_sent, bytes_sent: _bytes_sent, packets_received: _packets_received, packets_refused: _packets_refused, versions_refused: _versions_refused, probes_failed: _probes_failed, stream_calls: _stream_calls, stream_answers: _stream_answers, refutations: _refutations, syncs_started: _syncs_started, members_refused: _members_refused, pauses: _pauses, notices_posted: _notices_posted, notices_arrived: _notices_arrived, notices_repeated: _notices_repeated, notices_superseded: _notices_superseded, notices_replaced: _notices_replaced, notices_cut_short: _notices_cut_short, notices_refused: _notices_refused, notices_unread: _notices_unread } }
-fn f473(it: treewarden_cluster::membership::Stats) -> u64 { it.packets_sent }
-fn f474(it: treewarden_cluster::membership::Stats) -> u64 { it.bytes_sent }
-fn f475(it: treewarden_cluster::membership::Stats) -> u64 { it.packets_received }
-fn f476(it: treewarden_cluster::membership::Stats) -> u64 { it.packets_refused }
-fn f477(it: treewarden_cluster::membership::Stats) -> u64 { it.versions_refused }
-fn f478(it: treewarden_cluster::membership::Stats) -> u64 { it.probes_failed }
-fn f479(it: treewarden_cluster::membership::Stats) -> u64 { it.stream_calls }
-fn f480(it: treewarden_cluster::membership::Stats) -> u64 { it.stream_answers }
-fn f481(it: treewarden_cluster::membership::Stats) -> u64 { it.refutations }
-fn f482(it: treewarden_cluster::membership::Stats) -> u64 { it.syncs_started }
-fn f483(it: treewarden_cluster::membership::Stats) -> u64 { it.members_refused }
-fn f484(it: treewarden_cluster::membership::Stats) -> u64 { it.pauses }
-fn f485(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_posted }
-fn f486(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_arrived }
-fn f487(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_repeated }
-fn f488(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_superseded }
-fn f489(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_replaced }
-fn f490(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_cut_short }
-fn f491(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_refused }
-fn f492(it: treewarden_cluster::membership::Stats) -> u64 { it.notices_unread }
-fn f493(it: treewarden_cluster::membership::Stats) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::StreamCall as _;
-fn f494(_to: std::net::SocketAddr, _packet: std::vec::Vec<u8>, _within: std::time::Duration) -> treewarden_cluster::membership::StreamCall { treewarden_cluster::membership::StreamCall { to: _to, packet: _packet, within: _within } }
-fn f495(it: treewarden_cluster::membership::StreamCall) -> std::net::SocketAddr { it.to }
-fn f496(it: treewarden_cluster::membership::StreamCall) -> std::vec::Vec<u8> { it.packet }
-fn f497(it: treewarden_cluster::membership::StreamCall) -> std::time::Duration { it.within }
-fn f498(it: treewarden_cluster::membership::StreamCall) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::Transmit as _;
-fn f499(_to: std::net::SocketAddr, _bytes: std::vec::Vec<u8>) -> treewarden_cluster::membership::Transmit { treewarden_cluster::membership::Transmit { to: _to, bytes: _bytes } }
-fn f500(it: treewarden_cluster::membership::Transmit) -> std::net::SocketAddr { it.to }
-fn f501(it: treewarden_cluster::membership::Transmit) -> std::vec::Vec<u8> { it.bytes }
-fn f502(it: treewarden_cluster::membership::Transmit) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::membership::Update as _;
 fn f503(_name: treewarden_membership::NodeName, _boot: treewarden_cluster::membership::BootUid, _incarnation: u64, _claim: treewarden_cluster::membership::Claim, _record: std::option::Option<std::sync::Arc<treewarden_cluster::membership::Record>>, _unknown: std::boxed::Box<[u8]>) -> treewarden_cluster::membership::Update { treewarden_cluster::membership::Update { name: _name, boot: _boot, incarnation: _incarnation, claim: _claim, record: _record, unknown: _unknown } }
 fn f504(it: treewarden_cluster::membership::Update) -> treewarden_membership::NodeName { it.name }
-fn f505(it: treewarden_cluster::membership::Update) -> treewarden_cluster::membership::BootUid { it.boot }
-fn f506(it: treewarden_cluster::membership::Update) -> u64 { it.incarnation }
-fn f507(it: treewarden_cluster::membership::Update) -> treewarden_cluster::membership::Claim { it.claim }
-fn f508(it: treewarden_cluster::membership::Update) -> std::option::Option<std::sync::Arc<treewarden_cluster::membership::Record>> { it.record }
-fn f509(it: treewarden_cluster::membership::Update) -> std::boxed::Box<[u8]> { it.unknown }
-fn f510(it: treewarden_cluster::membership::Update) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::node as _;
 use treewarden_cluster::node::ConsensusSettings as _;
 fn f511(_0: (impl std::iter::IntoIterator<Item = (impl std::convert::Into<std::string::String>)>), _1: (impl std::convert::Into<std::path::PathBuf>)) -> std::result::Result<treewarden_cluster::node::ConsensusSettings, treewarden_cluster::node::VotersError> { <treewarden_cluster::node::ConsensusSettings>::new(_0, _1) }
 fn f512<'this>(_0: &'this treewarden_cluster::node::ConsensusSettings) -> &'this [std::string::String] { <treewarden_cluster::node::ConsensusSettings>::voters(_0) }
 fn f513<'this>(_0: &'this treewarden_cluster::node::ConsensusSettings) -> &'this std::path::Path { <treewarden_cluster::node::ConsensusSettings>::dir(_0) }
 fn f514(it: treewarden_cluster::node::ConsensusSettings) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::node::Drained as _;
-fn f515(_asks_left: u64) -> treewarden_cluster::node::Drained { treewarden_cluster::node::Drained { asks_left: _asks_left } }
-fn f516(it: treewarden_cluster::node::Drained) -> u64 { it.asks_left }
-fn f517(it: treewarden_cluster::node::Drained) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::node::Key as _;
-use treewarden_cluster::node::LinkSecurity as _;
-fn f518(_0: treewarden_cluster::transport::Credentials) -> treewarden_cluster::node::LinkSecurity { treewarden_cluster::node::LinkSecurity::Tls { 0: _0 } }
-fn f519() -> treewarden_cluster::node::LinkSecurity { treewarden_cluster::node::LinkSecurity::PlaintextOnLoopback {  } }
-fn f520(it: treewarden_cluster::node::LinkSecurity) { match it { treewarden_cluster::node::LinkSecurity::Tls { .. } => {}, treewarden_cluster::node::LinkSecurity::PlaintextOnLoopback { .. } => {} } }
-fn f521(it: treewarden_cluster::node::LinkSecurity) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::node::Node as _;
-use treewarden_cluster::node::NodeConfig as _;
-use treewarden_cluster::node::NodeError as _;
-use treewarden_cluster::node::NodeFileError as _;
-fn f522(_file: std::option::Option<std::path::PathBuf>, _field: std::string::String, _wrong: treewarden_cluster::node::Wrong) -> treewarden_cluster::node::NodeFileError { treewarden_cluster::node::NodeFileError { file: _file, field: _field, wrong: _wrong } }
-fn f523(it: treewarden_cluster::node::NodeFileError) -> std::option::Option<std::path::PathBuf> { it.file }
-fn f524(it: treewarden_cluster::node::NodeFileError) -> std::string::String { it.field }
-fn f525(it: treewarden_cluster::node::NodeFileError) -> treewarden_cluster::node::Wrong { it.wrong }
-fn f526(it: treewarden_cluster::node::NodeFileError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::node::Preset as _;
-use treewarden_cluster::node::Protocol as _;
-fn f527() -> treewarden_cluster::node::Protocol { treewarden_cluster::node::Protocol::Tcp {  } }
-fn f528() -> treewarden_cluster::node::Protocol { treewarden_cluster::node::Protocol::Udp {  } }
-fn f529(it: treewarden_cluster::node::Protocol) { match it { treewarden_cluster::node::Protocol::Tcp { .. } => {}, treewarden_cluster::node::Protocol::Udp { .. } => {} } }
-fn f530(it: treewarden_cluster::node::Protocol) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display { it }
-use treewarden_cluster::node::Rejoin as _;
-use treewarden_cluster::node::Seed as _;
 use treewarden_cluster::node::VotersError as _;
 fn f531(_count: usize) -> treewarden_cluster::node::VotersError { treewarden_cluster::node::VotersError::Count { count: _count } }
 fn f532(_name: std::string::String) -> treewarden_cluster::node::VotersError { treewarden_cluster::node::VotersError::Twice { name: _name } }
 fn f533(_name: std::string::String) -> treewarden_cluster::node::VotersError { treewarden_cluster::node::VotersError::Name { name: _name } }
 fn f534(it: treewarden_cluster::node::VotersError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_cluster::node::Wrong as _;
-fn f535(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Unreadable { path: _path, source: _source } }
-fn f536(_line: usize, _message: std::string::String) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Syntax { line: _line, message: _message } }
-fn f537(_known: std::vec::Vec<&'static str>) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Unknown { known: _known } }
-fn f538() -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Missing {  } }
-fn f539(_wanted: &'static str, _found: &'static str) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Type { wanted: _wanted, found: _found } }
-fn f540(_found: std::string::String, _bound: std::string::String) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Value { found: _found, bound: _bound } }
-fn f541(_other: &'static str) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Conflict { other: _other } }
-fn f542(_path: std::path::PathBuf, _source: treewarden_cluster::datagram::KeyError) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Key { path: _path, source: _source } }
-fn f543(_0: treewarden_cluster::transport::CredentialsError) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Credentials { 0: _0 } }
-fn f544(_0: treewarden_cluster::membership::ConfigError) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Membership { 0: _0 } }
 fn f545(_0: treewarden_remote::LinkConfigError) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Links { 0: _0 } }
-fn f546(_0: treewarden_cluster::NodeError) -> treewarden_cluster::node::Wrong { treewarden_cluster::node::Wrong::Node { 0: _0 } }
-fn f547(it: treewarden_cluster::node::Wrong) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + std::fmt::Display { it }
-use treewarden_cluster::partition as _;
-use treewarden_cluster::partition::DownAfter as _;
-fn f548(_0: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::DownAfter { <treewarden_cluster::partition::DownAfter>::new(_0) }
-fn f549(it: treewarden_cluster::partition::DownAfter) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::DownAll as _;
-fn f550(_0: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::DownAll { <treewarden_cluster::partition::DownAll>::new(_0) }
-fn f551(it: treewarden_cluster::partition::DownAll) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::KeepMajority as _;
-fn f552(_0: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::KeepMajority { <treewarden_cluster::partition::KeepMajority>::new(_0) }
-fn f553(_0: treewarden_cluster::partition::KeepMajority, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::partition::KeepMajority { <treewarden_cluster::partition::KeepMajority>::role(_0, _1) }
-fn f554(_0: treewarden_cluster::partition::KeepMajority, _1: treewarden_cluster::partition::OfTwo) -> treewarden_cluster::partition::KeepMajority { <treewarden_cluster::partition::KeepMajority>::of_two(_0, _1) }
-fn f555(it: treewarden_cluster::partition::KeepMajority) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::KeepOldest as _;
-fn f556(_0: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::KeepOldest { <treewarden_cluster::partition::KeepOldest>::new(_0) }
-fn f557(_0: treewarden_cluster::partition::KeepOldest, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::partition::KeepOldest { <treewarden_cluster::partition::KeepOldest>::role(_0, _1) }
-fn f558(_0: treewarden_cluster::partition::KeepOldest) -> treewarden_cluster::partition::KeepOldest { <treewarden_cluster::partition::KeepOldest>::even_if_alone(_0) }
-fn f559(it: treewarden_cluster::partition::KeepOldest) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::Lease as _;
 fn f560<'this, This: treewarden_cluster::partition::Lease>(_0: &'this This, _1: & treewarden_membership::NodeId) -> treewarden_cluster::partition::LeaseFuture<'this> { <This as treewarden_cluster::partition::Lease>::acquire(_0, _1) }
-use treewarden_cluster::partition::LeaseAnswer as _;
-fn f561() -> treewarden_cluster::partition::LeaseAnswer { treewarden_cluster::partition::LeaseAnswer::Granted {  } }
-fn f562() -> treewarden_cluster::partition::LeaseAnswer { treewarden_cluster::partition::LeaseAnswer::Refused {  } }
-fn f563(it: treewarden_cluster::partition::LeaseAnswer) { match it { treewarden_cluster::partition::LeaseAnswer::Granted { .. } => {}, treewarden_cluster::partition::LeaseAnswer::Refused { .. } => {} } }
-fn f564(it: treewarden_cluster::partition::LeaseAnswer) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::partition::LeaseFuture as _;
-use treewarden_cluster::partition::LeaseMajority as _;
-fn f565(_0: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::LeaseMajority { <treewarden_cluster::partition::LeaseMajority>::new(_0) }
-fn f566(_0: treewarden_cluster::partition::LeaseMajority, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::partition::LeaseMajority { <treewarden_cluster::partition::LeaseMajority>::role(_0, _1) }
-fn f567(_0: treewarden_cluster::partition::LeaseMajority, _1: std::time::Duration) -> treewarden_cluster::partition::LeaseMajority { <treewarden_cluster::partition::LeaseMajority>::minority_waits(_0, _1) }
-fn f568(it: treewarden_cluster::partition::LeaseMajority) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::OfTwo as _;
-fn f569() -> treewarden_cluster::partition::OfTwo { treewarden_cluster::partition::OfTwo::AskOperator {  } }
-fn f570() -> treewarden_cluster::partition::OfTwo { treewarden_cluster::partition::OfTwo::KeepOldest {  } }
-fn f571() -> treewarden_cluster::partition::OfTwo { treewarden_cluster::partition::OfTwo::BothGoOn {  } }
-fn f572() -> treewarden_cluster::partition::OfTwo { treewarden_cluster::partition::OfTwo::BothYield {  } }
-fn f573(it: treewarden_cluster::partition::OfTwo) { match it { treewarden_cluster::partition::OfTwo::AskOperator { .. } => {}, treewarden_cluster::partition::OfTwo::KeepOldest { .. } => {}, treewarden_cluster::partition::OfTwo::BothGoOn { .. } => {}, treewarden_cluster::partition::OfTwo::BothYield { .. } => {} } }
-fn f574(it: treewarden_cluster::partition::OfTwo) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
 use treewarden_cluster::partition::OnFlapping as _;
 fn f575() -> treewarden_cluster::partition::OnFlapping { treewarden_cluster::partition::OnFlapping::Decide {  } }
 fn f576() -> treewarden_cluster::partition::OnFlapping { treewarden_cluster::partition::OnFlapping::DownAll {  } }
 fn f577(it: treewarden_cluster::partition::OnFlapping) { match it { treewarden_cluster::partition::OnFlapping::Decide { .. } => {}, treewarden_cluster::partition::OnFlapping::DownAll { .. } => {} } }
 fn f578(it: treewarden_cluster::partition::OnFlapping) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::partition::PartitionPolicy as _;
-fn f579<'this, This: treewarden_cluster::partition::PartitionPolicy>(_0: &'this This, _1: & treewarden_cluster::partition::View) -> treewarden_cluster::partition::Verdict { <This as treewarden_cluster::partition::PartitionPolicy>::decide(_0, _1) }
-fn f580<'this, This: treewarden_cluster::partition::PartitionPolicy>(_0: &'this This) -> bool { <This as treewarden_cluster::partition::PartitionPolicy>::needs_lease(_0) }
-use treewarden_cluster::partition::Patience as _;
 fn f581(_stable_after: std::time::Duration, _restless: treewarden_cluster::partition::OnFlapping) -> treewarden_cluster::partition::Patience { treewarden_cluster::partition::Patience { stable_after: _stable_after, restless: _restless } }
-fn f582(it: treewarden_cluster::partition::Patience) -> std::time::Duration { it.stable_after }
 fn f583(it: treewarden_cluster::partition::Patience) -> treewarden_cluster::partition::OnFlapping { it.restless }
-fn f584(_0: std::time::Duration) -> treewarden_cluster::partition::Patience { <treewarden_cluster::partition::Patience>::new(_0) }
-fn f585<'this>(_0: &'this treewarden_cluster::partition::Patience, _1: usize) -> std::time::Duration { <treewarden_cluster::partition::Patience>::stable_after(_0, _1) }
-fn f586(it: treewarden_cluster::partition::Patience) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::convert::From<std::time::Duration> { it }
-use treewarden_cluster::partition::Peer as _;
 fn f587(_id: treewarden_membership::NodeId, _record: std::sync::Arc<treewarden_cluster::membership::Record>) -> treewarden_cluster::partition::Peer { treewarden_cluster::partition::Peer { id: _id, record: _record } }
 fn f588(it: treewarden_cluster::partition::Peer) -> treewarden_membership::NodeId { it.id }
-fn f589(it: treewarden_cluster::partition::Peer) -> std::sync::Arc<treewarden_cluster::membership::Record> { it.record }
-fn f590(it: treewarden_cluster::partition::Peer) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
 use treewarden_cluster::partition::SideLease as _;
 fn f591(_0: std::sync::Arc<(dyn treewarden::lease::Lease)>, _1: (impl std::convert::Into<std::string::String>), _2: std::time::Duration) -> treewarden_cluster::partition::SideLease { <treewarden_cluster::partition::SideLease>::new(_0, _1, _2) }
 fn f592(it: treewarden_cluster::partition::SideLease) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + treewarden_cluster::partition::Lease { it }
-use treewarden_cluster::partition::StaticQuorum as _;
-fn f593(_0: usize, _1: (impl std::convert::Into<treewarden_cluster::partition::Patience>)) -> treewarden_cluster::partition::StaticQuorum { <treewarden_cluster::partition::StaticQuorum>::new(_0, _1) }
-fn f594(_0: treewarden_cluster::partition::StaticQuorum, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::partition::StaticQuorum { <treewarden_cluster::partition::StaticQuorum>::role(_0, _1) }
-fn f595(it: treewarden_cluster::partition::StaticQuorum) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + treewarden_cluster::partition::PartitionPolicy { it }
-use treewarden_cluster::partition::Undecided as _;
-fn f596() -> treewarden_cluster::partition::Undecided { treewarden_cluster::partition::Undecided::TwoNodes {  } }
-fn f597(it: treewarden_cluster::partition::Undecided) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::partition::Unreachable as _;
-fn f598(_peer: treewarden_cluster::partition::Peer, _refused: bool, _for_duration: std::time::Duration) -> treewarden_cluster::partition::Unreachable { treewarden_cluster::partition::Unreachable { peer: _peer, refused: _refused, for_duration: _for_duration } }
-fn f599(it: treewarden_cluster::partition::Unreachable) -> treewarden_cluster::partition::Peer { it.peer }
-fn f600(it: treewarden_cluster::partition::Unreachable) -> bool { it.refused }
-fn f601(it: treewarden_cluster::partition::Unreachable) -> std::time::Duration { it.for_duration }
-fn f602(it: treewarden_cluster::partition::Unreachable) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::partition::Verdict as _;
-fn f603(_0: std::time::Duration) -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::WaitFor { 0: _0 } }
-fn f604() -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::Ask {  } }
-fn f605() -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::AskLease {  } }
-fn f606() -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::DownUnreachable {  } }
-fn f607() -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::DownMyself {  } }
-fn f608(_0: treewarden_cluster::partition::Undecided) -> treewarden_cluster::partition::Verdict { treewarden_cluster::partition::Verdict::Undecided { 0: _0 } }
-fn f609(it: treewarden_cluster::partition::Verdict) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::partition::View as _;
-fn f610(_reachable: std::vec::Vec<treewarden_cluster::partition::Peer>, _silent: std::vec::Vec<treewarden_cluster::partition::Peer>, _newcomers: std::vec::Vec<treewarden_cluster::partition::Peer>, _unreachable: std::vec::Vec<treewarden_cluster::partition::Unreachable>, _witnessed: bool, _stable_for: std::time::Duration, _lease: std::option::Option<treewarden_cluster::partition::LeaseAnswer>) -> treewarden_cluster::partition::View { treewarden_cluster::partition::View { reachable: _reachable, silent: _silent, newcomers: _newcomers, unreachable: _unreachable, witnessed: _witnessed, stable_for: _stable_for, lease: _lease } }
-fn f611(it: treewarden_cluster::partition::View) -> std::vec::Vec<treewarden_cluster::partition::Peer> { it.reachable }
-fn f612(it: treewarden_cluster::partition::View) -> std::vec::Vec<treewarden_cluster::partition::Peer> { it.silent }
-fn f613(it: treewarden_cluster::partition::View) -> std::vec::Vec<treewarden_cluster::partition::Peer> { it.newcomers }
-fn f614(it: treewarden_cluster::partition::View) -> std::vec::Vec<treewarden_cluster::partition::Unreachable> { it.unreachable }
-fn f615(it: treewarden_cluster::partition::View) -> bool { it.witnessed }
-fn f616(it: treewarden_cluster::partition::View) -> std::time::Duration { it.stable_for }
-fn f617(it: treewarden_cluster::partition::View) -> std::option::Option<treewarden_cluster::partition::LeaseAnswer> { it.lease }
-fn f618<'this>(_0: &'this treewarden_cluster::partition::View) -> usize { <treewarden_cluster::partition::View>::len(_0) }
-fn f619<'this>(_0: &'this treewarden_cluster::partition::View) -> bool { <treewarden_cluster::partition::View>::is_empty(_0) }
-fn f620(it: treewarden_cluster::partition::View) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::remote as _;
-use treewarden_cluster::remote::CodecError as _;
-use treewarden_cluster::remote::DeliveryError as _;
-use treewarden_cluster::remote::Directory as _;
-use treewarden_cluster::remote::ExposeError as _;
-use treewarden_cluster::remote::KEY_BYTES as _;
-use treewarden_cluster::remote::Lane as _;
-use treewarden_cluster::remote::LinkConfig as _;
-use treewarden_cluster::remote::LinkConfigError as _;
-use treewarden_cluster::remote::LinkCount as _;
-use treewarden_cluster::remote::LinkCounters as _;
-use treewarden_cluster::remote::LinkIdentity as _;
-use treewarden_cluster::remote::LinkKeys as _;
-use treewarden_cluster::remote::Links as _;
-use treewarden_cluster::remote::LinksError as _;
-use treewarden_cluster::remote::Location as _;
-use treewarden_cluster::remote::OpenRefusal as _;
-use treewarden_cluster::remote::PROTOCOL as _;
-use treewarden_cluster::remote::PROTOCOL_MIN as _;
-use treewarden_cluster::remote::Payload as _;
-use treewarden_cluster::remote::Refusal as _;
-use treewarden_cluster::remote::RemoteAsk as _;
-use treewarden_cluster::remote::RemoteAskError as _;
-use treewarden_cluster::remote::RemoteDelivery as _;
-use treewarden_cluster::remote::RemoteMessage as _;
-use treewarden_cluster::remote::RemoteMonitor as _;
-use treewarden_cluster::remote::RemoteRef as _;
-use treewarden_cluster::remote::RemoteTell as _;
-use treewarden_cluster::remote::RemoteTellError as _;
-use treewarden_cluster::remote::SharedBytes as _;
-use treewarden_cluster::remote::TARGET_BYTES_MAX as _;
-use treewarden_cluster::remote::UnknownTarget as _;
-use treewarden_cluster::remote::Window as _;
-use treewarden_cluster::remote::frame as _;
-use treewarden_cluster::remote::frame::Decoder as _;
-use treewarden_cluster::remote::frame::FRAGMENT_BYTES as _;
-use treewarden_cluster::remote::frame::FRAME_BYTES_MAX as _;
-use treewarden_cluster::remote::frame::FRAMING as _;
-use treewarden_cluster::remote::frame::Frame as _;
-use treewarden_cluster::remote::frame::FrameError as _;
-use treewarden_cluster::remote::frame::HANDSHAKE_FRAME_BYTES_MAX as _;
-use treewarden_cluster::remote::frame::Hello as _;
-use treewarden_cluster::remote::frame::LENGTH_BYTES as _;
-use treewarden_cluster::remote::frame::Messages as _;
-use treewarden_cluster::remote::frame::MessagesIter as _;
-use treewarden_cluster::remote::frame::Nack as _;
-use treewarden_cluster::remote::frame::NoAnswer as _;
-use treewarden_cluster::remote::frame::OpenRefusal as _;
-use treewarden_cluster::remote::frame::Refusal as _;
-use treewarden_cluster::remote::frame::Welcome as _;
-use treewarden_cluster::remote::frame::WireContext as _;
-use treewarden_cluster::remote::frame::WireDelivery as _;
-use treewarden_cluster::remote::frame::WireExit as _;
-use treewarden_cluster::remote::frame::encode as _;
-use treewarden_cluster::remote::from_postcard as _;
 use treewarden_cluster::remote::transport as _;
 use treewarden_cluster::remote::transport::Arriving as _;
 use treewarden_cluster::remote::transport::BINDING_BYTES as _;
@@ -826,23 +177,12 @@ use treewarden_cluster::remote::transport::Tcp as _;
 use treewarden_cluster::remote::transport::Tls as _;
 use treewarden_cluster::remote::transport::Transport as _;
 use treewarden_cluster::remote::transport::Writer as _;
-use treewarden_cluster::singleton as _;
-use treewarden_cluster::singleton::Duty as _;
 use treewarden_cluster::singleton::SingletonCommand as _;
 fn f621(_0: treewarden_cluster::singleton::Term) -> treewarden_cluster::singleton::SingletonCommand { treewarden_cluster::singleton::SingletonCommand::Begin { 0: _0 } }
 fn f622() -> treewarden_cluster::singleton::SingletonCommand { treewarden_cluster::singleton::SingletonCommand::Stop {  } }
 fn f623(it: treewarden_cluster::singleton::SingletonCommand) { match it { treewarden_cluster::singleton::SingletonCommand::Begin { .. } => {}, treewarden_cluster::singleton::SingletonCommand::Stop { .. } => {} } }
 fn f624(it: treewarden_cluster::singleton::SingletonCommand) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_cluster::singleton::SingletonConfig as _;
-fn f625(_role: std::option::Option<std::string::String>, _margin: std::time::Duration, _settling: std::time::Duration, _contact: std::time::Duration) -> treewarden_cluster::singleton::SingletonConfig { treewarden_cluster::singleton::SingletonConfig { role: _role, margin: _margin, settling: _settling, contact: _contact } }
-fn f626(it: treewarden_cluster::singleton::SingletonConfig) -> std::option::Option<std::string::String> { it.role }
-fn f627(it: treewarden_cluster::singleton::SingletonConfig) -> std::time::Duration { it.margin }
-fn f628(it: treewarden_cluster::singleton::SingletonConfig) -> std::time::Duration { it.settling }
-fn f629(it: treewarden_cluster::singleton::SingletonConfig) -> std::time::Duration { it.contact }
-fn f630(_0: std::time::Duration) -> treewarden_cluster::singleton::SingletonConfig { <treewarden_cluster::singleton::SingletonConfig>::new(_0) }
-fn f631(_0: treewarden_cluster::singleton::SingletonConfig, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::singleton::SingletonConfig { <treewarden_cluster::singleton::SingletonConfig>::role(_0, _1) }
 fn f632(_0: treewarden_cluster::singleton::SingletonConfig, _1: std::sync::Arc<(dyn treewarden::lease::Lease)>) -> treewarden_cluster::singleton::SingletonOptions { <treewarden_cluster::singleton::SingletonConfig>::exclusive(_0, _1) }
-fn f633(it: treewarden_cluster::singleton::SingletonConfig) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::default::Default { it }
 fn f634(it: treewarden_cluster::singleton::SingletonOptions) -> impl std::convert::From<treewarden_cluster::singleton::SingletonConfig> { it }
 use treewarden_cluster::singleton::SingletonElection as _;
 fn f635<'this>(_0: &'this treewarden_cluster::singleton::SingletonElection) -> &'this str { <treewarden_cluster::singleton::SingletonElection>::name(_0) }
@@ -858,68 +198,7 @@ fn f643<'this>(_0: &'this treewarden_cluster::singleton::SingletonOptions) -> bo
 fn f644(_0: treewarden_cluster::singleton::SingletonOptions, _1: std::time::Duration) -> treewarden_cluster::singleton::SingletonOptions { <treewarden_cluster::singleton::SingletonOptions>::ttl(_0, _1) }
 fn f645(_0: treewarden_cluster::singleton::SingletonOptions, _1: (impl std::convert::Into<std::string::String>)) -> treewarden_cluster::singleton::SingletonOptions { <treewarden_cluster::singleton::SingletonOptions>::lease_name(_0, _1) }
 fn f646(it: treewarden_cluster::singleton::SingletonOptions) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::convert::From<treewarden_cluster::singleton::SingletonConfig> { it }
-use treewarden_cluster::singleton::Term as _;
-fn f647(_epoch: u64) -> treewarden_cluster::singleton::Term { treewarden_cluster::singleton::Term { epoch: _epoch } }
-fn f648(it: treewarden_cluster::singleton::Term) -> u64 { it.epoch }
 fn f649<'this>(_0: &'this treewarden_cluster::singleton::Term) -> treewarden::lease::Token { <treewarden_cluster::singleton::Term>::token(_0) }
-fn f650(it: treewarden_cluster::singleton::Term) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash { it }
-use treewarden_cluster::transport as _;
-use treewarden_cluster::transport::Arriving as _;
-fn f651<This: treewarden_cluster::transport::Arriving>(_0: std::boxed::Box<This>) -> treewarden_cluster::transport::Boxed<'static, std::io::Result<treewarden_cluster::transport::Connection>> { <This as treewarden_cluster::transport::Arriving>::establish(_0) }
-fn f652<This: treewarden_cluster::transport::Arriving>(_0: std::boxed::Box<This>, _1: & [u8]) { <This as treewarden_cluster::transport::Arriving>::turn_away(_0, _1) }
-use treewarden_cluster::transport::BINDING_BYTES as _;
-fn f653() -> usize { treewarden_cluster::transport::BINDING_BYTES }
-use treewarden_cluster::transport::Boxed as _;
-use treewarden_cluster::transport::Connection as _;
-fn f654(_reader: treewarden_cluster::transport::Reader, _writer: treewarden_cluster::transport::Writer, _identity: std::option::Option<treewarden_cluster::transport::Identity>, _binding: [u8; 32]) -> treewarden_cluster::transport::Connection { treewarden_cluster::transport::Connection { reader: _reader, writer: _writer, identity: _identity, binding: _binding } }
-fn f655(it: treewarden_cluster::transport::Connection) -> treewarden_cluster::transport::Reader { it.reader }
-fn f656(it: treewarden_cluster::transport::Connection) -> treewarden_cluster::transport::Writer { it.writer }
-fn f657(it: treewarden_cluster::transport::Connection) -> std::option::Option<treewarden_cluster::transport::Identity> { it.identity }
-fn f658(it: treewarden_cluster::transport::Connection) -> [u8; 32] { it.binding }
-fn f659(it: treewarden_cluster::transport::Connection) -> impl std::marker::Send + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_cluster::transport::Credentials as _;
-fn f660(_0: (impl std::convert::AsRef<std::path::Path>), _1: & str) -> std::result::Result<treewarden_cluster::transport::Credentials, treewarden_cluster::transport::CredentialsError> { <treewarden_cluster::transport::Credentials>::from_dir(_0, _1) }
-fn f661(_0: & std::path::Path, _1: & std::path::Path, _2: & std::path::Path) -> std::result::Result<treewarden_cluster::transport::Credentials, treewarden_cluster::transport::CredentialsError> { <treewarden_cluster::transport::Credentials>::from_files(_0, _1, _2) }
-fn f662(_0: & [u8], _1: & [u8], _2: & [u8]) -> std::result::Result<treewarden_cluster::transport::Credentials, treewarden_cluster::transport::CredentialsError> { <treewarden_cluster::transport::Credentials>::from_pem(_0, _1, _2) }
-fn f663(_0: std::vec::Vec<rustls_pki_types::CertificateDer<'static>>, _1: std::vec::Vec<rustls_pki_types::CertificateDer<'static>>, _2: rustls_pki_types::PrivateKeyDer<'static>) -> std::result::Result<treewarden_cluster::transport::Credentials, treewarden_cluster::transport::CredentialsError> { <treewarden_cluster::transport::Credentials>::new(_0, _1, _2) }
 fn f664<'this>(_0: &'this treewarden_cluster::transport::Credentials) -> std::option::Option<std::time::Duration> { <treewarden_cluster::transport::Credentials>::ends_at(_0) }
-fn f665<'this>(_0: &'this treewarden_cluster::transport::Credentials) -> &'this treewarden_cluster::transport::Identity { <treewarden_cluster::transport::Credentials>::identity(_0) }
-fn f666(it: treewarden_cluster::transport::Credentials) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_cluster::transport::CredentialsError as _;
-fn f667(_path: std::path::PathBuf, _source: std::io::Error) -> treewarden_cluster::transport::CredentialsError { treewarden_cluster::transport::CredentialsError::Read { path: _path, source: _source } }
-fn f668(_part: treewarden_cluster::transport::Part) -> treewarden_cluster::transport::CredentialsError { treewarden_cluster::transport::CredentialsError::Pem { part: _part } }
-fn f669(_path: std::path::PathBuf, _part: treewarden_cluster::transport::Part) -> treewarden_cluster::transport::CredentialsError { treewarden_cluster::transport::CredentialsError::PemFile { path: _path, part: _part } }
 use treewarden_cluster::transport::Direction as _;
-use treewarden_cluster::transport::Gate as _;
-use treewarden_cluster::transport::Identity as _;
-fn f670(_cluster: std::string::String, _node: std::string::String) -> treewarden_cluster::transport::Identity { treewarden_cluster::transport::Identity { cluster: _cluster, node: _node } }
-fn f671(it: treewarden_cluster::transport::Identity) -> std::string::String { it.cluster }
-fn f672(it: treewarden_cluster::transport::Identity) -> std::string::String { it.node }
-fn f673(_0: & str, _1: & str) -> std::result::Result<treewarden_cluster::transport::Identity, treewarden_cluster::transport::IdentityError> { <treewarden_cluster::transport::Identity>::new(_0, _1) }
-fn f674<'this>(_0: &'this treewarden_cluster::transport::Identity) -> std::string::String { <treewarden_cluster::transport::Identity>::uri(_0) }
-fn f675(_0: & rustls_pki_types::CertificateDer<'_>) -> std::result::Result<treewarden_cluster::transport::Identity, treewarden_cluster::transport::IdentityError> { <treewarden_cluster::transport::Identity>::of_certificate(_0) }
-fn f676(it: treewarden_cluster::transport::Identity) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::fmt::Display { it }
-use treewarden_cluster::transport::IdentityError as _;
-fn f677(_what: &'static str, _name: std::string::String) -> treewarden_cluster::transport::IdentityError { treewarden_cluster::transport::IdentityError::Name { what: _what, name: _name } }
-fn f678() -> treewarden_cluster::transport::IdentityError { treewarden_cluster::transport::IdentityError::Malformed {  } }
-fn f679() -> treewarden_cluster::transport::IdentityError { treewarden_cluster::transport::IdentityError::NotOneNode {  } }
-fn f680(it: treewarden_cluster::transport::IdentityError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
 use treewarden_cluster::transport::Impairment as _;
-use treewarden_cluster::transport::Part as _;
-fn f681() -> treewarden_cluster::transport::Part { treewarden_cluster::transport::Part::Authority {  } }
-fn f682() -> treewarden_cluster::transport::Part { treewarden_cluster::transport::Part::Certificate {  } }
-fn f683() -> treewarden_cluster::transport::Part { treewarden_cluster::transport::Part::Key {  } }
-fn f684(it: treewarden_cluster::transport::Part) { match it { treewarden_cluster::transport::Part::Authority { .. } => {}, treewarden_cluster::transport::Part::Certificate { .. } => {}, treewarden_cluster::transport::Part::Key { .. } => {} } }
-fn f685(it: treewarden_cluster::transport::Part) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display { it }
-use treewarden_cluster::transport::Reader as _;
-use treewarden_cluster::transport::Tcp as _;
-fn f686(_0: tokio::net::TcpListener) -> treewarden_cluster::transport::Tcp { <treewarden_cluster::transport::Tcp>::new(_0) }
-fn f687(it: treewarden_cluster::transport::Tcp) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + treewarden_cluster::transport::Transport { it }
-use treewarden_cluster::transport::Tls as _;
-fn f688(_0: tokio::net::TcpListener, _1: treewarden_cluster::transport::Credentials) -> treewarden_cluster::transport::Tls { <treewarden_cluster::transport::Tls>::new(_0, _1) }
-fn f689(it: treewarden_cluster::transport::Tls) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug + treewarden_cluster::transport::Transport { it }
-use treewarden_cluster::transport::Transport as _;
-fn f690<'this, This: treewarden_cluster::transport::Transport>(_0: &'this This, _1: std::net::SocketAddr) -> treewarden_cluster::transport::Boxed<'this, std::io::Result<treewarden_cluster::transport::Connection>> { <This as treewarden_cluster::transport::Transport>::dial(_0, _1) }
-fn f691<'this, This: treewarden_cluster::transport::Transport>(_0: &'this This) -> treewarden_cluster::transport::Boxed<'this, std::io::Result<std::boxed::Box<(dyn treewarden_cluster::transport::Arriving)>>> { <This as treewarden_cluster::transport::Transport>::accept(_0) }
-fn f692<'this, This: treewarden_cluster::transport::Transport>(_0: &'this This) -> std::io::Result<std::net::SocketAddr> { <This as treewarden_cluster::transport::Transport>::local_addr(_0) }
-use treewarden_cluster::transport::Writer as _;

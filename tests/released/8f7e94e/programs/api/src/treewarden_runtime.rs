@@ -38,192 +38,25 @@ use treewarden_runtime::Actions as _;
 fn f31<'this>(_0: &'this treewarden_runtime::Actions, _1: (impl std::ops::Fn() -> std::option::Option<std::vec::Vec<treewarden_runtime::Action>> + std::marker::Send + std::marker::Sync + 'static)) { <treewarden_runtime::Actions>::add(_0, _1) }
 fn f32<'this>(_0: &'this treewarden_runtime::Actions) -> std::vec::Vec<treewarden_runtime::Action> { <treewarden_runtime::Actions>::all(_0) }
 fn f33(it: treewarden_runtime::Actions) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::Actor as _;
-fn f34<'this, This: treewarden_runtime::Actor>(_0: &'this mut This, _1: & mut treewarden_runtime::Context<This>) -> (impl std::future::Future<Output = std::result::Result<(), This::Error>> + std::marker::Send) { <This as treewarden_runtime::Actor>::started(_0, _1) }
-fn f35<'this, This: treewarden_runtime::Actor>(_0: &'this mut This, _1: This::Msg, _2: & mut treewarden_runtime::Context<This>) -> (impl std::future::Future<Output = std::result::Result<(), This::Error>> + std::marker::Send) { <This as treewarden_runtime::Actor>::handle(_0, _1, _2) }
-fn f36<'this, This: treewarden_runtime::Actor>(_0: &'this mut This, _1: & treewarden_runtime::ExitReason, _2: & mut treewarden_runtime::Context<This>) -> (impl std::future::Future<Output = ()> + std::marker::Send) { <This as treewarden_runtime::Actor>::stopped(_0, _1, _2) }
-fn f37<This: treewarden_runtime::Actor>(_0: & This::Msg) -> &'static str { <This as treewarden_runtime::Actor>::label(_0) }
-use treewarden_runtime::ActorId as _;
-fn f38(_0: treewarden_runtime::ActorId) -> u64 { <treewarden_runtime::ActorId>::get(_0) }
-fn f39(it: treewarden_runtime::ActorId) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + std::fmt::Display { it }
-use treewarden_runtime::ActorRef as _;
-fn f40<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>, _1: M) -> std::result::Result<(), treewarden_runtime::TellError<M>> where M:  { <treewarden_runtime::ActorRef<M>>::try_tell(_0, _1) }
-fn f41<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>, _1: M, _2: treewarden_runtime::MessageContext) -> std::result::Result<(), treewarden_runtime::TellError<M>> where M:  { <treewarden_runtime::ActorRef<M>>::try_tell_with(_0, _1, _2) }
-fn f42<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>, _1: & mut std::collections::vec_deque::VecDeque<M>) -> std::result::Result<(), treewarden_runtime::TellError<M>> where M:  { <treewarden_runtime::ActorRef<M>>::try_tell_all(_0, _1) }
-fn f43<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>, _1: M) -> treewarden_runtime::Tell<'this, M> where M:  { <treewarden_runtime::ActorRef<M>>::tell(_0, _1) }
-fn f44<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>, _1: M, _2: treewarden_runtime::MessageContext) -> treewarden_runtime::Tell<'this, M> where M:  { <treewarden_runtime::ActorRef<M>>::tell_with(_0, _1, _2) }
-async fn f45<'this, M: std::marker::Send + 'static, I: >(_0: &'this treewarden_runtime::ActorRef<M>, _1: I) -> std::result::Result<(), treewarden_runtime::TellAllError<M, I::IntoIter>> where M: , I: std::iter::IntoIterator<Item = M> { <treewarden_runtime::ActorRef<M>>::tell_all::<I>(_0, _1).await }
-fn f46<'this, M: std::marker::Send + 'static, T: , F: >(_0: &'this treewarden_runtime::ActorRef<M>, _1: F) -> treewarden_runtime::Ask<'this, M, T, F> where M: , T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M { <treewarden_runtime::ActorRef<M>>::ask::<T, F>(_0, _1) }
-fn f47<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>) -> bool where M:  { <treewarden_runtime::ActorRef<M>>::is_current(_0) }
-fn f48<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::WeakActorRef<M> where M:  { <treewarden_runtime::ActorRef<M>>::downgrade(_0) }
-fn f49<'this, M: std::marker::Send + 'static, T: >(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::Recipient<T> where M: , T: std::marker::Send + 'static, M: std::convert::From<T> { <treewarden_runtime::ActorRef<M>>::recipient::<T>(_0) }
-fn f50<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::Monitor where M:  { <treewarden_runtime::ActorRef<M>>::monitor(_0) }
-async fn f51<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::ExitReason where M:  { <treewarden_runtime::ActorRef<M>>::closed(_0).await }
-fn f52<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) where M:  { <treewarden_runtime::ActorRef<M>>::stop(_0) }
-fn f53<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) where M:  { <treewarden_runtime::ActorRef<M>>::drain(_0) }
-fn f54<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) where M:  { <treewarden_runtime::ActorRef<M>>::kill(_0) }
-fn f55<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> std::sync::Arc<str> where M:  { <treewarden_runtime::ActorRef<M>>::path(_0) }
-fn f56<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::ActorId where M:  { <treewarden_runtime::ActorRef<M>>::id(_0) }
-fn f57<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> &'this treewarden_runtime::System where M:  { <treewarden_runtime::ActorRef<M>>::system(_0) }
-fn f58<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> u64 where M:  { <treewarden_runtime::ActorRef<M>>::incarnation(_0) }
-fn f59<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::AddressState where M:  { <treewarden_runtime::ActorRef<M>>::state(_0) }
-fn f60<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> bool where M:  { <treewarden_runtime::ActorRef<M>>::is_gone(_0) }
-fn f61<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> usize where M:  { <treewarden_runtime::ActorRef<M>>::queue_depth(_0) }
-fn f62<'this, M: >(_0: &'this treewarden_runtime::ActorRef<M>) -> treewarden_runtime::MailboxLoad where M:  { <treewarden_runtime::ActorRef<M>>::mailbox_load(_0) }
-fn f63<'this, M: std::marker::Send + 'static, Request: , Answer: , F: >(_0: &'this treewarden_runtime::ActorRef<M>, _1: F) -> treewarden_runtime::AskService<M, Request, Answer, F> where M: , F: std::ops::Fn(Request, treewarden_runtime::Reply<Answer>) -> M + std::marker::Send + std::marker::Sync + 'static, Answer: std::marker::Send + 'static { <treewarden_runtime::ActorRef<M>>::service::<Request, Answer, F>(_0, _1) }
-fn f64<'this, M: std::marker::Send + 'static, T: , F: >(_0: &'this treewarden_runtime::ActorRef<M>, _1: F) -> treewarden_runtime::ActorSink<M, F> where M: , F: std::ops::FnMut(T) -> M { <treewarden_runtime::ActorRef<M>>::sink::<T, F>(_0, _1) }
-fn f65<M: >(it: treewarden_runtime::ActorRef<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f66<M: >(it: treewarden_runtime::ActorRef<M>) -> impl std::marker::Unpin + std::clone::Clone + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::fmt::Debug where M:  { it }
-use treewarden_runtime::ActorSink as _;
-fn f67<M: , F: >(it: treewarden_runtime::ActorSink<M, F>) -> impl std::marker::Send where F: std::marker::Send, M: std::marker::Send, M: , F:  { it }
-fn f68<M: , F: >(it: treewarden_runtime::ActorSink<M, F>) -> impl std::marker::Unpin + std::fmt::Debug where M: , F:  { it }
-fn f69<M: std::marker::Send + 'static, T: , F: std::ops::FnMut(T) -> M>(it: treewarden_runtime::ActorSink<M, F>) -> impl futures_sink::Sink<T, Error = treewarden_runtime::TellError<M>> where M: , F:  { it }
-use treewarden_runtime::AddressState as _;
-fn f70() -> treewarden_runtime::AddressState { treewarden_runtime::AddressState::Running {  } }
-fn f71() -> treewarden_runtime::AddressState { treewarden_runtime::AddressState::Restarting {  } }
-fn f72() -> treewarden_runtime::AddressState { treewarden_runtime::AddressState::Stopped {  } }
-fn f73() -> treewarden_runtime::AddressState { treewarden_runtime::AddressState::Gone {  } }
-fn f74(it: treewarden_runtime::AddressState) { match it { treewarden_runtime::AddressState::Running { .. } => {}, treewarden_runtime::AddressState::Restarting { .. } => {}, treewarden_runtime::AddressState::Stopped { .. } => {}, treewarden_runtime::AddressState::Gone { .. } => {} } }
-fn f75(_0: treewarden_runtime::AddressState) -> &'static str { <treewarden_runtime::AddressState>::kind(_0) }
-fn f76(it: treewarden_runtime::AddressState) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash { it }
-use treewarden_runtime::Ask as _;
-fn f77<'a, M: , T: , F: >(_0: treewarden_runtime::Ask<'a, M, T, F>, _1: std::time::Duration) -> treewarden_runtime::Ask<'a, M, T, F> where M: std::marker::Send + 'static, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M, M: std::marker::Send + 'static, T: std::marker::Send + 'static, F:  { <treewarden_runtime::Ask<'a, M, T, F>>::timeout(_0, _1) }
-fn f78<'a, M: , T: , F: >(_0: treewarden_runtime::Ask<'a, M, T, F>, _1: tokio::time::Instant) -> treewarden_runtime::Ask<'a, M, T, F> where M: std::marker::Send + 'static, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M, M: std::marker::Send + 'static, T: std::marker::Send + 'static, F:  { <treewarden_runtime::Ask<'a, M, T, F>>::deadline(_0, _1) }
-fn f79<'a, M: , T: , F: >(_0: treewarden_runtime::Ask<'a, M, T, F>, _1: treewarden_runtime::MessageContext) -> treewarden_runtime::Ask<'a, M, T, F> where M: std::marker::Send + 'static, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M, M: std::marker::Send + 'static, T: std::marker::Send + 'static, F:  { <treewarden_runtime::Ask<'a, M, T, F>>::context(_0, _1) }
-fn f80<'a, M: , T: , F: >(it: treewarden_runtime::Ask<'a, M, T, F>) -> impl std::marker::Send where F: std::marker::Send, M: std::marker::Send + 'static, T: std::marker::Send + 'static, F:  { it }
-fn f81<'of, M: std::marker::Send + 'static, T: std::marker::Send + 'static, F: >(it: treewarden_runtime::Ask<'of, M, T, F>) -> impl std::marker::Unpin + std::fmt::Debug { it }
-fn f82<'of, M: , T: , F: >(it: treewarden_runtime::Ask<'of, M, T, F>) -> impl std::future::Future<Output = std::result::Result<T, treewarden_runtime::AskError>> where M: std::marker::Send + 'static, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M { it }
-use treewarden_runtime::AskError as _;
-fn f83() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Refused {  } }
-fn f84() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Expired {  } }
-fn f85() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Timeout {  } }
-fn f86() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Dead {  } }
-fn f87() -> treewarden_runtime::AskError { treewarden_runtime::AskError::CrashedBeforeHandling {  } }
-fn f88() -> treewarden_runtime::AskError { treewarden_runtime::AskError::CrashedWhileHandling {  } }
-fn f89() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Shed {  } }
-fn f90() -> treewarden_runtime::AskError { treewarden_runtime::AskError::NoReply {  } }
-fn f91() -> treewarden_runtime::AskError { treewarden_runtime::AskError::SelfAsk {  } }
-fn f92() -> treewarden_runtime::AskError { treewarden_runtime::AskError::Disconnected {  } }
-fn f93(_0: treewarden_runtime::AskError) -> bool { <treewarden_runtime::AskError>::is_safe_to_retry(_0) }
 fn f94(it: treewarden_runtime::AskError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::fmt::Display + std::error::Error + axum_core::response::IntoResponse { it }
 fn f95(it: treewarden::http::Refusal) -> impl std::convert::From<treewarden_runtime::AskError> { it }
 fn f96(it: tonic::Status) -> impl std::convert::From<treewarden_runtime::AskError> { it }
-use treewarden_runtime::AskService as _;
-fn f97<M: , Request: , Answer: , F: >(it: treewarden_runtime::AskService<M, Request, Answer, F>) -> impl std::marker::Send + std::marker::Sync where F: std::marker::Sync + std::marker::Send, M: std::marker::Send, M: , Request: , Answer: , F:  { it }
-fn f98<M: , Request: , Answer: , F: >(it: treewarden_runtime::AskService<M, Request, Answer, F>) -> impl std::marker::Unpin + std::clone::Clone where M: , Request: , Answer: , F:  { it }
-fn f99<M: , F: , Request: , Answer: >(it: treewarden_runtime::AskService<M, Request, Answer, F>) -> impl tower_service::Service<Request, Response = Answer, Error = treewarden_runtime::AskError, Future = std::pin::Pin<std::boxed::Box<(dyn std::future::Future<Output = std::result::Result<Answer, treewarden_runtime::AskError>> + std::marker::Send)>>> where M: std::marker::Send + 'static, Request: std::marker::Send + 'static, Answer: std::marker::Send + 'static, F: std::ops::Fn(Request, treewarden_runtime::Reply<Answer>) -> M + std::marker::Send + std::marker::Sync + 'static, M: , Request: , Answer: , F:  { it }
-fn f100<M: std::marker::Send + 'static, Request: , Answer: , F: >(it: treewarden_runtime::AskService<M, Request, Answer, F>) -> impl std::fmt::Debug where M: , Request: , Answer: , F:  { it }
-use treewarden_runtime::Attachment as _;
-fn f101<'this>(_0: &'this treewarden_runtime::Attachment) { <treewarden_runtime::Attachment>::detach(_0) }
-fn f102<'this>(_0: &'this treewarden_runtime::Attachment) -> bool { <treewarden_runtime::Attachment>::is_active(_0) }
-fn f103(it: treewarden_runtime::Attachment) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::Broadcast as _;
-fn f104(_told: usize, _missed: usize) -> treewarden_runtime::Broadcast { treewarden_runtime::Broadcast { told: _told, missed: _missed } }
-fn f105(it: treewarden_runtime::Broadcast) -> usize { it.told }
-fn f106(it: treewarden_runtime::Broadcast) -> usize { it.missed }
-fn f107(it: treewarden_runtime::Broadcast) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::ByClass as _;
-fn f108(it: treewarden_runtime::ByClass) -> u64 { it.sheddable }
-fn f109(it: treewarden_runtime::ByClass) -> u64 { it.default }
-fn f110(it: treewarden_runtime::ByClass) -> u64 { it.critical }
-fn f111<'this>(_0: &'this treewarden_runtime::ByClass) -> u64 { <treewarden_runtime::ByClass>::total(_0) }
-fn f112<'this>(_0: &'this treewarden_runtime::ByClass, _1: treewarden_runtime::Criticality) -> u64 { <treewarden_runtime::ByClass>::of(_0, _1) }
 fn f113(it: treewarden_runtime::ByClass) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::ops::AddAssign { it }
-use treewarden_runtime::Context as _;
-fn f114<'this, A: treewarden_runtime::Actor, B: treewarden_runtime::Actor<Msg = A::Msg>>(_0: &'this treewarden_runtime::Context<A>) -> treewarden_runtime::Context<B> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::wrapped::<B>(_0) }
-fn f115<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> treewarden_runtime::ActorRef<A::Msg> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::myself(_0) }
-fn f116<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> &'this treewarden_runtime::System where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::system(_0) }
-fn f117<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> std::sync::Arc<str> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::path(_0) }
-fn f118<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> treewarden_runtime::ActorId where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::id(_0) }
-fn f119<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> u64 where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::incarnation(_0) }
-fn f120<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> std::option::Option<&'this treewarden_runtime::MessageContext> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::message(_0) }
-fn f121<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::stop(_0) }
-fn f122<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::drain(_0) }
-fn f123<'this, A: treewarden_runtime::Actor, N: , F: >(_0: &'this treewarden_runtime::Context<A>, _1: & treewarden_runtime::ActorRef<N>, _2: F) -> treewarden_runtime::MonitorHandle where A: treewarden_runtime::Actor, N: std::marker::Send + 'static, F: std::ops::Fn(treewarden_runtime::MonitorEvent) -> A::Msg + std::marker::Send + std::marker::Sync + 'static { <treewarden_runtime::Context<A>>::monitor::<N, F>(_0, _1, _2) }
 fn f124<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> bool where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::is_stopping(_0) }
 fn f125<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> treewarden_runtime::FailureHandle<A::Msg> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::failure_handle(_0) }
-fn f126<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: treewarden_runtime::Stash) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::set_stash(_0, _1) }
-fn f127<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: A::Msg) -> std::result::Result<(), treewarden_runtime::StashFull<A::Msg>> where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::stash(_0, _1) }
-fn f128<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::unstash(_0) }
-fn f129<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::Context<A>) -> usize where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::stashed(_0) }
-fn f130<'this, A: treewarden_runtime::Actor, S: >(_0: &'this mut treewarden_runtime::Context<A>, _1: S, _2: (impl std::ops::FnMut(std::option::Option<S::Item>) -> A::Msg + std::marker::Send + 'static)) -> treewarden_runtime::Attachment where A: treewarden_runtime::Actor, S: futures_core::stream::Stream + std::marker::Send + 'static, S::Item: std::marker::Send { <treewarden_runtime::Context<A>>::attach::<S>(_0, _1, _2) }
 async fn f131<'this, A: treewarden_runtime::Actor, F: >(_0: &'this mut treewarden_runtime::Context<A>, _1: F, _2: (impl std::ops::FnOnce(F::Output) -> A::Msg + std::marker::Send + 'static)) where A: treewarden_runtime::Actor, F: std::future::Future<Output: std::marker::Send> + std::marker::Send + 'static { <treewarden_runtime::Context<A>>::pipe::<F>(_0, _1, _2).await }
 async fn f132<'this, A: treewarden_runtime::Actor, F: >(_0: &'this mut treewarden_runtime::Context<A>, _1: F, _2: (impl std::ops::FnOnce(std::result::Result<F::Output, treewarden_runtime::Panic>) -> A::Msg + std::marker::Send + 'static)) where A: treewarden_runtime::Actor, F: std::future::Future<Output: std::marker::Send> + std::marker::Send + 'static { <treewarden_runtime::Context<A>>::try_pipe::<F>(_0, _1, _2).await }
 async fn f133<'this, A: treewarden_runtime::Actor, T: std::marker::Send + 'static>(_0: &'this mut treewarden_runtime::Context<A>, _1: (impl std::ops::FnOnce() -> T + std::marker::Send + 'static), _2: (impl std::ops::FnOnce(T) -> A::Msg + std::marker::Send + 'static)) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::pipe_blocking::<T>(_0, _1, _2).await }
 async fn f134<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: (impl std::future::Future<Output = ()> + std::marker::Send + 'static)) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::spawn(_0, _1).await }
 fn f135<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: usize) where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::set_tasks_max(_0, _1) }
-fn f136<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: std::time::Duration, _2: A::Msg) -> treewarden_runtime::Timer where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::send_after(_0, _1, _2) }
-fn f137<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: tokio::time::Instant, _2: A::Msg) -> treewarden_runtime::Timer where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::send_at(_0, _1, _2) }
-fn f138<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: std::time::Duration, _2: treewarden_runtime::MissedTicks, _3: (impl std::ops::FnMut() -> A::Msg + std::marker::Send + 'static)) -> treewarden_runtime::Timer where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::send_every(_0, _1, _2, _3) }
-fn f139<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: std::time::Duration, _2: (impl std::ops::FnMut() -> A::Msg + std::marker::Send + 'static)) -> treewarden_runtime::Timer where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::idle_timeout(_0, _1, _2) }
-fn f140<'this, A: treewarden_runtime::Actor>(_0: &'this mut treewarden_runtime::Context<A>, _1: std::time::Duration, _2: A::Msg) -> treewarden_runtime::Timer where A: treewarden_runtime::Actor { <treewarden_runtime::Context<A>>::receive_timeout(_0, _1, _2) }
-fn f141<A: >(it: treewarden_runtime::Context<A>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin where A: treewarden_runtime::Actor { it }
-fn f142<A: treewarden_runtime::Actor>(it: treewarden_runtime::Context<A>) -> impl std::fmt::Debug where A: treewarden_runtime::Actor { it }
-use treewarden_runtime::Criticality as _;
-fn f143() -> treewarden_runtime::Criticality { treewarden_runtime::Criticality::Sheddable {  } }
-fn f144() -> treewarden_runtime::Criticality { treewarden_runtime::Criticality::Default {  } }
-fn f145() -> treewarden_runtime::Criticality { treewarden_runtime::Criticality::Critical {  } }
-fn f146(it: treewarden_runtime::Criticality) { match it { treewarden_runtime::Criticality::Sheddable { .. } => {}, treewarden_runtime::Criticality::Default { .. } => {}, treewarden_runtime::Criticality::Critical { .. } => {} } }
-fn f147(it: treewarden_runtime::Criticality) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash { it }
-use treewarden_runtime::DeadLetter as _;
-fn f148(_path: std::sync::Arc<str>, _message_type: &'static str, _reason: treewarden_runtime::DeadLetterReason, _context: std::option::Option<treewarden_runtime::MessageContext>) -> treewarden_runtime::DeadLetter { treewarden_runtime::DeadLetter { path: _path, message_type: _message_type, reason: _reason, context: _context } }
-fn f149(it: treewarden_runtime::DeadLetter) -> std::sync::Arc<str> { it.path }
-fn f150(it: treewarden_runtime::DeadLetter) -> &'static str { it.message_type }
-fn f151(it: treewarden_runtime::DeadLetter) -> treewarden_runtime::DeadLetterReason { it.reason }
-fn f152(it: treewarden_runtime::DeadLetter) -> std::option::Option<treewarden_runtime::MessageContext> { it.context }
-fn f153(it: treewarden_runtime::DeadLetter) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::DeadLetterReason as _;
-fn f154() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::DroppedNewest {  } }
-fn f155() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::DroppedOldest {  } }
-fn f156() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Expired {  } }
-fn f157() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Stopped {  } }
-fn f158() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Gone {  } }
-fn f159() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::GroupRestart {  } }
-fn f160() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::ReplyDiscarded {  } }
-fn f161() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Stale {  } }
-fn f162() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::SlowSubscriber {  } }
-fn f163() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Stashed {  } }
-fn f164() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::Shed {  } }
-fn f165() -> treewarden_runtime::DeadLetterReason { treewarden_runtime::DeadLetterReason::OverShare {  } }
-fn f166() -> [treewarden_runtime::DeadLetterReason; 12] { <treewarden_runtime::DeadLetterReason>::ALL }
-fn f167(_0: treewarden_runtime::DeadLetterReason) -> &'static str { <treewarden_runtime::DeadLetterReason>::kind(_0) }
-fn f168(it: treewarden_runtime::DeadLetterReason) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::fmt::Display { it }
-use treewarden_runtime::DeadLetters as _;
-fn f169<'this>(_0: &'this treewarden_runtime::DeadLetters, _1: treewarden_runtime::DeadLetterReason) -> u64 { <treewarden_runtime::DeadLetters>::count(_0, _1) }
-fn f170<'this>(_0: &'this treewarden_runtime::DeadLetters, _1: treewarden_runtime::DeadLetterReason, _2: treewarden_runtime::Criticality) -> u64 { <treewarden_runtime::DeadLetters>::count_of(_0, _1, _2) }
-fn f171<'this>(_0: &'this treewarden_runtime::DeadLetters) -> u64 { <treewarden_runtime::DeadLetters>::total(_0) }
-fn f172<'this>(_0: &'this treewarden_runtime::DeadLetters) -> tokio::sync::broadcast::Receiver<treewarden_runtime::DeadLetter> { <treewarden_runtime::DeadLetters>::subscribe(_0) }
-fn f173(it: treewarden_runtime::DeadLetters) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_runtime::Deliver as _;
-fn f174<'this, T: , This: treewarden_runtime::Deliver<T>>(_0: &'this This, _1: T) -> std::result::Result<(), treewarden_runtime::TellError<()>> { <This as treewarden_runtime::Deliver<T>>::try_deliver(_0, _1) }
-fn f175<'this, T: , This: treewarden_runtime::Deliver<T>>(_0: &'this This, _1: T) -> treewarden_runtime::RecipientTell<'this> { <This as treewarden_runtime::Deliver<T>>::deliver(_0, _1) }
-fn f176<'this, T: , This: treewarden_runtime::Deliver<T>>(_0: &'this This) -> std::sync::Arc<str> { <This as treewarden_runtime::Deliver<T>>::path(_0) }
 use treewarden_runtime::Dispatcher as _;
 fn f177() -> treewarden_runtime::Dispatcher { treewarden_runtime::Dispatcher::Caller {  } }
 fn f178(_0: std::sync::Arc<str>) -> treewarden_runtime::Dispatcher { treewarden_runtime::Dispatcher::Dispatcher { 0: _0 } }
 fn f179() -> treewarden_runtime::Dispatcher { treewarden_runtime::Dispatcher::OwnThread {  } }
 fn f180(it: treewarden_runtime::Dispatcher) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Ejection as _;
-fn f181(_0: u32) -> treewarden_runtime::Ejection { <treewarden_runtime::Ejection>::after(_0) }
-fn f182(_0: treewarden_runtime::Ejection, _1: std::time::Duration, _2: std::time::Duration) -> treewarden_runtime::Ejection { <treewarden_runtime::Ejection>::lasting(_0, _1, _2) }
 fn f183(_0: treewarden_runtime::Ejection, _1: f64) -> treewarden_runtime::Ejection { <treewarden_runtime::Ejection>::share_max(_0, _1) }
-fn f184<'this>(_0: &'this treewarden_runtime::Ejection, _1: usize, _2: usize) -> bool { <treewarden_runtime::Ejection>::has_room(_0, _1, _2) }
-fn f185(it: treewarden_runtime::Ejection) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq { it }
 use treewarden_runtime::EventSink as _;
 fn f186<'this, This: treewarden_runtime::EventSink>(_0: &'this This, _1: treewarden_runtime::Occurrence) { <This as treewarden_runtime::EventSink>::record(_0, _1) }
-use treewarden_runtime::ExitReason as _;
-fn f187() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Normal {  } }
-fn f188() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Shutdown {  } }
-fn f189(_0: treewarden_runtime::Failure) -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Failed { 0: _0 } }
-fn f190(_0: treewarden_runtime::Panic) -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Panicked { 0: _0 } }
-fn f191() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Killed {  } }
-fn f192() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Hung {  } }
-fn f193(_0: treewarden_runtime::Failure) -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Escalated { 0: _0 } }
-fn f194() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::NodeDown {  } }
-fn f195() -> treewarden_runtime::ExitReason { treewarden_runtime::ExitReason::Unreachable {  } }
-fn f196<'this>(_0: &'this treewarden_runtime::ExitReason) -> bool { <treewarden_runtime::ExitReason>::is_orderly(_0) }
-fn f197<'this>(_0: &'this treewarden_runtime::ExitReason) -> &'static str { <treewarden_runtime::ExitReason>::kind(_0) }
-fn f198(it: treewarden_runtime::ExitReason) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::fmt::Display { it }
 use treewarden_runtime::Exits as _;
 fn f199(it: treewarden_runtime::Exits) -> u64 { it.failed }
 fn f200(it: treewarden_runtime::Exits) -> u64 { it.panicked }
@@ -234,26 +67,15 @@ fn f204(it: treewarden_runtime::Exits) -> u64 { it.lost }
 fn f205<'this>(_0: &'this mut treewarden_runtime::Exits, _1: & treewarden_runtime::ExitReason) { <treewarden_runtime::Exits>::note(_0, _1) }
 fn f206<'this>(_0: &'this treewarden_runtime::Exits) -> [(&'static str,u64,); 6] { <treewarden_runtime::Exits>::by_reason(_0) }
 fn f207(it: treewarden_runtime::Exits) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Failure as _;
-fn f208(_0: (impl std::convert::Into<std::string::String>)) -> treewarden_runtime::Failure { <treewarden_runtime::Failure>::msg(_0) }
-fn f209(_0: std::boxed::Box<(dyn std::error::Error + std::marker::Send + std::marker::Sync)>) -> treewarden_runtime::Failure { <treewarden_runtime::Failure>::boxed(_0) }
 fn f210(_0: (impl std::error::Error + std::marker::Send + std::marker::Sync + 'static), _1: (impl std::convert::Into<std::boxed::Box<str>>)) -> treewarden_runtime::Failure { <treewarden_runtime::Failure>::with_text(_0, _1) }
 fn f211(_0: (impl std::convert::Into<std::boxed::Box<(dyn std::error::Error + std::marker::Send + std::marker::Sync)>>)) -> treewarden_runtime::Failure { <treewarden_runtime::Failure>::permanent(_0) }
 fn f212<'this>(_0: &'this treewarden_runtime::Failure) -> bool { <treewarden_runtime::Failure>::is_permanent(_0) }
-fn f213<'this>(_0: &'this treewarden_runtime::Failure) -> &'this (dyn std::error::Error + std::marker::Send + std::marker::Sync + 'static) { <treewarden_runtime::Failure>::error(_0) }
-fn f214<'this, E: std::error::Error + 'static>(_0: &'this treewarden_runtime::Failure) -> std::option::Option<&'this E> { <treewarden_runtime::Failure>::downcast_ref::<E>(_0) }
-fn f215<'this>(_0: &'this treewarden_runtime::Failure) -> &'static std::panic::Location<'static> { <treewarden_runtime::Failure>::location(_0) }
-fn f216<'this>(_0: &'this treewarden_runtime::Failure) -> &'this std::backtrace::Backtrace { <treewarden_runtime::Failure>::backtrace(_0) }
-fn f217<'this>(_0: &'this treewarden_runtime::Failure) -> (impl std::iter::Iterator<Item = &'this (dyn std::error::Error + 'static)>) { <treewarden_runtime::Failure>::chain(_0) }
-fn f218(it: treewarden_runtime::Failure) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Display + std::fmt::Debug { it }
-fn f219<E: std::error::Error + std::marker::Send + std::marker::Sync + 'static>(it: treewarden_runtime::Failure) -> impl std::convert::From<E> { it }
 fn f220(it: std::boxed::Box<(dyn std::error::Error)>) -> impl std::convert::From<treewarden_runtime::Failure> { it }
 fn f221(it: std::boxed::Box<(dyn std::error::Error + std::marker::Send + std::marker::Sync)>) -> impl std::convert::From<treewarden_runtime::Failure> { it }
 use treewarden_runtime::FailureHandle as _;
 fn f222<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::FailureHandle<M>, _1: treewarden_runtime::Failure) where M:  { <treewarden_runtime::FailureHandle<M>>::fail(_0, _1) }
 fn f223<M: >(it: treewarden_runtime::FailureHandle<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
 fn f224<M: >(it: treewarden_runtime::FailureHandle<M>) -> impl std::marker::Unpin + std::clone::Clone + std::fmt::Debug where M:  { it }
-use treewarden_runtime::Gather as _;
 fn f225<'a, M: , T: , F: , R: >(_0: treewarden_runtime::Gather<'a, M, T, F, R>) -> treewarden_runtime::Gather<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::Gather<'a, M, T, F, R>>::first(_0) }
 fn f226<'a, M: , T: , F: , R: >(_0: treewarden_runtime::Gather<'a, M, T, F, R>, _1: usize) -> treewarden_runtime::Gather<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::Gather<'a, M, T, F, R>>::quorum(_0, _1) }
 fn f227<'a, M: , T: , F: , R: >(_0: treewarden_runtime::Gather<'a, M, T, F, R>) -> treewarden_runtime::Gather<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::Gather<'a, M, T, F, R>>::all(_0) }
@@ -263,113 +85,13 @@ fn f230<'a, M: , T: , F: , R: >(it: treewarden_runtime::Gather<'a, M, T, F, R>) 
 fn f231<'a, M: , T: , F: , R: >(it: treewarden_runtime::Gather<'a, M, T, F, R>) -> impl std::marker::Sync where F: std::marker::Sync, R: std::marker::Sync, M: , T: , F: , R:  { it }
 fn f232<'a, M: , T: , F: , R: >(it: treewarden_runtime::Gather<'a, M, T, F, R>) -> impl std::marker::Unpin where F: std::marker::Unpin, M: , T: , F: , R:  { it }
 fn f233<'of, M: , T: , F: , R: std::fmt::Debug>(it: treewarden_runtime::Gather<'of, M, T, F, R>) -> impl std::fmt::Debug { it }
-use treewarden_runtime::Gathered as _;
-fn f234<T: , W: , E: >(_answers: std::vec::Vec<T>, _failures: std::vec::Vec<(W,E,)>) -> treewarden_runtime::Gathered<T, W, E> { treewarden_runtime::Gathered { answers: _answers, failures: _failures } }
-fn f235<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> std::vec::Vec<T> { it.answers }
-fn f236<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> std::vec::Vec<(W,E,)> { it.failures }
-fn f237<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::marker::Send where T: std::marker::Send, W: std::marker::Send, E: std::marker::Send, T: , W: , E:  { it }
-fn f238<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::marker::Sync where T: std::marker::Sync, W: std::marker::Sync, E: std::marker::Sync, T: , W: , E:  { it }
-fn f239<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::marker::Unpin where T: std::marker::Unpin, W: std::marker::Unpin, E: std::marker::Unpin, T: , W: , E:  { it }
-fn f240<T: std::clone::Clone, W: std::clone::Clone, E: std::clone::Clone>(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::clone::Clone where T: , W: , E:  { it }
-fn f241<T: std::fmt::Debug, W: std::fmt::Debug, E: std::fmt::Debug>(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::fmt::Debug where T: , W: , E:  { it }
-fn f242<T: , W: , E: >(it: treewarden_runtime::Gathered<T, W, E>) -> impl std::default::Default where T: , W: , E:  { it }
-use treewarden_runtime::GroupChange as _;
-fn f243() -> treewarden_runtime::GroupChange { treewarden_runtime::GroupChange::Joined {  } }
-fn f244() -> treewarden_runtime::GroupChange { treewarden_runtime::GroupChange::Left {  } }
-fn f245(it: treewarden_runtime::GroupChange) { match it { treewarden_runtime::GroupChange::Joined { .. } => {}, treewarden_runtime::GroupChange::Left { .. } => {} } }
-fn f246(it: treewarden_runtime::GroupChange) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::GroupEvent as _;
-fn f247(_group: std::sync::Arc<str>, _member: treewarden_runtime::ActorId, _path: std::sync::Arc<str>, _change: treewarden_runtime::GroupChange) -> treewarden_runtime::GroupEvent { treewarden_runtime::GroupEvent { group: _group, member: _member, path: _path, change: _change } }
-fn f248(it: treewarden_runtime::GroupEvent) -> std::sync::Arc<str> { it.group }
-fn f249(it: treewarden_runtime::GroupEvent) -> treewarden_runtime::ActorId { it.member }
-fn f250(it: treewarden_runtime::GroupEvent) -> std::sync::Arc<str> { it.path }
-fn f251(it: treewarden_runtime::GroupEvent) -> treewarden_runtime::GroupChange { it.change }
-fn f252(it: treewarden_runtime::GroupEvent) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Groups as _;
-fn f253<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Groups, _1: (impl std::convert::Into<std::sync::Arc<str>>), _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<bool, treewarden_runtime::LookupError> { <treewarden_runtime::Groups>::join::<M>(_0, _1, _2) }
-fn f254<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Groups, _1: & str, _2: & treewarden_runtime::ActorRef<M>) -> bool { <treewarden_runtime::Groups>::leave::<M>(_0, _1, _2) }
-fn f255<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Groups, _1: & str) -> std::result::Result<std::vec::Vec<treewarden_runtime::ActorRef<M>>, treewarden_runtime::LookupError> { <treewarden_runtime::Groups>::members::<M>(_0, _1) }
-fn f256<'this>(_0: &'this treewarden_runtime::Groups, _1: (impl std::convert::Into<std::sync::Arc<str>>)) -> tokio::sync::broadcast::Receiver<treewarden_runtime::GroupEvent> { <treewarden_runtime::Groups>::subscribe(_0, _1) }
-fn f257<'this>(_0: &'this treewarden_runtime::Groups) -> std::vec::Vec<std::sync::Arc<str>> { <treewarden_runtime::Groups>::names(_0) }
-fn f258(it: treewarden_runtime::Groups) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::HandlerBudget as _;
-fn f259(_0: std::time::Duration) -> treewarden_runtime::HandlerBudget { <treewarden_runtime::HandlerBudget>::report(_0) }
-fn f260(_0: std::time::Duration) -> treewarden_runtime::HandlerBudget { <treewarden_runtime::HandlerBudget>::cancel(_0) }
-fn f261(_0: std::time::Duration) -> treewarden_runtime::HandlerBudget { <treewarden_runtime::HandlerBudget>::give_up(_0) }
-fn f262(it: treewarden_runtime::HandlerBudget) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::HandlerOverran as _;
-fn f263(_label: &'static str, _limit: std::time::Duration) -> treewarden_runtime::HandlerOverran { treewarden_runtime::HandlerOverran { label: _label, limit: _limit } }
-fn f264(it: treewarden_runtime::HandlerOverran) -> &'static str { it.label }
-fn f265(it: treewarden_runtime::HandlerOverran) -> std::time::Duration { it.limit }
-fn f266(it: treewarden_runtime::HandlerOverran) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_runtime::Init as _;
-fn f267<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Init<M>) -> treewarden_runtime::ActorRef<M> where M:  { <treewarden_runtime::Init<M>>::myself(_0) }
-fn f268<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Init<M>) -> &'this treewarden_runtime::System where M:  { <treewarden_runtime::Init<M>>::system(_0) }
-fn f269<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Init<M>) -> u64 where M:  { <treewarden_runtime::Init<M>>::incarnation(_0) }
-fn f270<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Init<M>) -> std::option::Option<treewarden_runtime::ExitReason> where M:  { <treewarden_runtime::Init<M>>::last_exit(_0) }
 fn f271<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Init<M>) -> treewarden_runtime::FailureHandle<M> where M:  { <treewarden_runtime::Init<M>>::failure_handle(_0) }
-fn f272<M: >(it: treewarden_runtime::Init<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f273<M: >(it: treewarden_runtime::Init<M>) -> impl std::marker::Unpin where M:  { it }
-fn f274<M: std::marker::Send + 'static>(it: treewarden_runtime::Init<M>) -> impl std::fmt::Debug where M:  { it }
-use treewarden_runtime::Inspect as _;
 fn f275<'this, This: treewarden_runtime::Inspect>(_0: &'this This) -> treewarden_runtime::TreeSnapshot { <This as treewarden_runtime::Inspect>::inspect(_0) }
 fn f276<'this, This: treewarden_runtime::Inspect>(_0: &'this This) -> treewarden_runtime::NodeReading { <This as treewarden_runtime::Inspect>::figures(_0) }
 fn f277<'this, This: treewarden_runtime::Inspect>(_0: &'this This, _1: usize) -> treewarden_runtime::Slice { <This as treewarden_runtime::Inspect>::read(_0, _1) }
 fn f278<'this, This: treewarden_runtime::Inspect>(_0: &'this This) -> bool { <This as treewarden_runtime::Inspect>::is_parent(_0) }
-use treewarden_runtime::Leaving as _;
-fn f279<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Leaving<M>) -> &'this treewarden_runtime::ActorRef<M> where M:  { <treewarden_runtime::Leaving<M>>::worker(_0) }
-async fn f280<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Leaving<M>) where M:  { <treewarden_runtime::Leaving<M>>::answered(_0).await }
-fn f281<M: >(it: treewarden_runtime::Leaving<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f282<M: >(it: treewarden_runtime::Leaving<M>) -> impl std::marker::Unpin where M:  { it }
-fn f283<M: std::marker::Send + 'static>(it: treewarden_runtime::Leaving<M>) -> impl std::fmt::Debug where M:  { it }
-use treewarden_runtime::LookupError as _;
-fn f284(_name: std::sync::Arc<str>) -> treewarden_runtime::LookupError { treewarden_runtime::LookupError::NotFound { name: _name } }
-fn f285(_name: std::sync::Arc<str>, _expected: &'static str, _found: &'static str) -> treewarden_runtime::LookupError { treewarden_runtime::LookupError::OtherType { name: _name, expected: _expected, found: _found } }
-fn f286(it: treewarden_runtime::LookupError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_runtime::Mailbox as _;
-fn f287() -> usize { <treewarden_runtime::Mailbox>::DEFAULT_CAPACITY }
-fn f288(_0: usize) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::bounded(_0) }
-fn f289() -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::unbounded() }
-fn f290(_0: treewarden_runtime::Mailbox, _1: treewarden_runtime::Overflow) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::overflow(_0, _1) }
-fn f291(_0: treewarden_runtime::Mailbox, _1: (impl treewarden_runtime::OverflowPolicy)) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::overflow_policy(_0, _1) }
-fn f292(_0: treewarden_runtime::Mailbox, _1: treewarden_runtime::Shedding) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::shed(_0, _1) }
-fn f293<M: 'static, K: std::hash::Hash>(_0: treewarden_runtime::Mailbox, _1: (impl std::ops::Fn(& M) -> K + std::marker::Send + std::marker::Sync + 'static)) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::fair_by::<M, K>(_0, _1) }
-fn f294<M: 'static>(_0: treewarden_runtime::Mailbox, _1: usize, _2: (impl std::ops::Fn(& M) -> usize + std::marker::Send + std::marker::Sync + 'static)) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::weigh::<M>(_0, _1, _2) }
 fn f295(_0: treewarden_runtime::Mailbox, _1: usize) -> treewarden_runtime::Mailbox { <treewarden_runtime::Mailbox>::with_capacity(_0, _1) }
-fn f296<'this>(_0: &'this treewarden_runtime::Mailbox) -> std::option::Option<usize> { <treewarden_runtime::Mailbox>::capacity(_0) }
-fn f297(it: treewarden_runtime::Mailbox) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::MailboxLoad as _;
-fn f298(it: treewarden_runtime::MailboxLoad) -> usize { it.len }
-fn f299(it: treewarden_runtime::MailboxLoad) -> usize { it.capacity }
-fn f300(it: treewarden_runtime::MailboxLoad) -> usize { it.weight_bytes }
-fn f301(it: treewarden_runtime::MailboxLoad) -> usize { it.weight_bytes_max }
-fn f302(it: treewarden_runtime::MailboxLoad) -> usize { it.senders_waiting }
-fn f303(it: treewarden_runtime::MailboxLoad) -> std::option::Option<std::time::Duration> { it.oldest_waited }
-fn f304(it: treewarden_runtime::MailboxLoad) -> treewarden_runtime::ByClass { it.refused }
-fn f305(it: treewarden_runtime::MailboxLoad) -> treewarden_runtime::ByClass { it.shed }
-fn f306(it: treewarden_runtime::MailboxLoad) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Measure as _;
-fn f307() -> treewarden_runtime::Measure { treewarden_runtime::Measure::Reported {  } }
-fn f308() -> treewarden_runtime::Measure { treewarden_runtime::Measure::Cancelled {  } }
-fn f309() -> treewarden_runtime::Measure { treewarden_runtime::Measure::GivenUp {  } }
-fn f310() -> treewarden_runtime::Measure { treewarden_runtime::Measure::NotGivenUp {  } }
-fn f311(it: treewarden_runtime::Measure) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::MessageContext as _;
-fn f312() -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::new() }
-fn f313(_0: treewarden_runtime::MessageContext, _1: tokio::time::Instant) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_deadline(_0, _1) }
-fn f314(_0: treewarden_runtime::MessageContext, _1: treewarden_runtime::Criticality) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_criticality(_0, _1) }
-fn f315(_0: treewarden_runtime::MessageContext, _1: u32) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_attempt(_0, _1) }
-fn f316(_0: treewarden_runtime::MessageContext, _1: std::num::NonZeroU64) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_request_id(_0, _1) }
-fn f317(_0: treewarden_runtime::MessageContext, _1: (impl std::convert::Into<std::sync::Arc<str>>)) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_trace_parent(_0, _1) }
-fn f318(_0: treewarden_runtime::MessageContext, _1: treewarden_runtime::Receipt) -> treewarden_runtime::MessageContext { <treewarden_runtime::MessageContext>::with_receipt(_0, _1) }
 fn f319<F: std::future::Future>(_0: treewarden_runtime::MessageContext, _1: F) -> (impl std::future::Future<Output = F::Output>) { <treewarden_runtime::MessageContext>::scope::<F>(_0, _1) }
-fn f320() -> std::option::Option<treewarden_runtime::MessageContext> { <treewarden_runtime::MessageContext>::inherited() }
-fn f321<'this>(_0: &'this treewarden_runtime::MessageContext) -> std::option::Option<tokio::time::Instant> { <treewarden_runtime::MessageContext>::deadline(_0) }
-fn f322<'this>(_0: &'this treewarden_runtime::MessageContext) -> treewarden_runtime::Criticality { <treewarden_runtime::MessageContext>::criticality(_0) }
-fn f323<'this>(_0: &'this treewarden_runtime::MessageContext) -> u32 { <treewarden_runtime::MessageContext>::attempt(_0) }
-fn f324<'this>(_0: &'this treewarden_runtime::MessageContext) -> std::option::Option<std::num::NonZeroU64> { <treewarden_runtime::MessageContext>::request_id(_0) }
-fn f325<'this>(_0: &'this treewarden_runtime::MessageContext) -> std::option::Option<&'this str> { <treewarden_runtime::MessageContext>::trace_parent(_0) }
-fn f326(it: treewarden_runtime::MessageContext) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::clone::Clone + std::fmt::Debug { it }
 use treewarden_runtime::MetricFamily as _;
 fn f327(it: treewarden_runtime::MetricFamily) -> std::borrow::Cow<'static, str> { it.name }
 fn f328(it: treewarden_runtime::MetricFamily) -> &'static str { it.help }
@@ -389,27 +111,6 @@ use treewarden_runtime::Metrics as _;
 fn f340<'this>(_0: &'this treewarden_runtime::Metrics, _1: (impl std::ops::Fn() -> std::option::Option<std::vec::Vec<treewarden_runtime::MetricFamily>> + std::marker::Send + std::marker::Sync + 'static)) { <treewarden_runtime::Metrics>::add(_0, _1) }
 fn f341<'this>(_0: &'this treewarden_runtime::Metrics) -> std::vec::Vec<treewarden_runtime::MetricFamily> { <treewarden_runtime::Metrics>::read(_0) }
 fn f342(it: treewarden_runtime::Metrics) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::MissedTicks as _;
-fn f343() -> treewarden_runtime::MissedTicks { treewarden_runtime::MissedTicks::Skip {  } }
-fn f344() -> treewarden_runtime::MissedTicks { treewarden_runtime::MissedTicks::Burst {  } }
-fn f345() -> treewarden_runtime::MissedTicks { treewarden_runtime::MissedTicks::Delay {  } }
-fn f346(it: treewarden_runtime::MissedTicks) { match it { treewarden_runtime::MissedTicks::Skip { .. } => {}, treewarden_runtime::MissedTicks::Burst { .. } => {}, treewarden_runtime::MissedTicks::Delay { .. } => {} } }
-fn f347(it: treewarden_runtime::MissedTicks) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Monitor as _;
-async fn f348<'this>(_0: &'this mut treewarden_runtime::Monitor) -> std::option::Option<treewarden_runtime::MonitorEvent> { <treewarden_runtime::Monitor>::next(_0).await }
-fn f349(it: treewarden_runtime::Monitor) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_runtime::MonitorEvent as _;
-fn f350(_incarnation: u64, _reason: treewarden_runtime::ExitReason, _restart_follows: bool, _missed: u64) -> treewarden_runtime::MonitorEvent { treewarden_runtime::MonitorEvent::Down { incarnation: _incarnation, reason: _reason, restart_follows: _restart_follows, missed: _missed } }
-fn f351(_reason: treewarden_runtime::ExitReason, _missed: u64) -> treewarden_runtime::MonitorEvent { treewarden_runtime::MonitorEvent::Gone { reason: _reason, missed: _missed } }
-fn f352<'this>(_0: &'this treewarden_runtime::MonitorEvent) -> &'this treewarden_runtime::ExitReason { <treewarden_runtime::MonitorEvent>::reason(_0) }
-fn f353(it: treewarden_runtime::MonitorEvent) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::MonitorHandle as _;
-fn f354<'this>(_0: &'this treewarden_runtime::MonitorHandle) { <treewarden_runtime::MonitorHandle>::cancel(_0) }
-fn f355(it: treewarden_runtime::MonitorHandle) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::NameTaken as _;
-fn f356(_name: std::sync::Arc<str>) -> treewarden_runtime::NameTaken { treewarden_runtime::NameTaken { name: _name } }
-fn f357(it: treewarden_runtime::NameTaken) -> std::sync::Arc<str> { it.name }
-fn f358(it: treewarden_runtime::NameTaken) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
 use treewarden_runtime::NodeReading as _;
 fn f359(it: treewarden_runtime::NodeReading) -> std::sync::Arc<str> { it.path }
 fn f360(it: treewarden_runtime::NodeReading) -> std::borrow::Cow<'static, str> { it.kind }
@@ -422,12 +123,6 @@ fn f366(_0: (impl std::convert::Into<std::sync::Arc<str>>), _1: (impl std::conve
 fn f367(_0: & treewarden_runtime::TreeSnapshot) -> treewarden_runtime::NodeReading { <treewarden_runtime::NodeReading>::of(_0) }
 fn f368<'this>(_0: &'this mut treewarden_runtime::NodeReading, _1: & treewarden_runtime::MailboxLoad) { <treewarden_runtime::NodeReading>::set_mailbox(_0, _1) }
 fn f369(it: treewarden_runtime::NodeReading) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::Observed as _;
-fn f370<A: treewarden_runtime::Actor>(_0: A) -> treewarden_runtime::Observed<A> where A: treewarden_runtime::Actor { <treewarden_runtime::Observed<A>>::new(_0) }
-fn f371<A: >(it: treewarden_runtime::Observed<A>) -> impl std::marker::Send where A: treewarden_runtime::Actor { it }
-fn f372<A: >(it: treewarden_runtime::Observed<A>) -> impl std::marker::Sync where A: std::marker::Sync, A: treewarden_runtime::Actor { it }
-fn f373<A: >(it: treewarden_runtime::Observed<A>) -> impl std::marker::Unpin where A: std::marker::Unpin, A: treewarden_runtime::Actor { it }
-fn f374<A: treewarden_runtime::Actor>(it: treewarden_runtime::Observed<A>) -> impl treewarden_runtime::Actor<Msg = <A as treewarden_runtime::Actor>::Msg, Error = <A as treewarden_runtime::Actor>::Error> + std::fmt::Debug where A: treewarden_runtime::Actor { it }
 use treewarden_runtime::Occurrence as _;
 fn f375(it: treewarden_runtime::Occurrence) -> std::sync::Arc<str> { it.path }
 fn f376(it: treewarden_runtime::Occurrence) -> &'static str { it.kind }
@@ -441,114 +136,18 @@ fn f383(_0: (impl std::convert::Into<std::sync::Arc<str>>), _1: &'static str, _2
 fn f384(_0: treewarden_runtime::Occurrence, _1: treewarden_runtime::Severity) -> treewarden_runtime::Occurrence { <treewarden_runtime::Occurrence>::severity(_0, _1) }
 fn f385(_0: treewarden_runtime::Occurrence, _1: &'static str) -> treewarden_runtime::Occurrence { <treewarden_runtime::Occurrence>::reason(_0, _1) }
 fn f386(it: treewarden_runtime::Occurrence) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::OnFull as _;
-fn f387() -> treewarden_runtime::OnFull { treewarden_runtime::OnFull::Wait {  } }
-fn f388() -> treewarden_runtime::OnFull { treewarden_runtime::OnFull::Refuse {  } }
-fn f389() -> treewarden_runtime::OnFull { treewarden_runtime::OnFull::DropNewest {  } }
-fn f390() -> treewarden_runtime::OnFull { treewarden_runtime::OnFull::DropOldest {  } }
-fn f391(it: treewarden_runtime::OnFull) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash { it }
-use treewarden_runtime::Overflow as _;
-fn f392() -> treewarden_runtime::Overflow { treewarden_runtime::Overflow::Wait {  } }
-fn f393() -> treewarden_runtime::Overflow { treewarden_runtime::Overflow::Refuse {  } }
-fn f394() -> treewarden_runtime::Overflow { treewarden_runtime::Overflow::DropNewest {  } }
-fn f395() -> treewarden_runtime::Overflow { treewarden_runtime::Overflow::DropOldest {  } }
-fn f396(it: treewarden_runtime::Overflow) { match it { treewarden_runtime::Overflow::Wait { .. } => {}, treewarden_runtime::Overflow::Refuse { .. } => {}, treewarden_runtime::Overflow::DropNewest { .. } => {}, treewarden_runtime::Overflow::DropOldest { .. } => {} } }
-fn f397(it: treewarden_runtime::Overflow) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + treewarden_runtime::OverflowPolicy { it }
-use treewarden_runtime::OverflowPolicy as _;
-fn f398<'this, This: treewarden_runtime::OverflowPolicy>(_0: &'this This, _1: & treewarden_runtime::MailboxLoad) -> treewarden_runtime::OnFull { <This as treewarden_runtime::OverflowPolicy>::on_full(_0, _1) }
-use treewarden_runtime::Overrun as _;
-fn f399(_label: &'static str, _elapsed: std::time::Duration, _whereabouts: treewarden_runtime::Whereabouts, _measure: treewarden_runtime::Measure, _specified_at: &'static std::panic::Location<'static>) -> treewarden_runtime::Overrun { treewarden_runtime::Overrun { label: _label, elapsed: _elapsed, whereabouts: _whereabouts, measure: _measure, specified_at: _specified_at } }
-fn f400(it: treewarden_runtime::Overrun) -> &'static str { it.label }
-fn f401(it: treewarden_runtime::Overrun) -> std::time::Duration { it.elapsed }
-fn f402(it: treewarden_runtime::Overrun) -> treewarden_runtime::Whereabouts { it.whereabouts }
-fn f403(it: treewarden_runtime::Overrun) -> treewarden_runtime::Measure { it.measure }
-fn f404(it: treewarden_runtime::Overrun) -> &'static std::panic::Location<'static> { it.specified_at }
-fn f405(it: treewarden_runtime::Overrun) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display { it }
-use treewarden_runtime::Panic as _;
-fn f406(_0: std::boxed::Box<(dyn std::any::Any + std::marker::Send)>) -> treewarden_runtime::Panic { <treewarden_runtime::Panic>::from_payload(_0) }
-fn f407<'this>(_0: &'this treewarden_runtime::Panic) -> &'this str { <treewarden_runtime::Panic>::message(_0) }
-fn f408<'this>(_0: &'this treewarden_runtime::Panic) -> std::option::Option<&'this str> { <treewarden_runtime::Panic>::location(_0) }
-fn f409<'this>(_0: &'this treewarden_runtime::Panic) -> std::option::Option<&'this std::backtrace::Backtrace> { <treewarden_runtime::Panic>::backtrace(_0) }
-fn f410(it: treewarden_runtime::Panic) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Display + std::fmt::Debug { it }
-use treewarden_runtime::PeakEwma as _;
-fn f411(_decay: std::time::Duration) -> treewarden_runtime::PeakEwma { treewarden_runtime::PeakEwma { decay: _decay } }
-fn f412(it: treewarden_runtime::PeakEwma) -> std::time::Duration { it.decay }
-fn f413(it: treewarden_runtime::PeakEwma) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::default::Default { it }
-use treewarden_runtime::Published as _;
-fn f414(_delivered: usize, _missed: usize, _unsubscribed: usize) -> treewarden_runtime::Published { treewarden_runtime::Published { delivered: _delivered, missed: _missed, unsubscribed: _unsubscribed } }
-fn f415(it: treewarden_runtime::Published) -> usize { it.delivered }
-fn f416(it: treewarden_runtime::Published) -> usize { it.missed }
-fn f417(it: treewarden_runtime::Published) -> usize { it.unsubscribed }
-fn f418(it: treewarden_runtime::Published) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::PushError as _;
-fn f419<T: >(_0: T) -> treewarden_runtime::PushError<T> { treewarden_runtime::PushError::Full { 0: _0 } }
-fn f420<T: >(_0: T) -> treewarden_runtime::PushError<T> { treewarden_runtime::PushError::Closed { 0: _0 } }
-fn f421<T: >(it: treewarden_runtime::PushError<T>) { match it { treewarden_runtime::PushError::Full { .. } => {}, treewarden_runtime::PushError::Closed { .. } => {} } }
-fn f422<T: >(_0: treewarden_runtime::PushError<T>) -> T where T:  { <treewarden_runtime::PushError<T>>::into_item(_0) }
-fn f423<T: >(it: treewarden_runtime::PushError<T>) -> impl std::marker::Send where T: std::marker::Send, T:  { it }
-fn f424<T: >(it: treewarden_runtime::PushError<T>) -> impl std::marker::Sync where T: std::marker::Sync, T:  { it }
-fn f425<T: >(it: treewarden_runtime::PushError<T>) -> impl std::marker::Unpin where T: std::marker::Unpin, T:  { it }
 fn f426<T: >(it: treewarden_runtime::PushError<T>) -> impl axum_core::response::IntoResponse + std::fmt::Display + std::fmt::Debug + std::error::Error where T:  { it }
 fn f427<T: >(it: treewarden::http::Refusal) -> impl std::convert::From<treewarden_runtime::PushError<T>> { it }
 fn f428<T: >(it: tonic::Status) -> impl std::convert::From<treewarden_runtime::PushError<T>> { it }
-fn f429<T: std::clone::Clone>(it: treewarden_runtime::PushError<T>) -> impl std::clone::Clone where T:  { it }
-fn f430<T: std::marker::Copy>(it: treewarden_runtime::PushError<T>) -> impl std::marker::Copy where T:  { it }
-fn f431<T: std::cmp::PartialEq>(it: treewarden_runtime::PushError<T>) -> impl std::cmp::PartialEq where T:  { it }
-fn f432<T: std::cmp::Eq>(it: treewarden_runtime::PushError<T>) -> impl std::cmp::Eq where T:  { it }
 use treewarden_runtime::Reader as _;
 fn f433(_0: std::sync::Arc<(dyn treewarden_runtime::Inspect)>) -> treewarden_runtime::Reader { <treewarden_runtime::Reader>::below(_0) }
 fn f434(_0: treewarden_runtime::Reader, _1: usize) -> treewarden_runtime::Reader { <treewarden_runtime::Reader>::depth_max(_0, _1) }
 fn f435(_0: treewarden_runtime::Reader) -> treewarden_runtime::Totals { <treewarden_runtime::Reader>::totals(_0) }
 fn f436<K: std::cmp::Ord>(_0: treewarden_runtime::Reader, _1: usize, _2: (impl std::ops::Fn(& treewarden_runtime::NodeReading) -> K)) -> std::vec::Vec<treewarden_runtime::NodeReading> { <treewarden_runtime::Reader>::top::<K>(_0, _1, _2) }
 fn f437(it: treewarden_runtime::Reader) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::iter::Iterator<Item = treewarden_runtime::Slice> + std::fmt::Debug { it }
-use treewarden_runtime::Receipt as _;
-fn f438(_0: (impl std::ops::FnOnce(bool) + std::marker::Send + 'static)) -> treewarden_runtime::Receipt { <treewarden_runtime::Receipt>::new(_0) }
-fn f439(it: treewarden_runtime::Receipt) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_runtime::ReceiverStream as _;
-fn f440<T: >(it: treewarden_runtime::ReceiverStream<T>) -> impl std::marker::Send + std::marker::Sync where T: std::marker::Send, T:  { it }
-fn f441<T: >(it: treewarden_runtime::ReceiverStream<T>) -> impl std::marker::Unpin + futures_core::stream::Stream<Item = T> where T:  { it }
-fn f442<T: std::fmt::Debug>(it: treewarden_runtime::ReceiverStream<T>) -> impl std::fmt::Debug where T:  { it }
-use treewarden_runtime::Recipient as _;
-fn f443<T: std::marker::Send + 'static>(_0: (impl treewarden_runtime::Deliver<T>)) -> treewarden_runtime::Recipient<T> where T:  { <treewarden_runtime::Recipient<T>>::of(_0) }
-fn f444<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Recipient<T>, _1: T) -> std::result::Result<(), treewarden_runtime::TellError<()>> where T:  { <treewarden_runtime::Recipient<T>>::try_tell(_0, _1) }
-fn f445<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Recipient<T>, _1: T) -> treewarden_runtime::RecipientTell<'this> where T:  { <treewarden_runtime::Recipient<T>>::tell(_0, _1) }
-fn f446<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Recipient<T>) -> std::sync::Arc<str> where T:  { <treewarden_runtime::Recipient<T>>::path(_0) }
-fn f447<T: >(it: treewarden_runtime::Recipient<T>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone where T:  { it }
-fn f448<T: std::marker::Send + 'static>(it: treewarden_runtime::Recipient<T>) -> impl std::convert::From<tokio::sync::mpsc::Sender<T>> + std::cmp::PartialEq + std::fmt::Debug where T:  { it }
-use treewarden_runtime::RecipientTell as _;
-use treewarden_runtime::Registry as _;
-fn f449<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Registry, _1: (impl std::convert::Into<std::sync::Arc<str>>), _2: & treewarden_runtime::ActorRef<M>) -> std::result::Result<(), treewarden_runtime::NameTaken> { <treewarden_runtime::Registry>::register::<M>(_0, _1, _2) }
-fn f450<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Registry, _1: & str) -> std::result::Result<treewarden_runtime::ActorRef<M>, treewarden_runtime::LookupError> { <treewarden_runtime::Registry>::lookup::<M>(_0, _1) }
-fn f451<'this>(_0: &'this treewarden_runtime::Registry, _1: & str) -> bool { <treewarden_runtime::Registry>::unregister(_0, _1) }
-fn f452<'this>(_0: &'this treewarden_runtime::Registry) -> std::vec::Vec<std::sync::Arc<str>> { <treewarden_runtime::Registry>::names(_0) }
-fn f453(it: treewarden_runtime::Registry) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::Reply as _;
-fn f454<T: std::marker::Send + 'static>(_0: (impl std::ops::FnOnce(std::result::Result<T, treewarden_runtime::AskError>) + std::marker::Send + 'static)) -> treewarden_runtime::Reply<T> where T: std::marker::Send + 'static { <treewarden_runtime::Reply<T>>::from_fn(_0) }
-fn f455<T: std::marker::Send + 'static>(_0: treewarden_runtime::Reply<T>, _1: T) where T: std::marker::Send + 'static { <treewarden_runtime::Reply<T>>::send(_0, _1) }
-fn f456<T: std::marker::Send + 'static>(_0: treewarden_runtime::Reply<T>, _1: treewarden_runtime::AskError) where T: std::marker::Send + 'static { <treewarden_runtime::Reply<T>>::refuse(_0, _1) }
-fn f457<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Reply<T>) -> bool where T: std::marker::Send + 'static { <treewarden_runtime::Reply<T>>::is_abandoned(_0) }
-fn f458<T: >(it: treewarden_runtime::Reply<T>) -> impl std::marker::Send + std::marker::Sync where T: std::marker::Send + 'static { it }
-fn f459<T: >(it: treewarden_runtime::Reply<T>) -> impl std::marker::Unpin where T: std::marker::Unpin, T: std::marker::Send + 'static { it }
-fn f460<T: std::marker::Send + 'static>(it: treewarden_runtime::Reply<T>) -> impl std::fmt::Debug where T: std::marker::Send + 'static { it }
-fn f461<T: serde::de::DeserializeOwned + std::marker::Send + 'static>(it: treewarden_runtime::Reply<T>) -> impl serde::ser::Serialize where T: std::marker::Send + 'static { it }
-fn f462<'de, T: serde::ser::Serialize + std::marker::Send + 'static>(it: treewarden_runtime::Reply<T>) -> impl serde::de::Deserialize<'de> where T: std::marker::Send + 'static { it }
-use treewarden_runtime::RouteError as _;
-fn f463<M: >(_0: M) -> treewarden_runtime::RouteError<M> { treewarden_runtime::RouteError::NobodyEligible { 0: _0 } }
-fn f464<M: >(_0: M) -> treewarden_runtime::RouteError<M> { treewarden_runtime::RouteError::Full { 0: _0 } }
-fn f465<M: >(_0: M) -> treewarden_runtime::RouteError<M> { treewarden_runtime::RouteError::TooHeavy { 0: _0 } }
-fn f466<M: >(it: treewarden_runtime::RouteError<M>) { match it { treewarden_runtime::RouteError::NobodyEligible { .. } => {}, treewarden_runtime::RouteError::Full { .. } => {}, treewarden_runtime::RouteError::TooHeavy { .. } => {} } }
-fn f467<M: >(_0: treewarden_runtime::RouteError<M>) -> M where M:  { <treewarden_runtime::RouteError<M>>::into_message(_0) }
-fn f468<M: >(it: treewarden_runtime::RouteError<M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f469<M: >(it: treewarden_runtime::RouteError<M>) -> impl std::marker::Sync where M: std::marker::Sync, M:  { it }
-fn f470<M: >(it: treewarden_runtime::RouteError<M>) -> impl std::marker::Unpin where M: std::marker::Unpin, M:  { it }
 fn f471<M: >(it: treewarden_runtime::RouteError<M>) -> impl axum_core::response::IntoResponse + std::fmt::Display + std::fmt::Debug + std::error::Error where M:  { it }
 fn f472<M: >(it: treewarden::http::Refusal) -> impl std::convert::From<treewarden_runtime::RouteError<M>> { it }
 fn f473<M: >(it: tonic::Status) -> impl std::convert::From<treewarden_runtime::RouteError<M>> { it }
-fn f474<M: std::clone::Clone>(it: treewarden_runtime::RouteError<M>) -> impl std::clone::Clone where M:  { it }
-fn f475<M: std::marker::Copy>(it: treewarden_runtime::RouteError<M>) -> impl std::marker::Copy where M:  { it }
-fn f476<M: std::cmp::PartialEq>(it: treewarden_runtime::RouteError<M>) -> impl std::cmp::PartialEq where M:  { it }
-fn f477<M: std::cmp::Eq>(it: treewarden_runtime::RouteError<M>) -> impl std::cmp::Eq where M:  { it }
-use treewarden_runtime::RoutedAsk as _;
 fn f478<'a, M: , T: , F: , R: >(_0: treewarden_runtime::RoutedAsk<'a, M, T, F, R>, _1: std::time::Duration) -> treewarden_runtime::RoutedAsk<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::RoutedAsk<'a, M, T, F, R>>::timeout(_0, _1) }
 fn f479<'a, M: , T: , F: , R: >(_0: treewarden_runtime::RoutedAsk<'a, M, T, F, R>, _1: tokio::time::Instant) -> treewarden_runtime::RoutedAsk<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::RoutedAsk<'a, M, T, F, R>>::deadline(_0, _1) }
 fn f480<'a, M: , T: , F: , R: >(_0: treewarden_runtime::RoutedAsk<'a, M, T, F, R>, _1: treewarden_runtime::MessageContext) -> treewarden_runtime::RoutedAsk<'a, M, T, F, R> where M: , T: , F: , R:  { <treewarden_runtime::RoutedAsk<'a, M, T, F, R>>::context(_0, _1) }
@@ -556,47 +155,10 @@ fn f481<'a, M: , T: , F: , R: >(it: treewarden_runtime::RoutedAsk<'a, M, T, F, R
 fn f482<'a, M: , T: , F: , R: >(it: treewarden_runtime::RoutedAsk<'a, M, T, F, R>) -> impl std::marker::Sync where F: std::marker::Sync, R: std::marker::Sync, M: , T: , F: , R:  { it }
 fn f483<'a, M: , T: , F: , R: >(it: treewarden_runtime::RoutedAsk<'a, M, T, F, R>) -> impl std::marker::Unpin where F: std::marker::Unpin, M: , T: , F: , R:  { it }
 fn f484<'of, M: , T: , F: , R: std::fmt::Debug>(it: treewarden_runtime::RoutedAsk<'of, M, T, F, R>) -> impl std::fmt::Debug { it }
-use treewarden_runtime::RoutedAskError as _;
-fn f485() -> treewarden_runtime::RoutedAskError { treewarden_runtime::RoutedAskError::NotEligible {  } }
-fn f486(_0: treewarden_runtime::AskError) -> treewarden_runtime::RoutedAskError { treewarden_runtime::RoutedAskError::Failed { 0: _0 } }
-fn f487(it: treewarden_runtime::RoutedAskError) { match it { treewarden_runtime::RoutedAskError::NotEligible { .. } => {}, treewarden_runtime::RoutedAskError::Failed { .. } => {} } }
-fn f488(_0: treewarden_runtime::RoutedAskError) -> bool { <treewarden_runtime::RoutedAskError>::is_safe_to_retry(_0) }
 fn f489(it: treewarden_runtime::RoutedAskError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + axum_core::response::IntoResponse + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash + std::fmt::Display + std::error::Error { it }
 fn f490(it: treewarden::http::Refusal) -> impl std::convert::From<treewarden_runtime::RoutedAskError> { it }
 fn f491(it: tonic::Status) -> impl std::convert::From<treewarden_runtime::RoutedAskError> { it }
-use treewarden_runtime::Router as _;
 fn f492<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: & treewarden_runtime::System, _2: (impl std::convert::Into<std::sync::Arc<str>>)) where M:  { <treewarden_runtime::Router<M>>::show(_0, _1, _2) }
-fn f493(_0: treewarden_runtime::Routing) -> treewarden_runtime::RouterBuilder { <treewarden_runtime::Router<()>>::builder(_0) }
-fn f494<M: std::marker::Send + 'static>(_0: treewarden_runtime::Routing) -> treewarden_runtime::Router<M> where M:  { <treewarden_runtime::Router<M>>::new(_0) }
-fn f495<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: treewarden_runtime::ActorRef<M>) where M:  { <treewarden_runtime::Router<M>>::add(_0, _1) }
-fn f496<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: & treewarden_runtime::ActorRef<M>) -> std::option::Option<treewarden_runtime::Leaving<M>> where M:  { <treewarden_runtime::Router<M>>::remove(_0, _1) }
-fn f497<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>) -> std::vec::Vec<treewarden_runtime::WorkerLoad<M>> where M:  { <treewarden_runtime::Router<M>>::workers(_0) }
-fn f498<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>) -> usize where M:  { <treewarden_runtime::Router<M>>::count(_0) }
-fn f499<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: & treewarden_runtime::ActorRef<M>, _2: std::option::Option<std::time::Duration>) -> bool where M:  { <treewarden_runtime::Router<M>>::eject(_0, _1, _2) }
-fn f500<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: & treewarden_runtime::ActorRef<M>) -> bool where M:  { <treewarden_runtime::Router<M>>::readmit(_0, _1) }
-fn f501<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: & treewarden_runtime::ActorRef<M>, _2: bool) -> bool where M:  { <treewarden_runtime::Router<M>>::report(_0, _1, _2) }
-async fn f502<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: M) -> std::result::Result<(), treewarden_runtime::RouteError<M>> where M:  { <treewarden_runtime::Router<M>>::tell(_0, _1).await }
-fn f503<'a, M: std::marker::Send + 'static, K: std::hash::Hash + ?std::marker::Sized>(_0: &'a treewarden_runtime::Router<M>, _1: & K, _2: M) -> (impl std::future::Future<Output = std::result::Result<(), treewarden_runtime::RouteError<M>>> + std::marker::Send + use<'a, M, K>) where M:  { <treewarden_runtime::Router<M>>::tell_by::<K>(_0, _1, _2) }
-fn f504<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: M) -> std::result::Result<(), treewarden_runtime::RouteError<M>> where M:  { <treewarden_runtime::Router<M>>::try_tell(_0, _1) }
-fn f505<'this, M: std::marker::Send + 'static, K: std::hash::Hash + ?std::marker::Sized>(_0: &'this treewarden_runtime::Router<M>, _1: & K, _2: M) -> std::result::Result<(), treewarden_runtime::RouteError<M>> where M:  { <treewarden_runtime::Router<M>>::try_tell_by::<K>(_0, _1, _2) }
-fn f506<'this, M: std::marker::Send + 'static, T: , F: >(_0: &'this treewarden_runtime::Router<M>, _1: F) -> treewarden_runtime::RoutedAsk<'this, M, T, F> where M: , T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M { <treewarden_runtime::Router<M>>::ask::<T, F>(_0, _1) }
-fn f507<'this, M: std::marker::Send + 'static, K: , T: , F: >(_0: &'this treewarden_runtime::Router<M>, _1: & K, _2: F) -> treewarden_runtime::RoutedAsk<'this, M, T, F> where M: , K: std::hash::Hash + ?std::marker::Sized, T: std::marker::Send + 'static, F: std::ops::FnOnce(treewarden_runtime::Reply<T>) -> M { <treewarden_runtime::Router<M>>::ask_by::<K, T, F>(_0, _1, _2) }
-async fn f508<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Router<M>, _1: M) -> treewarden_runtime::Broadcast where M: , M: std::clone::Clone { <treewarden_runtime::Router<M>>::broadcast(_0, _1).await }
-fn f509<'this, M: std::marker::Send + 'static, T: , F: >(_0: &'this treewarden_runtime::Router<M>, _1: F) -> treewarden_runtime::Gather<'this, M, T, F> where M: , T: std::marker::Send + 'static, F: std::ops::Fn(treewarden_runtime::Reply<T>) -> M { <treewarden_runtime::Router<M>>::gather::<T, F>(_0, _1) }
-fn f510<M: >(it: treewarden_runtime::Router<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f511<M: >(it: treewarden_runtime::Router<M>) -> impl std::marker::Unpin + std::clone::Clone where M:  { it }
-fn f512<M: std::marker::Send + 'static>(it: treewarden_runtime::Router<M>) -> impl std::fmt::Debug where M:  { it }
-use treewarden_runtime::RouterBuilder as _;
-fn f513(_0: treewarden_runtime::RouterBuilder, _1: treewarden_runtime::Ejection) -> treewarden_runtime::RouterBuilder { <treewarden_runtime::RouterBuilder>::eject(_0, _1) }
-fn f514(_0: treewarden_runtime::RouterBuilder, _1: u64) -> treewarden_runtime::RouterBuilder { <treewarden_runtime::RouterBuilder>::seed(_0, _1) }
-fn f515<M: std::marker::Send + 'static>(_0: treewarden_runtime::RouterBuilder) -> treewarden_runtime::Router<M> { <treewarden_runtime::RouterBuilder>::build::<M>(_0) }
-fn f516(it: treewarden_runtime::RouterBuilder) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug { it }
-use treewarden_runtime::Routing as _;
-fn f517() -> treewarden_runtime::Routing { treewarden_runtime::Routing::RoundRobin {  } }
-fn f518() -> treewarden_runtime::Routing { treewarden_runtime::Routing::LeastLoaded {  } }
-fn f519(_0: treewarden_runtime::PeakEwma) -> treewarden_runtime::Routing { treewarden_runtime::Routing::PowerOfTwo { 0: _0 } }
-fn f520() -> treewarden_runtime::Routing { treewarden_runtime::Routing::Rendezvous {  } }
-fn f521(it: treewarden_runtime::Routing) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq { it }
 use treewarden_runtime::Sample as _;
 fn f522(it: treewarden_runtime::Sample) -> std::vec::Vec<(&'static str,std::borrow::Cow<'static, str>,)> { it.labels }
 fn f523(it: treewarden_runtime::Sample) -> f64 { it.value }
@@ -647,14 +209,6 @@ fn f561<'this, This: treewarden_runtime::SharedState>(_0: &'this mut This, _1: T
 fn f562<'this, This: treewarden_runtime::SharedState>(_0: &'this mut This, _1: & mut treewarden_runtime::Context<treewarden_runtime::Shared<This>>) -> (impl std::future::Future<Output = std::result::Result<(), This::Error>> + std::marker::Send) { <This as treewarden_runtime::SharedState>::started(_0, _1) }
 fn f563<'this, This: treewarden_runtime::SharedState>(_0: &'this mut This, _1: & treewarden_runtime::ExitReason, _2: & mut treewarden_runtime::Context<treewarden_runtime::Shared<This>>) -> (impl std::future::Future<Output = ()> + std::marker::Send) { <This as treewarden_runtime::SharedState>::stopped(_0, _1, _2) }
 fn f564<This: treewarden_runtime::SharedState>(_0: & treewarden_runtime::Access<This::Read, This::Write>) -> &'static str { <This as treewarden_runtime::SharedState>::label(_0) }
-use treewarden_runtime::Shedding as _;
-fn f565() -> std::time::Duration { <treewarden_runtime::Shedding>::DEFAULT_TARGET }
-fn f566() -> std::time::Duration { <treewarden_runtime::Shedding>::DEFAULT_INTERVAL }
-fn f567() -> treewarden_runtime::Shedding { <treewarden_runtime::Shedding>::adaptive() }
-fn f568() -> treewarden_runtime::Shedding { <treewarden_runtime::Shedding>::codel() }
-fn f569(_0: treewarden_runtime::Shedding, _1: std::time::Duration) -> treewarden_runtime::Shedding { <treewarden_runtime::Shedding>::target(_0, _1) }
-fn f570(_0: treewarden_runtime::Shedding, _1: std::time::Duration) -> treewarden_runtime::Shedding { <treewarden_runtime::Shedding>::interval(_0, _1) }
-fn f571(it: treewarden_runtime::Shedding) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::hash::Hash { it }
 use treewarden_runtime::Slice as _;
 fn f572(it: treewarden_runtime::Slice) -> std::sync::Arc<str> { it.path }
 fn f573(it: treewarden_runtime::Slice) -> usize { it.depth }
@@ -667,144 +221,24 @@ fn f579<'this>(_0: &'this mut treewarden_runtime::Slice, _1: usize) { <treewarde
 fn f580<'this>(_0: &'this treewarden_runtime::Slice) -> treewarden_runtime::Totals { <treewarden_runtime::Slice>::totals(_0) }
 fn f581<'this>(_0: &'this treewarden_runtime::Slice) -> treewarden_runtime::Totals { <treewarden_runtime::Slice>::totals_here(_0) }
 fn f582(it: treewarden_runtime::Slice) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_runtime::SlowSubscriber as _;
-fn f583() -> treewarden_runtime::SlowSubscriber { treewarden_runtime::SlowSubscriber::Wait {  } }
-fn f584() -> treewarden_runtime::SlowSubscriber { treewarden_runtime::SlowSubscriber::Miss {  } }
-fn f585() -> treewarden_runtime::SlowSubscriber { treewarden_runtime::SlowSubscriber::Unsubscribe {  } }
-fn f586(it: treewarden_runtime::SlowSubscriber) { match it { treewarden_runtime::SlowSubscriber::Wait { .. } => {}, treewarden_runtime::SlowSubscriber::Miss { .. } => {}, treewarden_runtime::SlowSubscriber::Unsubscribe { .. } => {} } }
-fn f587(it: treewarden_runtime::SlowSubscriber) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Snapshot as _;
 fn f588(_system: std::sync::Arc<str>, _roots: std::vec::Vec<treewarden_runtime::TreeSnapshot>, _dead_letters: u64) -> treewarden_runtime::Snapshot { treewarden_runtime::Snapshot { system: _system, roots: _roots, dead_letters: _dead_letters } }
-fn f589(it: treewarden_runtime::Snapshot) -> std::sync::Arc<str> { it.system }
 fn f590(it: treewarden_runtime::Snapshot) -> std::vec::Vec<treewarden_runtime::TreeSnapshot> { it.roots }
-fn f591(it: treewarden_runtime::Snapshot) -> u64 { it.dead_letters }
 fn f592<'this>(_0: &'this treewarden_runtime::Snapshot, _1: & str) -> std::option::Option<&'this treewarden_runtime::TreeSnapshot> { <treewarden_runtime::Snapshot>::find(_0, _1) }
-fn f593(it: treewarden_runtime::Snapshot) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::fmt::Display { it }
-use treewarden_runtime::SpawnError as _;
-fn f594(_0: treewarden_runtime::NameTaken) -> treewarden_runtime::SpawnError { treewarden_runtime::SpawnError::NameTaken { 0: _0 } }
-fn f595(_0: treewarden_runtime::WeighsOtherMessages) -> treewarden_runtime::SpawnError { treewarden_runtime::SpawnError::WeighsOtherMessages { 0: _0 } }
-fn f596(_name: std::sync::Arc<str>) -> treewarden_runtime::SpawnError { treewarden_runtime::SpawnError::NoSuchDispatcher { name: _name } }
-fn f597(_cause: std::sync::Arc<str>) -> treewarden_runtime::SpawnError { treewarden_runtime::SpawnError::NoThread { cause: _cause } }
-fn f598(it: treewarden_runtime::SpawnError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_runtime::SpawnOptions as _;
-fn f599() -> treewarden_runtime::SpawnOptions { <treewarden_runtime::SpawnOptions>::new() }
-fn f600(_0: treewarden_runtime::SpawnOptions, _1: (impl std::convert::Into<std::sync::Arc<str>>)) -> treewarden_runtime::SpawnOptions { <treewarden_runtime::SpawnOptions>::name(_0, _1) }
-fn f601(_0: treewarden_runtime::SpawnOptions, _1: treewarden_runtime::Mailbox) -> treewarden_runtime::SpawnOptions { <treewarden_runtime::SpawnOptions>::mailbox(_0, _1) }
 fn f602(_0: treewarden_runtime::SpawnOptions, _1: treewarden_runtime::Dispatcher) -> treewarden_runtime::SpawnOptions { <treewarden_runtime::SpawnOptions>::dispatcher(_0, _1) }
-fn f603(it: treewarden_runtime::SpawnOptions) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::default::Default { it }
-use treewarden_runtime::Stash as _;
-fn f604(_0: usize) -> treewarden_runtime::Stash { <treewarden_runtime::Stash>::bounded(_0) }
-fn f605(_0: treewarden_runtime::Stash) -> treewarden_runtime::Stash { <treewarden_runtime::Stash>::kept_across_restarts(_0) }
-fn f606(it: treewarden_runtime::Stash) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::default::Default { it }
-use treewarden_runtime::StashFull as _;
-fn f607<M: >(_message: M, _capacity: usize) -> treewarden_runtime::StashFull<M> { treewarden_runtime::StashFull { message: _message, capacity: _capacity } }
-fn f608<M: >(it: treewarden_runtime::StashFull<M>) -> M { it.message }
-fn f609<M: >(it: treewarden_runtime::StashFull<M>) -> usize { it.capacity }
-fn f610<M: >(it: treewarden_runtime::StashFull<M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f611<M: >(it: treewarden_runtime::StashFull<M>) -> impl std::marker::Sync where M: std::marker::Sync, M:  { it }
-fn f612<M: >(it: treewarden_runtime::StashFull<M>) -> impl std::marker::Unpin where M: std::marker::Unpin, M:  { it }
-fn f613<M: std::clone::Clone>(it: treewarden_runtime::StashFull<M>) -> impl std::clone::Clone where M:  { it }
-fn f614<M: std::marker::Copy>(it: treewarden_runtime::StashFull<M>) -> impl std::marker::Copy where M:  { it }
-fn f615<M: std::cmp::PartialEq>(it: treewarden_runtime::StashFull<M>) -> impl std::cmp::PartialEq where M:  { it }
-fn f616<M: std::cmp::Eq>(it: treewarden_runtime::StashFull<M>) -> impl std::cmp::Eq where M:  { it }
-fn f617<M: >(it: treewarden_runtime::StashFull<M>) -> impl std::fmt::Debug + std::fmt::Display + std::error::Error where M:  { it }
-use treewarden_runtime::Subscription as _;
-fn f618<'this, T: >(_0: &'this treewarden_runtime::Subscription<T>) -> bool where T:  { <treewarden_runtime::Subscription<T>>::unsubscribe(_0) }
-fn f619<'this, T: >(_0: &'this treewarden_runtime::Subscription<T>) -> u64 where T:  { <treewarden_runtime::Subscription<T>>::missed(_0) }
-fn f620<T: >(it: treewarden_runtime::Subscription<T>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug where T:  { it }
-use treewarden_runtime::Suspect as _;
-fn f621(_sequence: u64, _label: &'static str, _context: std::option::Option<std::sync::Arc<treewarden_runtime::MessageContext>>) -> treewarden_runtime::Suspect { treewarden_runtime::Suspect { sequence: _sequence, label: _label, context: _context } }
-fn f622(it: treewarden_runtime::Suspect) -> u64 { it.sequence }
-fn f623(it: treewarden_runtime::Suspect) -> &'static str { it.label }
-fn f624(it: treewarden_runtime::Suspect) -> std::option::Option<std::sync::Arc<treewarden_runtime::MessageContext>> { it.context }
-fn f625(it: treewarden_runtime::Suspect) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::System as _;
 fn f626<'this>(_0: &'this treewarden_runtime::System, _1: (impl std::ops::FnOnce() -> std::sync::Arc<(dyn treewarden_runtime::EventSink)>)) -> &'this std::sync::Arc<(dyn treewarden_runtime::EventSink)> { <treewarden_runtime::System>::event_sink_or(_0, _1) }
 fn f627<'this>(_0: &'this treewarden_runtime::System) -> bool { <treewarden_runtime::System>::has_event_sink(_0) }
 fn f628<'this>(_0: &'this treewarden_runtime::System, _1: (impl std::ops::FnOnce() -> treewarden_runtime::Occurrence)) { <treewarden_runtime::System>::tell_event(_0, _1) }
 fn f629<'this>(_0: &'this treewarden_runtime::System) -> std::vec::Vec<treewarden_runtime::Setup> { <treewarden_runtime::System>::read_setups(_0) }
 fn f630<'this>(_0: &'this treewarden_runtime::System) -> treewarden_runtime::Reader { <treewarden_runtime::System>::read(_0) }
 fn f631<'this>(_0: &'this treewarden_runtime::System, _1: & str) -> std::vec::Vec<treewarden_runtime::Action> { <treewarden_runtime::System>::actions_at(_0, _1) }
-fn f632<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::System, _1: A) -> treewarden_runtime::ActorRef<A::Msg> { <treewarden_runtime::System>::spawn::<A>(_0, _1) }
-fn f633<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::System, _1: (impl std::convert::Into<std::sync::Arc<str>>), _2: A) -> std::result::Result<treewarden_runtime::ActorRef<A::Msg>, treewarden_runtime::NameTaken> { <treewarden_runtime::System>::spawn_named::<A>(_0, _1, _2) }
-fn f634<'this, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::System, _1: treewarden_runtime::SpawnOptions, _2: A) -> std::result::Result<treewarden_runtime::ActorRef<A::Msg>, treewarden_runtime::SpawnError> { <treewarden_runtime::System>::spawn_with::<A>(_0, _1, _2) }
-fn f635(_0: (impl std::convert::Into<std::sync::Arc<str>>)) -> treewarden_runtime::System { <treewarden_runtime::System>::new(_0) }
-fn f636(_0: (impl std::convert::Into<std::sync::Arc<str>>)) -> treewarden_runtime::SystemBuilder { <treewarden_runtime::System>::builder(_0) }
-fn f637<'this>(_0: &'this treewarden_runtime::System) -> &'this str { <treewarden_runtime::System>::name(_0) }
-fn f638<'this>(_0: &'this treewarden_runtime::System) -> usize { <treewarden_runtime::System>::hung(_0) }
-fn f639<'this>(_0: &'this treewarden_runtime::System) -> u64 { <treewarden_runtime::System>::seed(_0) }
-fn f640<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::Registry { <treewarden_runtime::System>::registry(_0) }
-fn f641<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::Groups { <treewarden_runtime::System>::groups(_0) }
 fn f642<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::protection::Protections { <treewarden_runtime::System>::protections(_0) }
 fn f643<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::Metrics { <treewarden_runtime::System>::metrics(_0) }
 fn f644<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::Actions { <treewarden_runtime::System>::actions(_0) }
 fn f645<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::Setups { <treewarden_runtime::System>::setups(_0) }
-fn f646<'this, M: std::marker::Send + 'static>(_0: &'this treewarden_runtime::System, _1: & str) -> std::result::Result<treewarden_runtime::ActorRef<M>, treewarden_runtime::LookupError> { <treewarden_runtime::System>::actor::<M>(_0, _1) }
-fn f647<'this>(_0: &'this treewarden_runtime::System) -> &'this treewarden_runtime::DeadLetters { <treewarden_runtime::System>::dead_letters(_0) }
-fn f648<'this>(_0: &'this treewarden_runtime::System) -> treewarden_runtime::Snapshot { <treewarden_runtime::System>::snapshot(_0) }
-async fn f649<'this>(_0: &'this treewarden_runtime::System) { <treewarden_runtime::System>::shutdown(_0).await }
-fn f650<'this>(_0: &'this treewarden_runtime::System) -> bool { <treewarden_runtime::System>::is_closed(_0) }
-fn f651<'this, T: std::clone::Clone + std::marker::Send + 'static>(_0: &'this treewarden_runtime::System, _1: (impl std::convert::Into<std::sync::Arc<str>>)) -> std::result::Result<treewarden_runtime::Topic<T>, treewarden_runtime::LookupError> { <treewarden_runtime::System>::topic::<T>(_0, _1) }
-fn f652(it: treewarden_runtime::System) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::SystemBuilder as _;
 fn f653(_0: treewarden_runtime::SystemBuilder, _1: usize) -> treewarden_runtime::SystemBuilder { <treewarden_runtime::SystemBuilder>::hung_max(_0, _1) }
-fn f654(_0: treewarden_runtime::SystemBuilder, _1: (impl std::convert::Into<std::sync::Arc<str>>), _2: tokio::runtime::Handle) -> treewarden_runtime::SystemBuilder { <treewarden_runtime::SystemBuilder>::dispatcher(_0, _1, _2) }
-fn f655(_0: treewarden_runtime::SystemBuilder, _1: u64) -> treewarden_runtime::SystemBuilder { <treewarden_runtime::SystemBuilder>::seed(_0, _1) }
-fn f656(_0: treewarden_runtime::SystemBuilder) -> treewarden_runtime::System { <treewarden_runtime::SystemBuilder>::build(_0) }
-fn f657(it: treewarden_runtime::SystemBuilder) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug { it }
-use treewarden_runtime::Tell as _;
-fn f658<'a, M: std::marker::Send + 'static>(_0: treewarden_runtime::Tell<'a, M>) -> std::option::Option<M> where M:  { <treewarden_runtime::Tell<'a, M>>::cancel(_0) }
-fn f659<'a, M: >(it: treewarden_runtime::Tell<'a, M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f660<'a, M: >(it: treewarden_runtime::Tell<'a, M>) -> impl std::marker::Sync where M: std::marker::Sync + std::marker::Send, M:  { it }
-fn f661<'of, M: >(it: treewarden_runtime::Tell<'of, M>) -> impl std::marker::Unpin + std::fmt::Debug { it }
-fn f662<'of, M: std::marker::Send + 'static>(it: treewarden_runtime::Tell<'of, M>) -> impl std::future::Future<Output = std::result::Result<(), treewarden_runtime::TellError<M>>> { it }
-use treewarden_runtime::TellAllError as _;
-fn f663<M: , I: >(_error: treewarden_runtime::TellError<M>, _rest: treewarden_runtime::Unsent<M, I>) -> treewarden_runtime::TellAllError<M, I> { treewarden_runtime::TellAllError { error: _error, rest: _rest } }
-fn f664<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> treewarden_runtime::TellError<M> { it.error }
-fn f665<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> treewarden_runtime::Unsent<M, I> { it.rest }
-fn f666<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> impl std::marker::Send where M: std::marker::Send, I: std::marker::Send, M: , I:  { it }
-fn f667<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> impl std::marker::Sync where M: std::marker::Sync, I: std::marker::Sync, M: , I:  { it }
-fn f668<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> impl std::marker::Unpin where M: std::marker::Unpin, I: std::marker::Unpin, M: , I:  { it }
-fn f669<M: , I: >(it: treewarden_runtime::TellAllError<M, I>) -> impl std::fmt::Display + std::fmt::Debug + std::error::Error where M: , I:  { it }
-use treewarden_runtime::TellError as _;
-fn f670<M: >(_0: M) -> treewarden_runtime::TellError<M> { treewarden_runtime::TellError::Full { 0: _0 } }
-fn f671<M: >(_0: M) -> treewarden_runtime::TellError<M> { treewarden_runtime::TellError::TooHeavy { 0: _0 } }
-fn f672<M: >(_0: M) -> treewarden_runtime::TellError<M> { treewarden_runtime::TellError::Stopped { 0: _0 } }
-fn f673<M: >(_0: M) -> treewarden_runtime::TellError<M> { treewarden_runtime::TellError::Gone { 0: _0 } }
-fn f674<M: >(it: treewarden_runtime::TellError<M>) { match it { treewarden_runtime::TellError::Full { .. } => {}, treewarden_runtime::TellError::TooHeavy { .. } => {}, treewarden_runtime::TellError::Stopped { .. } => {}, treewarden_runtime::TellError::Gone { .. } => {} } }
-fn f675<M: >(_0: treewarden_runtime::TellError<M>) -> M where M:  { <treewarden_runtime::TellError<M>>::into_message(_0) }
-fn f676<M: , N: >(_0: treewarden_runtime::TellError<M>, _1: (impl std::ops::FnOnce(M) -> N)) -> treewarden_runtime::TellError<N> where M:  { <treewarden_runtime::TellError<M>>::map::<N>(_0, _1) }
-fn f677<M: >(it: treewarden_runtime::TellError<M>) -> impl std::marker::Send where M: std::marker::Send, M:  { it }
-fn f678<M: >(it: treewarden_runtime::TellError<M>) -> impl std::marker::Sync where M: std::marker::Sync, M:  { it }
-fn f679<M: >(it: treewarden_runtime::TellError<M>) -> impl std::marker::Unpin where M: std::marker::Unpin, M:  { it }
 fn f680<M: >(it: treewarden_runtime::TellError<M>) -> impl axum_core::response::IntoResponse + std::fmt::Display + std::fmt::Debug + std::error::Error where M:  { it }
 fn f681<M: >(it: treewarden::http::Refusal) -> impl std::convert::From<treewarden_runtime::TellError<M>> { it }
 fn f682<M: >(it: tonic::Status) -> impl std::convert::From<treewarden_runtime::TellError<M>> { it }
-fn f683<M: std::clone::Clone>(it: treewarden_runtime::TellError<M>) -> impl std::clone::Clone where M:  { it }
-fn f684<M: std::marker::Copy>(it: treewarden_runtime::TellError<M>) -> impl std::marker::Copy where M:  { it }
-fn f685<M: std::cmp::PartialEq>(it: treewarden_runtime::TellError<M>) -> impl std::cmp::PartialEq where M:  { it }
-fn f686<M: std::cmp::Eq>(it: treewarden_runtime::TellError<M>) -> impl std::cmp::Eq where M:  { it }
-use treewarden_runtime::Timer as _;
-fn f687<'this>(_0: &'this treewarden_runtime::Timer) -> bool { <treewarden_runtime::Timer>::cancel(_0) }
-fn f688<'this>(_0: &'this treewarden_runtime::Timer) -> bool { <treewarden_runtime::Timer>::is_active(_0) }
-fn f689(it: treewarden_runtime::Timer) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug { it }
-use treewarden_runtime::TooFew as _;
-fn f690<T: , W: , E: >(_needed: usize, _gathered: treewarden_runtime::Gathered<T, W, E>) -> treewarden_runtime::TooFew<T, W, E> { treewarden_runtime::TooFew { needed: _needed, gathered: _gathered } }
-fn f691<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> usize { it.needed }
-fn f692<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> treewarden_runtime::Gathered<T, W, E> { it.gathered }
-fn f693<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::marker::Send where T: std::marker::Send, W: std::marker::Send, E: std::marker::Send, T: , W: , E:  { it }
-fn f694<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::marker::Sync where T: std::marker::Sync, W: std::marker::Sync, E: std::marker::Sync, T: , W: , E:  { it }
-fn f695<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::marker::Unpin where T: std::marker::Unpin, W: std::marker::Unpin, E: std::marker::Unpin, T: , W: , E:  { it }
-fn f696<T: std::clone::Clone, W: std::clone::Clone, E: std::clone::Clone>(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::clone::Clone where T: , W: , E:  { it }
-fn f697<T: std::fmt::Debug, W: std::fmt::Debug, E: std::fmt::Debug>(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::fmt::Debug where T: , W: , E:  { it }
-fn f698<T: , W: std::fmt::Display, E: std::fmt::Display>(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::fmt::Display where T: , W: , E:  { it }
-fn f699<T: , W: , E: >(it: treewarden_runtime::TooFew<T, W, E>) -> impl std::error::Error where T: std::fmt::Debug, W: std::fmt::Debug + std::fmt::Display, E: std::fmt::Debug + std::fmt::Display, T: , W: , E:  { it }
-use treewarden_runtime::Topic as _;
-fn f700<'this, T: std::clone::Clone + std::marker::Send + 'static>(_0: &'this treewarden_runtime::Topic<T>) -> &'this std::sync::Arc<str> where T:  { <treewarden_runtime::Topic<T>>::name(_0) }
-fn f701<'this, T: std::clone::Clone + std::marker::Send + 'static>(_0: &'this treewarden_runtime::Topic<T>, _1: treewarden_runtime::Recipient<T>, _2: treewarden_runtime::SlowSubscriber) -> treewarden_runtime::Subscription<T> where T:  { <treewarden_runtime::Topic<T>>::subscribe(_0, _1, _2) }
-fn f702<'this, T: std::clone::Clone + std::marker::Send + 'static>(_0: &'this treewarden_runtime::Topic<T>) -> usize where T:  { <treewarden_runtime::Topic<T>>::subscribers(_0) }
-async fn f703<'this, T: std::clone::Clone + std::marker::Send + 'static>(_0: &'this treewarden_runtime::Topic<T>, _1: T) -> treewarden_runtime::Published where T:  { <treewarden_runtime::Topic<T>>::publish(_0, _1).await }
-fn f704<T: >(it: treewarden_runtime::Topic<T>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug where T:  { it }
 use treewarden_runtime::Totals as _;
 fn f705(it: treewarden_runtime::Totals) -> u64 { it.handled }
 fn f706(it: treewarden_runtime::Totals) -> u64 { it.restarts }
@@ -835,72 +269,6 @@ fn f728(it: treewarden_runtime::TreeSnapshot) -> std::vec::Vec<treewarden_runtim
 fn f729(_0: (impl std::convert::Into<std::sync::Arc<str>>), _1: (impl std::convert::Into<std::borrow::Cow<'static, str>>), _2: (impl std::convert::Into<std::borrow::Cow<'static, str>>)) -> treewarden_runtime::TreeSnapshot { <treewarden_runtime::TreeSnapshot>::new(_0, _1, _2) }
 fn f730<'this>(_0: &'this treewarden_runtime::TreeSnapshot) -> &'this str { <treewarden_runtime::TreeSnapshot>::name(_0) }
 fn f731(it: treewarden_runtime::TreeSnapshot) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::fmt::Display { it }
-use treewarden_runtime::Unsent as _;
-fn f732<M: , I: >(it: treewarden_runtime::Unsent<M, I>) -> impl std::marker::Send where I: std::marker::Send, M: std::marker::Send, M: , I:  { it }
-fn f733<M: , I: >(it: treewarden_runtime::Unsent<M, I>) -> impl std::marker::Sync where I: std::marker::Sync, M: std::marker::Sync, M: , I:  { it }
-fn f734<M: , I: >(it: treewarden_runtime::Unsent<M, I>) -> impl std::marker::Unpin where I: std::marker::Unpin, M: std::marker::Unpin, M: , I:  { it }
-fn f735<M: , I: std::iter::Iterator<Item = M>>(it: treewarden_runtime::Unsent<M, I>) -> impl std::iter::Iterator<Item = M> where M: , I:  { it }
-use treewarden_runtime::WeakActorRef as _;
-fn f736<'this, M: >(_0: &'this treewarden_runtime::WeakActorRef<M>) -> std::option::Option<treewarden_runtime::ActorRef<M>> where M:  { <treewarden_runtime::WeakActorRef<M>>::upgrade(_0) }
-fn f737<M: >(it: treewarden_runtime::WeakActorRef<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f738<M: >(it: treewarden_runtime::WeakActorRef<M>) -> impl std::marker::Unpin + std::clone::Clone + std::fmt::Debug where M:  { it }
-use treewarden_runtime::WeighsOtherMessages as _;
-fn f739(_weighed: &'static str, _received: &'static str) -> treewarden_runtime::WeighsOtherMessages { treewarden_runtime::WeighsOtherMessages { weighed: _weighed, received: _received } }
-fn f740(it: treewarden_runtime::WeighsOtherMessages) -> &'static str { it.weighed }
-fn f741(it: treewarden_runtime::WeighsOtherMessages) -> &'static str { it.received }
-fn f742(it: treewarden_runtime::WeighsOtherMessages) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::fmt::Display + std::error::Error { it }
-use treewarden_runtime::Whereabouts as _;
-fn f743() -> treewarden_runtime::Whereabouts { treewarden_runtime::Whereabouts::Awaiting {  } }
-fn f744() -> treewarden_runtime::Whereabouts { treewarden_runtime::Whereabouts::Blocking {  } }
-fn f745(it: treewarden_runtime::Whereabouts) { match it { treewarden_runtime::Whereabouts::Awaiting { .. } => {}, treewarden_runtime::Whereabouts::Blocking { .. } => {} } }
-fn f746(it: treewarden_runtime::Whereabouts) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::Work as _;
-fn f747<T: std::marker::Send + 'static>(_0: treewarden_runtime::Work<T>) where T: std::marker::Send + 'static { <treewarden_runtime::Work<T>>::done(_0) }
-fn f748<T: std::marker::Send + 'static>(_0: treewarden_runtime::Work<T>) -> T where T: std::marker::Send + 'static { <treewarden_runtime::Work<T>>::take(_0) }
-fn f749<T: std::marker::Send + 'static>(_0: treewarden_runtime::Work<T>) where T: std::marker::Send + 'static { <treewarden_runtime::Work<T>>::give_back(_0) }
-fn f750<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::Work<T>) -> u32 where T: std::marker::Send + 'static { <treewarden_runtime::Work<T>>::attempt(_0) }
-fn f751<T: >(it: treewarden_runtime::Work<T>) -> impl std::marker::Send where T: std::marker::Send + 'static { it }
-fn f752<T: >(it: treewarden_runtime::Work<T>) -> impl std::marker::Sync where T: std::marker::Sync, T: std::marker::Send + 'static { it }
-fn f753<T: >(it: treewarden_runtime::Work<T>) -> impl std::marker::Unpin where T: std::marker::Unpin, T: std::marker::Send + 'static { it }
-fn f754<T: std::marker::Send + 'static>(it: treewarden_runtime::Work<T>) -> impl std::ops::Deref<Target = T> + std::ops::DerefMut + std::fmt::Debug where T: std::marker::Send + 'static { it }
-use treewarden_runtime::WorkCounts as _;
-fn f755(it: treewarden_runtime::WorkCounts) -> usize { it.waiting }
-fn f756(it: treewarden_runtime::WorkCounts) -> usize { it.held }
-fn f757(it: treewarden_runtime::WorkCounts) -> u64 { it.done }
-fn f758(it: treewarden_runtime::WorkCounts) -> u64 { it.crashed }
-fn f759(it: treewarden_runtime::WorkCounts) -> u64 { it.redelivered }
-fn f760(it: treewarden_runtime::WorkCounts) -> u64 { it.lost }
-fn f761(it: treewarden_runtime::WorkCounts) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::marker::Copy + std::fmt::Debug + std::default::Default + std::cmp::PartialEq + std::cmp::Eq { it }
-use treewarden_runtime::WorkQueue as _;
-fn f762<'this, T: std::marker::Send + 'static, A: treewarden_runtime::Actor>(_0: &'this treewarden_runtime::WorkQueue<T>, _1: & treewarden_runtime::Context<A>, _2: (impl std::ops::FnOnce(treewarden_runtime::Work<T>) -> A::Msg + std::marker::Send + 'static)) where T:  { <treewarden_runtime::WorkQueue<T>>::pull::<A>(_0, _1, _2) }
-fn f763<T: std::marker::Send + 'static>(_0: usize) -> treewarden_runtime::WorkQueue<T> where T:  { <treewarden_runtime::WorkQueue<T>>::new(_0) }
-fn f764<T: std::marker::Send + 'static>(_0: usize) -> treewarden_runtime::WorkQueueBuilder<T> where T:  { <treewarden_runtime::WorkQueue<T>>::builder(_0) }
-async fn f765<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>, _1: T) -> std::result::Result<(), treewarden_runtime::PushError<T>> where T:  { <treewarden_runtime::WorkQueue<T>>::push(_0, _1).await }
-fn f766<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>, _1: T) -> std::result::Result<(), treewarden_runtime::PushError<T>> where T:  { <treewarden_runtime::WorkQueue<T>>::try_push(_0, _1) }
-async fn f767<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>) -> std::option::Option<treewarden_runtime::Work<T>> where T:  { <treewarden_runtime::WorkQueue<T>>::next(_0).await }
-fn f768<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>) where T:  { <treewarden_runtime::WorkQueue<T>>::close(_0) }
-async fn f769<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>) where T:  { <treewarden_runtime::WorkQueue<T>>::finished(_0).await }
-fn f770<'this, T: std::marker::Send + 'static>(_0: &'this treewarden_runtime::WorkQueue<T>) -> treewarden_runtime::WorkCounts where T:  { <treewarden_runtime::WorkQueue<T>>::counts(_0) }
-fn f771<T: >(it: treewarden_runtime::WorkQueue<T>) -> impl std::marker::Send + std::marker::Sync where T: std::marker::Send, T:  { it }
-fn f772<T: >(it: treewarden_runtime::WorkQueue<T>) -> impl std::marker::Unpin + std::clone::Clone where T:  { it }
-fn f773<T: std::marker::Send + 'static>(it: treewarden_runtime::WorkQueue<T>) -> impl std::fmt::Debug where T:  { it }
-use treewarden_runtime::WorkQueueBuilder as _;
-fn f774<T: std::marker::Send + 'static>(_0: treewarden_runtime::WorkQueueBuilder<T>, _1: u32) -> treewarden_runtime::WorkQueueBuilder<T> where T:  { <treewarden_runtime::WorkQueueBuilder<T>>::redeliver(_0, _1) }
-fn f775<T: std::marker::Send + 'static>(_0: treewarden_runtime::WorkQueueBuilder<T>, _1: (impl std::ops::Fn(T) + std::marker::Send + std::marker::Sync + 'static)) -> treewarden_runtime::WorkQueueBuilder<T> where T:  { <treewarden_runtime::WorkQueueBuilder<T>>::on_lost(_0, _1) }
-fn f776<T: std::marker::Send + 'static>(_0: treewarden_runtime::WorkQueueBuilder<T>) -> treewarden_runtime::WorkQueue<T> where T:  { <treewarden_runtime::WorkQueueBuilder<T>>::build(_0) }
-fn f777<T: >(it: treewarden_runtime::WorkQueueBuilder<T>) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::fmt::Debug where T:  { it }
-use treewarden_runtime::WorkerLoad as _;
-fn f778<M: >(it: treewarden_runtime::WorkerLoad<M>) -> treewarden_runtime::ActorRef<M> { it.worker }
-fn f779<M: >(it: treewarden_runtime::WorkerLoad<M>) -> usize { it.in_flight }
-fn f780<M: >(it: treewarden_runtime::WorkerLoad<M>) -> usize { it.queued }
-fn f781<M: >(it: treewarden_runtime::WorkerLoad<M>) -> std::option::Option<std::time::Duration> { it.latency }
-fn f782<M: >(it: treewarden_runtime::WorkerLoad<M>) -> bool { it.is_eligible }
-fn f783<M: >(it: treewarden_runtime::WorkerLoad<M>) -> bool { it.is_ejected }
-fn f784<'this, M: >(_0: &'this treewarden_runtime::WorkerLoad<M>) -> usize where M:  { <treewarden_runtime::WorkerLoad<M>>::outstanding(_0) }
-fn f785<M: >(it: treewarden_runtime::WorkerLoad<M>) -> impl std::marker::Send + std::marker::Sync where M: std::marker::Send, M:  { it }
-fn f786<M: >(it: treewarden_runtime::WorkerLoad<M>) -> impl std::marker::Unpin where M:  { it }
-fn f787<M: std::clone::Clone>(it: treewarden_runtime::WorkerLoad<M>) -> impl std::clone::Clone where M:  { it }
-fn f788<M: std::fmt::Debug>(it: treewarden_runtime::WorkerLoad<M>) -> impl std::fmt::Debug where M:  { it }
 use treewarden_runtime::group_of as _;
 fn f789(_0: & str) -> std::borrow::Cow<'_, str> { treewarden_runtime::group_of(_0) }
 use treewarden_runtime::http as _;
@@ -909,8 +277,6 @@ use treewarden_runtime::http::Refusal as _;
 use treewarden_runtime::http::RequestLayer as _;
 use treewarden_runtime::http::RequestService as _;
 use treewarden_runtime::http::outgoing_headers as _;
-use treewarden_runtime::of_receiver as _;
-fn f790<T: >(_0: tokio::sync::mpsc::Receiver<T>) -> treewarden_runtime::ReceiverStream<T> { treewarden_runtime::of_receiver::<T>(_0) }
 use treewarden_runtime::protection as _;
 use treewarden_runtime::protection::Figure as _;
 fn f791(_0: f64) -> treewarden_runtime::protection::Figure { treewarden_runtime::protection::Figure::Gauge { 0: _0 } }
@@ -939,5 +305,3 @@ fn f810<'this>(_0: &'this treewarden_runtime::protection::Protections) { <treewa
 fn f811<'this>(_0: &'this treewarden_runtime::protection::Protections, _1: (impl std::ops::Fn() -> std::option::Option<treewarden_runtime::protection::ProtectionSnapshot> + std::marker::Send + std::marker::Sync + 'static)) { <treewarden_runtime::protection::Protections>::add(_0, _1) }
 fn f812<'this>(_0: &'this treewarden_runtime::protection::Protections) -> std::vec::Vec<treewarden_runtime::protection::ProtectionSnapshot> { <treewarden_runtime::protection::Protections>::snapshot(_0) }
 fn f813(it: treewarden_runtime::protection::Protections) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::default::Default + std::fmt::Debug { it }
-use treewarden_runtime::record_panic_locations as _;
-fn f814() { treewarden_runtime::record_panic_locations() }

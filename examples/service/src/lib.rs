@@ -31,6 +31,7 @@ mod http;
 mod payments;
 #[cfg(test)]
 mod tests;
+pub mod web;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
