@@ -245,6 +245,35 @@ where
         self
     }
 
+    /// Sends the request or polls its answer. `pending` gives the result while there is no answer.
+    #[inline(always)]
+    pub(crate) fn poll_with(
+        &mut self,
+        cx: &mut Context<'_>,
+        pending: impl FnOnce(&mut Self, &mut Context<'_>) -> Poll<Result<T, AskError>>,
+    ) -> Poll<Result<T, AskError>> {
+        if let Some(question) = self.question.take() {
+            self.send(question, cx)?;
+        } else if self.more.is_none() || self.poll_wait(cx)?.is_ready() {
+            let answer = self.answer.as_mut();
+            let answer = answer.expect("an ask is not polled after it has ended");
+            if let Poll::Ready(answer) = answer.poll(cx.waker()) {
+                if let Some(taken) = self.answer.take() {
+                    taken.end();
+                }
+                // Rebuild the result by variant. Otherwise it is copied in pieces and then read as
+                // a whole, which is slow on processors.
+                return Poll::Ready(match answer {
+                    Some(Ok(answer)) => Ok(answer),
+                    Some(Err(error)) => Err(error),
+                    // A dropped `Reply` also sends an error, unless its thread is exiting.
+                    None => Err(AskError::NoReply),
+                });
+            }
+        }
+        pending(self, cx)
+    }
+
     /// Sends the request. The reply wakes the asker, so no earlier poll of the slot is needed.
     #[inline]
     fn send(&mut self, question: F, cx: &mut Context<'_>) -> Result<(), AskError> {
@@ -313,30 +342,10 @@ where
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let this = &mut *self;
-        if let Some(question) = this.question.take() {
-            this.send(question, cx)?;
-        } else if this.more.is_none() || this.poll_wait(cx)?.is_ready() {
-            let answer = this.answer.as_mut();
-            let answer = answer.expect("an ask is not polled after it has ended");
-            if let Poll::Ready(answer) = answer.poll(cx.waker()) {
-                if let Some(taken) = this.answer.take() {
-                    taken.end();
-                }
-                // Rebuild the result by variant. Otherwise it is copied in pieces and then read as
-                // a whole, which is slow on processors.
-                return Poll::Ready(match answer {
-                    Some(Ok(answer)) => Ok(answer),
-                    Some(Err(error)) => Err(error),
-                    // A dropped `Reply` also sends an error, unless its thread is exiting.
-                    None => Err(AskError::NoReply),
-                });
-            }
-        }
-        match *this.more {
+        self.poll_with(cx, |this, cx| match *this.more {
             Some(_) => this.poll_deadline(cx).map(Err),
             None => Poll::Pending,
-        }
+        })
     }
 }
 
@@ -381,11 +390,16 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
             return Poll::Pending;
         };
         let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(*deadline)));
-        timer.as_mut().poll(cx).map(|()| match self.give_up() {
+        timer.as_mut().poll(cx).map(|()| self.time_out())
+    }
+
+    /// Ends the ask at its deadline, and returns the error.
+    pub(crate) fn time_out(&mut self) -> AskError {
+        match self.give_up() {
             // It never got into the mailbox.
             Some(()) => AskError::Expired,
             None => AskError::Timeout,
-        })
+        }
     }
 
     /// Ends the ask. Returns `Some` if the request was withdrawn before it was queued.

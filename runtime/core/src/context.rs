@@ -10,6 +10,7 @@ use crate::{
     exit::ExitReason,
     id::ActorId,
     monitor::{MonitorEvent, MonitorHandle, MonitorReservation, ReservationWatcher},
+    panics::{Contained, contain},
     reference::{ActorRef, AddressState},
     scope,
     system::System,
@@ -130,6 +131,8 @@ impl<A: Actor> Context<A> {
                 })
             }
         };
+        // The subject's task may be the one that drops the function.
+        let message = Contained::new(message, owner.clone());
         let slot = MonitorReservation::new(incarnation, is_owned, move |event, guard| {
             let Some(owner) = owner.upgrade() else {
                 return false;
@@ -137,8 +140,7 @@ impl<A: Actor> Context<A> {
             if owner.core.incarnation() != incarnation {
                 return false;
             }
-            let made = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| message(event)));
-            let Ok(message) = made else {
+            let Ok(message) = contain(|| (*message)(event)) else {
                 tracing::error!(path = %owner.core.path(), "the function of a monitor panicked; the monitoring ends");
                 return false;
             };

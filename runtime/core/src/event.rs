@@ -122,7 +122,10 @@ impl System {
     /// ```
     pub fn emit_event(&self, describe: impl FnOnce() -> SystemEvent) {
         if let Some(sink) = self.event_sink().get() {
-            sink.record(describe());
+            let event = describe();
+            if let Err(panic) = crate::panics::contain(|| sink.record(event)) {
+                tracing::error!(%panic, "the event sink panicked; the event is lost");
+            }
         }
     }
 

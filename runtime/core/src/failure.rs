@@ -7,6 +7,8 @@
 
 use std::{backtrace::Backtrace, error::Error, fmt, panic::Location, sync::Arc};
 
+use crate::panics::Contained;
+
 /// Why something failed: an error, its chain of causes, and where it entered Treewarden.
 ///
 /// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
@@ -28,10 +30,12 @@ pub struct Failure {
 }
 
 struct Inner {
-    error: Box<dyn Error + Send + Sync>,
+    error: Contained<Box<dyn Error + Send + Sync>, &'static str>,
     /// The text that is displayed instead of the error.
     text: Option<Box<str>>,
     location: &'static Location<'static>,
+    /// Whether `location` is a line of Treewarden that only passed the error on.
+    is_location_ours: bool,
     backtrace: Backtrace,
     is_permanent: bool,
 }
@@ -76,13 +80,57 @@ impl Failure {
     ) -> Self {
         Self {
             inner: Arc::new(Inner {
-                error,
+                error: Contained::new(error, "the error of a failure"),
                 text,
                 location: Location::caller(),
+                is_location_ours: false,
                 backtrace: Backtrace::capture(),
                 is_permanent,
             }),
         }
+    }
+
+    /// Converts an error that Treewarden passes on. Unless the error already has a location, the
+    /// failure shows none.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn passed_on(error: impl Into<Self>) -> Self {
+        error.into().without_location(Location::caller())
+    }
+
+    /// Like `passed_on`, for a boxed error.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn passed_on_boxed(error: Box<dyn Error + Send + Sync>) -> Self {
+        Self::boxed(error).without_location(Location::caller())
+    }
+
+    fn without_location(mut self, ours: &Location<'_>) -> Self {
+        if let Some(inner) = Arc::get_mut(&mut self.inner)
+            && inner.location == ours
+        {
+            inner.is_location_ours = true;
+        }
+        self
+    }
+
+    /// Gives a new failure that shows no location this line of the user's code.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn or_at(mut self, location: &'static Location<'static>) -> Self {
+        if let Some(inner) = Arc::get_mut(&mut self.inner)
+            && inner.is_location_ours
+        {
+            inner.location = location;
+            inner.is_location_ours = false;
+        }
+        self
+    }
+
+    /// Returns the location to show, or `None` if Treewarden only passed the error on.
+    #[doc(hidden)]
+    pub fn user_location(&self) -> Option<&'static Location<'static>> {
+        (!self.inner.is_location_ours).then_some(self.inner.location)
     }
 
     /// Whether it was made as [permanent](Self::permanent).
@@ -92,7 +140,7 @@ impl Failure {
 
     /// The error itself, for example to look for a type with [`downcast_ref`](Self::downcast_ref).
     pub fn error(&self) -> &(dyn Error + Send + Sync + 'static) {
-        &*self.inner.error
+        &**self.inner.error
     }
 
     /// The error as a value of type `E`, if that is what it is.
@@ -100,7 +148,8 @@ impl Failure {
         self.inner.error.downcast_ref()
     }
 
-    /// The line at which the error became a failure: the `?` or the call of [`Failure::msg`].
+    /// The line at which the error became a failure: the `?` or the call of [`Failure::msg`]. For
+    /// another error of a spawned future, it is the line that spawned the future.
     pub fn location(&self) -> &'static Location<'static> {
         self.inner.location
     }
@@ -112,7 +161,7 @@ impl Failure {
 
     /// The error and its causes, outermost first.
     pub fn chain(&self) -> impl Iterator<Item = &(dyn Error + 'static)> {
-        let first: &(dyn Error + 'static) = &*self.inner.error;
+        let first: &(dyn Error + 'static) = &**self.inner.error;
         std::iter::successors(Some(first), |&error| error.source())
     }
 }
@@ -163,7 +212,7 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.inner.text {
             Some(text) => f.write_str(text)?,
-            None => write!(f, "{}", self.inner.error)?,
+            None => write!(f, "{}", self.error())?,
         }
         if f.alternate() {
             for cause in self.chain().skip(1) {
@@ -176,7 +225,11 @@ impl fmt::Display for Failure {
 
 impl fmt::Debug for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{self:#} (at {})", self.inner.location)
+        write!(f, "{self:#}")?;
+        match self.user_location() {
+            Some(location) => write!(f, " (at {location})"),
+            None => Ok(()),
+        }
     }
 }
 

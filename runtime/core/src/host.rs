@@ -133,6 +133,12 @@ pub trait Observer: Send + Sync + 'static {
     fn on_life_at_rest(&self, event: Life) {
         self.on_life(event);
     }
+
+    /// Returns whether a shutdown may leave the address behind if it hangs. Its blocking work must
+    /// then not keep the process from exiting. The default is `false`.
+    fn may_abandon(&self) -> bool {
+        false
+    }
 }
 
 /// A type-erased handle that controls a hosted address. Dropping it has no effect.

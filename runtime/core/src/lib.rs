@@ -30,6 +30,7 @@
 mod action;
 mod actor;
 mod ask;
+mod blocking;
 mod cell;
 mod context;
 mod coop;
@@ -93,6 +94,7 @@ mod work;
 pub use action::{Acting, Action, ActionInput, ActionOrder, Actions};
 pub use actor::Actor;
 pub use ask::{Ask, AskError};
+pub use blocking::{BlockingAskError, BlockingTellError};
 pub use context::{Context, Init};
 pub use dead_letter::{DeadLetter, DeadLetterReason, DeadLetters};
 pub use envelope::{Criticality, MessageContext};

@@ -12,12 +12,14 @@
 //! | [`routing`] | routers whose targets are not local actors |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
 //! | [`spans`] | subscriber layers that assign span IDs, and code that creates spans |
+//! | [`contain`], [`Contained`], [`Deferral`] | running and dropping the values of users |
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 
 pub use crate::{
     cell::poll_budget::YieldNow,
     host, injection,
     mailbox::Standing,
+    panics::contain::{Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked},
     system::{Root, RootAttachment},
     task_scheduler::{Task, TaskScheduler},
 };

@@ -3,11 +3,12 @@
 use std::{
     any::Any,
     fmt,
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Mutex},
 };
 
 use treewarden_base::sync::MutexExt;
+
+use crate::panics::contain;
 
 /// A callback that travels with a message and is called once with its outcome. Use it to
 /// acknowledge messages, as links to other nodes do.
@@ -57,7 +58,7 @@ impl Receipt {
     pub(crate) fn settle(&self, handled: bool) {
         let tell = self.tell.locked().take();
         if let Some(tell) = tell
-            && catch_unwind(AssertUnwindSafe(|| tell(handled))).is_err()
+            && contain(|| tell(handled)).is_err()
         {
             tracing::error!("a receipt panicked");
         }

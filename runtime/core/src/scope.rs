@@ -13,12 +13,14 @@
 
 use std::{
     cell::{Cell, RefCell},
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
 };
 use treewarden_base::local::LocalExt;
 
-use crate::{ask::AskError, cell::Core, coop, envelope::MessageContext, watchdog::WatchEntry};
+use crate::{
+    ask::AskError, cell::Core, coop, envelope::MessageContext, panics::contain,
+    watchdog::WatchEntry,
+};
 
 thread_local! {
     /// The address of the cell being polled, 0 outside.
@@ -215,7 +217,7 @@ pub(crate) fn settle_unanswered(error: AskError) {
     while IS_UNSETTLED.swap(false) {
         for reply in UNANSWERED.take() {
             // This may call a user function, whose panic must not end the run loop.
-            if catch_unwind(AssertUnwindSafe(|| reply(error))).is_err() {
+            if contain(|| reply(error)).is_err() {
                 tracing::error!("the function of a reply panicked");
             }
         }

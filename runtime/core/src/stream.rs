@@ -21,7 +21,7 @@ use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext, ReservationGuard};
 use crate::owned_task::OwnedTask;
-use crate::panics;
+use crate::panics::{self, Contained};
 use crate::reference::ActorRef;
 use crate::tell::TellError;
 
@@ -79,8 +79,11 @@ impl<A: Actor> Context<A> {
         S::Item: Send,
     {
         let to = self.myself();
+        let owner = Arc::downgrade(&self.cell);
+        let mut stream = Contained::new(Box::pin(stream), owner.clone());
+        let mut message = Contained::new(message, owner);
         let attached = OwnedTask::spawn(&self.cell, |attached| async move {
-            flow(&to, stream, message, &attached).await;
+            flow(&to, stream.as_mut(), &mut *message, &attached).await;
         });
         Attachment { attached }
     }
@@ -115,17 +118,16 @@ impl fmt::Debug for Attachment {
 
 async fn flow<M, S>(
     to: &ActorRef<M>,
-    stream: S,
+    mut stream: Pin<&mut S>,
     mut message: impl FnMut(Option<S::Item>) -> M,
     attached: &Arc<OwnedTask>,
 ) where
     M: Send + 'static,
     S: Stream,
 {
-    let mut stream = Box::pin(stream);
     loop {
         let item = poll_fn(|cx| {
-            match catch_unwind(AssertUnwindSafe(|| stream.as_mut().poll_next(cx))) {
+            match panics::contain(|| stream.as_mut().poll_next(cx)) {
                 Ok(polled) => polled,
                 Err(_) => {
                     tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");

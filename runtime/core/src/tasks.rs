@@ -18,15 +18,18 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     pin::{Pin, pin},
     sync::{
-        Arc,
+        Arc, Weak,
         atomic::{AtomicUsize, Ordering},
     },
     task::{Context as TaskContext, Poll},
 };
 
 use pin_project_lite::pin_project;
-use tokio::sync::Notify;
-use treewarden_base::env::thread::spawn_blocking;
+use tokio::{
+    runtime::Handle,
+    sync::{Notify, oneshot},
+};
+use treewarden_base::env::{self, thread::spawn_blocking};
 
 use crate::{
     actor::Actor,
@@ -36,7 +39,8 @@ use crate::{
     exit::Panic,
     failure::Failure,
     owned_task::OwnedTask,
-    panics, scope,
+    panics::{self, Contained, Owner, contain},
+    scope,
 };
 
 /// The default limit on an actor's concurrent tasks.
@@ -112,7 +116,9 @@ impl<A: Actor> Context<A> {
     /// the pool of the actor's [dispatcher](crate::Dispatcher), if there is one.
     ///
     /// Blocking work cannot be cancelled, so even a failed incarnation waits for it before it
-    /// exits.
+    /// exits. Tokio also waits for its pool when the runtime is dropped. Below a supervisor with
+    /// `abandon_hung_on_shutdown`, the work therefore runs on a dedicated thread, which does not
+    /// keep the program from exiting.
     pub async fn pipe_blocking<T: Send + 'static>(
         &mut self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -125,7 +131,14 @@ impl<A: Actor> Context<A> {
             let _taken = taken;
             work()
         };
-        let work = async move { Blocking(spawn_blocking(blocking)).await };
+        let is_detached = self.cell.core.may_be_abandoned() && !env::is_simulated();
+        let work = async move {
+            if is_detached {
+                on_detached_thread(Box::new(blocking)).await
+            } else {
+                Blocking(spawn_blocking(blocking)).await
+            }
+        };
         self.start(place, work, |output| {
             output.map(|output| Some(message(output)))
         });
@@ -164,15 +177,20 @@ impl<A: Actor> Context<A> {
             cell: self.cell.clone(),
         };
         let context = self.message.as_ref().map(MessageContext::inherited_context);
+        let owner = Arc::downgrade(&self.cell);
+        let done = Contained::new(done, owner.clone());
+        let output = Caught {
+            work: Some(work),
+            context: context.clone(),
+            owner,
+        };
         OwnedTask::spawn(&self.cell, |task| async move {
             let running = running;
-            let output = Caught {
-                work: Some(work),
-                context: context.clone(),
-            };
+            // The user's values are dropped before the task stops counting as running.
+            let done = done;
             let output = output.await;
             // Converting the output also runs user code.
-            let result = catch_unwind(AssertUnwindSafe(|| done(output)));
+            let result = catch_unwind(AssertUnwindSafe(|| done.into_inner()(output)));
             match result.unwrap_or_else(|payload| Err(panics::describe(payload))) {
                 Ok(None) => {}
                 Ok(Some(message)) => running.cell.give_result(message, context, task),
@@ -258,7 +276,8 @@ impl<M: Send + 'static> Drop for Running<M> {
 impl<M: Send + 'static> Cell<M> {
     /// Fails an incarnation because its code has panicked outside of a handler.
     pub(crate) fn fail_by_panic(&self, incarnation: u64, place: &str, panic: &Panic) {
-        let failure = Failure::msg(format!("{place} of this actor panicked: {panic}"));
+        let text = format!("{place} of this actor panicked: {panic}");
+        let failure = Failure::passed_on_boxed(text.into());
         self.core.order_failure(incarnation, failure);
         self.queue.signal().wake();
     }
@@ -276,14 +295,24 @@ impl<M: Send + 'static> Cell<M> {
 
 pin_project! {
     /// A future that inherits a context, and returns a panic as its output.
-    struct Caught<F> {
+    struct Caught<F, M: 'static> {
         #[pin]
         work: Option<F>,
         context: Option<Arc<MessageContext>>,
+        owner: Weak<Cell<M>>,
+    }
+
+    impl<F, M: 'static> PinnedDrop for Caught<F, M> {
+        fn drop(this: Pin<&mut Self>) {
+            let mut this = this.project();
+            if let Err(panic) = contain(|| this.work.set(None)) {
+                this.owner.blame(panic);
+            }
+        }
     }
 }
 
-impl<F: Future> Future for Caught<F> {
+impl<F: Future, M> Future for Caught<F, M> {
     type Output = Result<F::Output, Panic>;
 
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<Self::Output> {
@@ -308,6 +337,21 @@ impl<F: Future> Future for Caught<F> {
             Err(payload) => Poll::Ready(Err(panics::describe(payload))),
         }
     }
+}
+
+/// Runs blocking work on a new thread, for which neither the runtime nor the process waits.
+async fn on_detached_thread<T: Send + 'static>(work: Box<dyn FnOnce() -> T + Send>) -> T {
+    let (sender, result) = oneshot::channel();
+    let runtime = Handle::current();
+    let spawned = env::thread::spawn("pipe-blocking", move || {
+        let _runtime = runtime.enter();
+        // The send fails if the incarnation has ended, and then the result is not needed.
+        let _ = sender.send(catch_unwind(AssertUnwindSafe(work)));
+    });
+    // Like `spawn_blocking`, which panics if it has no thread.
+    spawned.expect("failed to start a thread for blocking work");
+    let result = result.await.expect("the thread sends a result");
+    result.unwrap_or_else(|payload| resume_unwind(payload))
 }
 
 /// Work on the blocking pool. Dropping this cancels the work if it has not started.

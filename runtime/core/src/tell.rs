@@ -212,6 +212,11 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         self.take_back()
     }
 
+    /// Returns whether the message is in the mailbox's wait list.
+    pub(crate) fn is_waiting(&self) -> bool {
+        matches!(self.stage.as_deref(), Some(Stage::Waiting(_)))
+    }
+
     fn is_to_myself(&self) -> bool {
         scope::current() == self.cell.address()
     }

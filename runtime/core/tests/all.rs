@@ -2,6 +2,7 @@
 #![allow(missing_docs)]
 
 mod ask;
+mod blocking;
 mod common;
 mod deadlock;
 mod exits;

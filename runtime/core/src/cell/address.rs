@@ -29,6 +29,7 @@ use crate::{
     actor::Actor,
     exit::ExitReason,
     mailbox::{prefetch, prefetch_all, prefetch_all_to_write},
+    panics::{Owner, contain},
     watchdog::Watch,
 };
 
@@ -147,12 +148,13 @@ where
                         prefetch(ptr::without_provenance::<u8>(actor_at + offset));
                     }
                     let address = ready!(run.as_mut().poll(cx));
-                    let rests = address.phase != Phase::Over;
-                    this.stage = Stage::Resting(rests.then_some(address));
-                    return match rests {
-                        true => Poll::Pending,
-                        false => Poll::Ready(()),
-                    };
+                    if address.phase != Phase::Over {
+                        this.stage = Stage::Resting(Some(address));
+                        return Poll::Pending;
+                    }
+                    this.stage = Stage::Resting(None);
+                    drop_ended(address);
+                    return Poll::Ready(());
                 }
                 Stage::Resting(address) => {
                     // A new run loop claims the queue and clones a reference, which writes to
@@ -165,6 +167,16 @@ where
                     };
                 }
             }
+        }
+    }
+}
+
+/// Drops an address that has ended. Its factory may own values of the user.
+fn drop_ended<A: Actor, S, W: Watch>(address: Box<Address<A, S, W>>) {
+    if std::mem::needs_drop::<S>() {
+        let path = address.cell.core.path();
+        if let Err(panic) = contain(|| drop(address)) {
+            path.blame(panic);
         }
     }
 }
@@ -190,7 +202,7 @@ impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {
         }
         // The instance is dropped before its exit is reported. The exit is reported even if that
         // drop panics.
-        drop_actor(self.actor.take(), ExitReason::Killed);
+        drop_actor(&self.cell.core, self.actor.take(), ExitReason::Killed);
         ServeGuard::begin(&self.cell, &mut self.watch).end(self.phase == Phase::Running);
     }
 }

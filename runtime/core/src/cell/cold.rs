@@ -185,6 +185,12 @@ impl Core {
         self.cold().and_then(|cold| cold.observer.clone())
     }
 
+    /// Returns whether a shutdown may leave this address behind.
+    pub(crate) fn may_be_abandoned(&self) -> bool {
+        self.observer()
+            .is_some_and(|observer| observer.may_abandon())
+    }
+
     pub(super) fn report(&self, life: Life) {
         if let Some(observer) = self.observer() {
             observer.on_life(life);

@@ -123,7 +123,12 @@ fn end<F, T>(mut future: Pin<&mut Option<F>>, ended: Ended<T>) -> Ended<T> {
             match ended {
                 // The first panic is the cause.
                 Ended::Panicked(first) => Ended::Panicked(first),
-                Ended::Returned(_) | Ended::Killed => Ended::Panicked(panic),
+                Ended::Killed => Ended::Panicked(panic),
+                Ended::Returned(output) => {
+                    // The output may be the user's too. Its panic would not be the first.
+                    let _ = panics::contain(|| drop(output));
+                    Ended::Panicked(panic)
+                }
             }
         }
     }

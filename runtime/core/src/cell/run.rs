@@ -7,7 +7,6 @@
 
 use std::{
     future::{Future, poll_fn},
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
     task::Poll,
 };
@@ -28,7 +27,7 @@ use crate::{
     exit::{ExitReason, Suspect},
     failure::Failure,
     host::Life,
-    panics,
+    panics::{Owner, contain},
     reference::ActorRef,
     scope,
     tasks::Tasks,
@@ -97,7 +96,7 @@ where
         }
         *phase = Phase::Over;
         // Drop an instance that was created in advance and never started.
-        drop_actor(actor.take(), ExitReason::Killed);
+        drop_actor(&cell.core, actor.take(), ExitReason::Killed);
         serving.end(false);
     }
     address
@@ -155,7 +154,8 @@ where
             let Instance { actor, cx } = &mut instance;
             let started = Guarded::new(cell, async { actor.started(cx).await }).await;
             if let Err(reason) = started.into_result(failed::<A>) {
-                return Outcome::Ended(start_failed(cell, drop_actor(kept.take(), reason)));
+                let reason = drop_actor(&cell.core, kept.take(), reason);
+                return Outcome::Ended(start_failed(cell, reason));
             }
             serving.report_start();
         }
@@ -170,7 +170,7 @@ where
             Ended::Returned(Err(Interrupted::Failed(error))) => failed::<A>(error),
             Ended::Returned(Err(Interrupted::Overran(error))) => {
                 scope::end_interruption();
-                ExitReason::Failed(error.into())
+                ExitReason::Failed(Failure::passed_on(error))
             }
             Ended::Returned(Err(Interrupted::GivenUp)) => return given_up(cell, kept),
             Ended::Killed => {
@@ -247,7 +247,7 @@ fn start_failed<M>(cell: &Cell<M>, reason: ExitReason) -> Life {
 /// Drops the instance of an abandoned incarnation whose handler has finally returned.
 fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
     scope::end_interruption();
-    drop_actor(kept.take(), ExitReason::Hung);
+    drop_actor(&cell.core, kept.take(), ExitReason::Hung);
     tracing::info!(path = %cell.core.path(), "an abandoned handler has returned; its state has been dropped");
     Outcome::GivenUp
 }
@@ -265,7 +265,7 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
         label,
         context: cx.message.take(),
     });
-    let reason = drop_actor(kept.take(), reason);
+    let reason = drop_actor(core, kept.take(), reason);
     let incarnation = core.incarnation();
     core.set_last_exit(incarnation, reason.clone());
     cx.cell.settle_stash(&reason);
@@ -277,15 +277,19 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
 }
 
 /// Drops the user's state; its destructor may panic.
-pub(super) fn drop_actor<A>(actor: A, reason: ExitReason) -> ExitReason {
-    match catch_unwind(AssertUnwindSafe(|| drop(actor))) {
+pub(super) fn drop_actor<A>(core: &Core, actor: A, reason: ExitReason) -> ExitReason {
+    match contain(|| drop(actor)) {
         Ok(()) => reason,
+        Err(panic) if reason.is_orderly() => ExitReason::Panicked(panic),
         // The original exit reason takes precedence over a panic in the destructor.
-        Err(_) if !reason.is_orderly() => reason,
-        Err(payload) => ExitReason::Panicked(panics::describe(payload)),
+        Err(panic) => {
+            core.path().blame(panic);
+            reason
+        }
     }
 }
 
 fn failed<A: Actor>(error: A::Error) -> ExitReason {
-    ExitReason::Failed(error.into())
+    // The conversion may be the user's code.
+    contain(|| Failure::passed_on(error)).map_or_else(ExitReason::Panicked, ExitReason::Failed)
 }

@@ -7,8 +7,10 @@
 //! known. A second panic may abort the process before that. It therefore prints the first panic
 //! immediately, and is then printed as usual.
 //!
-//! The `frames` module selects the useful frames of a backtrace.
+//! The `frames` module selects the useful frames of a backtrace, and `contain` isolates the values
+//! of users.
 
+pub(crate) mod contain;
 mod frames;
 
 use std::{
@@ -20,6 +22,7 @@ use std::{
     sync::{Arc, Once},
 };
 
+pub(crate) use self::contain::{Contained, Owner, contain};
 use crate::{exit::Panic, scope};
 
 #[derive(Clone)]
@@ -141,6 +144,11 @@ pub(crate) fn describe(payload: Box<dyn Any + Send>) -> Panic {
     };
     let panic = Panic::new(text(&*payload).to_owned(), location, backtrace);
     // A payload's own drop may panic; that must not reach the run loop.
-    let _ = panic::catch_unwind(panic::AssertUnwindSafe(move || drop(payload)));
+    if let Err(second) = panic::catch_unwind(panic::AssertUnwindSafe(move || drop(payload)))
+        && !second.is::<String>()
+    {
+        // Dropping this payload could panic again, without end.
+        std::mem::forget(second);
+    }
     panic
 }

@@ -34,6 +34,7 @@ use crate::cell::{Cell, Resource};
 use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext, Reservation, ReservationGuard};
+use crate::panics::Contained;
 
 /// The minimum delay before a timer is checked again. It is the wheel's resolution, and keeps a
 /// timer that is always due from starving other tasks.
@@ -187,7 +188,7 @@ impl<A: Actor> Context<A> {
             wheel: self.system().wheels().here(),
             incarnation: self.incarnation(),
             state: Mutex::new(State {
-                plan,
+                plan: Contained::new(plan, Arc::downgrade(&self.cell)),
                 due,
                 is_active: true,
                 is_queued: false,
@@ -236,7 +237,7 @@ enum Plan<M> {
 type Make<M> = Box<dyn FnMut() -> M + Send>;
 
 /// A timer, and the slot in the mailbox that is reserved for it.
-struct ArmedTimer<M> {
+struct ArmedTimer<M: 'static> {
     owner: Weak<Cell<M>>,
     wheel: Arc<Wheel>,
     incarnation: u64,
@@ -244,8 +245,8 @@ struct ArmedTimer<M> {
     is_in_wheel: AtomicBool,
 }
 
-struct State<M> {
-    plan: Plan<M>,
+struct State<M: 'static> {
+    plan: Contained<Plan<M>, Weak<Cell<M>>>,
     due: Instant,
     is_active: bool,
     /// Whether a message of this timer is queued or being created.
@@ -287,7 +288,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
             return Next::WaitUntil(state.due);
         }
         let due = state.due;
-        match &mut state.plan {
+        match &mut *state.plan {
             Plan::Once(message) => message.take().map_or(Next::End, Next::Deliver),
             Plan::Every {
                 period,
@@ -326,7 +327,7 @@ impl<M: Send + 'static> ArmedTimer<M> {
 
     /// Returns the next due time after a message has been sent, if the timer repeats.
     fn again(state: &State<M>, now: Instant) -> Option<Instant> {
-        match &state.plan {
+        match &*state.plan {
             Plan::Once(_) | Plan::Receive { .. } => None,
             Plan::Every { period, missed, .. } => match missed {
                 MissedTicks::Skip => Some(after(state.due, *period, now)),
@@ -341,14 +342,18 @@ impl<M: Send + 'static> ArmedTimer<M> {
     fn make(self: &Arc<Self>, cell: &Cell<M>, mut make: Make<M>) {
         let made = catch_unwind(AssertUnwindSafe(&mut make));
         let mut state = self.state.locked();
-        match &mut state.plan {
+        match &mut *state.plan {
             Plan::Every { make: slot, .. } | Plan::Idle { make: slot, .. } => *slot = Some(make),
             Plan::Once(_) | Plan::Receive { .. } => {}
         }
         let is_active = state.is_active;
         drop(state);
         let is_delivered = match made {
-            Ok(message) => is_active && self.deliver(cell, message),
+            Ok(message) if is_active => self.deliver(cell, message),
+            Ok(message) => {
+                drop(Contained::new(message, self.owner.clone()));
+                false
+            }
             Err(payload) => {
                 let panic = crate::panics::describe(payload);
                 cell.fail_by_panic(self.incarnation, "the function of a timer", &panic);
@@ -453,7 +458,7 @@ impl<M: Send + 'static> Reservation for ArmedTimer<M> {
             return;
         }
         let now = Instant::now();
-        let owed = match &mut state.plan {
+        let owed = match &mut *state.plan {
             Plan::Once(_) | Plan::Receive { .. } => {
                 let resource = self.end(&mut state);
                 drop(state);

@@ -7,7 +7,6 @@
 
 use std::collections::HashMap;
 use std::future::poll_fn;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{
     Arc, Mutex,
     atomic::{AtomicBool, Ordering},
@@ -20,6 +19,8 @@ use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 use tokio_util::time::{DelayQueue, delay_queue};
 use treewarden_base::sync::MutexExt;
+
+use crate::panics::contain;
 
 /// The wheel's own limit is about two years. A timer that is due after `WAIT_MAX` fires early and
 /// is reinserted.
@@ -154,7 +155,7 @@ async fn turn(mut turned: Turned) {
             // Thousands may be due at once.
             consume_budget().await;
             // Dropping a message runs user code, whose panic must not affect the other timers.
-            if catch_unwind(AssertUnwindSafe(|| what.fire(now))).is_err() {
+            if contain(|| what.fire(now)).is_err() {
                 tracing::error!("the drop of a timer's message panicked");
             }
         }

@@ -6,7 +6,6 @@
 //!
 //! Reading a clock costs 25 ns, and incrementing a counter costs 1 to 2 ns.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{
     Arc, Condvar, Mutex, Weak,
     atomic::{AtomicUsize, Ordering},
@@ -140,7 +139,7 @@ impl Watchdog {
             for tracked in &mut all {
                 // An address may end concurrently, so that its user values are dropped here. Their
                 // panic must not stop the watch of the others.
-                if catch_unwind(AssertUnwindSafe(|| self.look(tracked, now))).is_err() {
+                if crate::panics::contain(|| self.look(tracked, now)).is_err() {
                     tracing::error!("a panic while the watchdog checked an address");
                 }
             }

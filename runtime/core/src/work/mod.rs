@@ -18,7 +18,6 @@ mod pull;
 use std::{
     collections::VecDeque,
     fmt,
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Mutex},
 };
 
@@ -439,10 +438,10 @@ impl<T: Send + 'static> Inner<T> {
         });
         if let Some(lost) = lost {
             // This can run during unwinding, so a second panic must not escape.
-            let told = catch_unwind(AssertUnwindSafe(|| match &self.on_lost {
+            let told = crate::panics::contain(|| match &self.on_lost {
                 Some(on_lost) => on_lost(lost),
                 None => drop(lost),
-            }));
+            });
             if told.is_err() {
                 tracing::error!("the callback for lost work panicked");
             }

@@ -5,10 +5,7 @@
 //! incarnation ends, the pull is withdrawn, and an item that is already in the mailbox returns to
 //! the queue.
 
-use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, Mutex, Weak},
-};
+use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
 
@@ -94,7 +91,7 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
             return;
         };
         drop(resource_key.and_then(|key| owner.core.disown(key, &*self)));
-        let Ok(message) = catch_unwind(AssertUnwindSafe(|| make(work))) else {
+        let Ok(message) = crate::panics::contain(|| make(work)) else {
             tracing::error!(path = %owner.core.path(), "the function that makes a message of work panicked");
             return;
         };

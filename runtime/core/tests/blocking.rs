@@ -1,0 +1,104 @@
+//! Tells and asks from synchronous code.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::Notify;
+use tokio::task::{block_in_place, spawn_blocking};
+use treewarden_runtime::{
+    ActorRef, AskError, BlockingAskError, BlockingTellError, DeadLetterReason, Mailbox,
+    SpawnOptions, System, TellError,
+};
+
+use crate::common::{Msg, Puppet};
+
+/// A timeout that only a hang reaches.
+const LONG: Duration = Duration::from_secs(60);
+const SHORT: Duration = Duration::from_millis(5);
+
+/// Returns an actor with one slot in its mailbox. It runs only while the runtime is driven.
+fn idle_runtime() -> (Runtime, ActorRef<Msg>) {
+    let runtime = Builder::new_current_thread().enable_time().build().unwrap();
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let spawn = async { System::new("test").spawn_with(options, Puppet::default()) };
+    let actor = runtime.block_on(spawn).unwrap();
+    (runtime, actor)
+}
+
+fn add_and_read(actor: &ActorRef<Msg>) -> u64 {
+    for _ in 0..200 {
+        actor.blocking_tell(Msg::Add(1), LONG).unwrap();
+    }
+    actor.blocking_ask(Msg::Total, Duration::MAX).unwrap()
+}
+
+fn assert_refused(actor: &ActorRef<Msg>) {
+    let told = actor.blocking_tell(Msg::Add(1), LONG);
+    assert!(matches!(told, Err(BlockingTellError::InAsyncContext(_))));
+    let asked = actor.blocking_ask(Msg::Total, LONG);
+    assert_eq!(asked, Err(BlockingAskError::InAsyncContext));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn threads_that_may_block_wait_for_capacity_and_replies() {
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let actor = System::new("test")
+        .spawn_with(options, Puppet::default())
+        .unwrap();
+    let on_thread = std::thread::scope(|scope| scope.spawn(|| add_and_read(&actor)).join());
+    assert_eq!(on_thread.unwrap(), 200);
+    let in_pool = actor.clone();
+    let in_pool = spawn_blocking(move || add_and_read(&in_pool));
+    assert_eq!(in_pool.await.unwrap(), 400);
+    let in_place = tokio::spawn(async move { block_in_place(|| add_and_read(&actor)) });
+    assert_eq!(in_place.await.unwrap(), 600);
+}
+
+#[test]
+fn async_code_gets_an_error_and_sends_nothing() {
+    let mut threaded = Builder::new_multi_thread();
+    threaded.worker_threads(1);
+    for mut builder in [Builder::new_current_thread(), threaded] {
+        builder.enable_time().build().unwrap().block_on(async {
+            let actor = System::new("test").spawn(Puppet::default());
+            assert_refused(&actor);
+            assert!(tokio::task::coop::has_budget_remaining());
+            let in_task = actor.clone();
+            let in_task = tokio::spawn(async move { assert_refused(&in_task) });
+            in_task.await.unwrap();
+            assert_eq!(actor.ask(Msg::Total).await, Ok(0));
+        });
+    }
+}
+
+#[test]
+fn timeouts_expire_while_the_runtime_stands_still() {
+    let (runtime, actor) = idle_runtime();
+    let queued = actor.blocking_ask(Msg::Total, SHORT);
+    assert_eq!(queued, Err(BlockingAskError::Failed(AskError::Timeout)));
+    let waiting = actor.blocking_ask(Msg::Total, SHORT);
+    assert_eq!(waiting, Err(BlockingAskError::Failed(AskError::Expired)));
+    let told = actor.blocking_tell(Msg::Add(7), Duration::ZERO);
+    assert!(matches!(told, Err(BlockingTellError::Timeout(Msg::Add(7)))));
+
+    assert_eq!(runtime.block_on(actor.ask(Msg::Total)), Ok(0));
+    let dead_letters = actor.system().dead_letters();
+    assert_eq!(dead_letters.count(DeadLetterReason::Expired), 1);
+}
+
+#[test]
+fn calls_fail_at_once_when_the_runtime_is_gone() {
+    let (runtime, actor) = idle_runtime();
+    drop(runtime);
+    // Rejections also spend the budget of tells, which must not look like a timeout.
+    for _ in 0..2000 {
+        let told = actor.blocking_tell(Msg::Wait(Arc::new(Notify::new())), Duration::ZERO);
+        assert!(matches!(
+            told,
+            Err(BlockingTellError::Rejected(TellError::Gone(_)))
+        ));
+    }
+    let asked = actor.blocking_ask(Msg::Total, LONG);
+    assert_eq!(asked, Err(BlockingAskError::Failed(AskError::Dead)));
+}
