@@ -4,15 +4,17 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio::runtime::Handle;
 use tokio::sync::{oneshot, watch};
-use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
-use treewarden_runtime::{Action, ExitReason, Root, RootAttachment, Setup, System, TotalsByGroup};
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{
+    Action, ExitReason, HealthProblem, Root, RootAttachment, Setup, System, TotalsByGroup,
+};
 
 use crate::child::Found;
 use crate::core::{ChildEntry, Core, End, Message};
@@ -24,6 +26,7 @@ use crate::machine::{
 use crate::occurrence;
 use crate::report::{ShutdownReport, TreeEvent};
 use crate::siblings::ChildSite;
+use crate::spawn::GracePeriod;
 use crate::supervisor::Supervisor;
 use crate::tree::Tree;
 use crate::tree_log::TreeLog;
@@ -62,8 +65,12 @@ pub(crate) struct SupervisorCell {
     /// The number of handler budget overruns among the children. It is atomic because the watchdog
     /// increments it without locking the core.
     pub(crate) overruns: AtomicU64,
-    /// When this incarnation was first asked to shut down.
-    pub(crate) shutdown_at: Mutex<Option<Instant>>,
+    /// Set once the program shuts this incarnation down, or a root ends on its own.
+    pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
+    /// Whether the parent is stopping this incarnation because of a failure.
+    pub(crate) restart_follows: AtomicBool,
+    /// A copy of the setting, which descendants read without locking the core.
+    pub(crate) abandons_hung: AtomicBool,
 }
 
 impl SupervisorCell {
@@ -98,7 +105,9 @@ impl SupervisorCell {
             incarnation: AtomicU64::new(0),
             attachment: Mutex::new(None),
             overruns: AtomicU64::new(0),
-            shutdown_at: Mutex::default(),
+            grace: Mutex::default(),
+            restart_follows: AtomicBool::new(false),
+            abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
         });
         let view = place.and_then(|place| place.view.as_ref());
         let added = cell
@@ -146,7 +155,8 @@ impl SupervisorCell {
     }
 
     pub(crate) fn set_state(&self, state: State) {
-        self.state.send_replace(state);
+        // The state is set even if the waker of a caller panics.
+        let _ = contain(|| self.state.send_replace(state));
     }
 
     /// Reports that all children have started.
@@ -192,14 +202,52 @@ impl SupervisorCell {
             )
         {
             self.log.begin_shutdown(&self.path);
+            self.begin_grace_period();
         }
         self.log.record_with(event, exceeded);
+    }
+
+    /// Makes the system unready because this supervisor has crashed, until it is restarted. A root
+    /// is never restarted.
+    pub(crate) fn fail_health(&self) {
+        let problem = HealthProblem::not_ready(&*self.path, "the supervisor has crashed");
+        let subtree = (!self.is_root()).then(|| self.myself.clone());
+        self.system.health().add(move || {
+            let is_down = match &subtree {
+                Some(subtree) => subtree.upgrade()?.has_ended(),
+                None => true,
+            };
+            is_down.then(|| vec![problem.clone()])
+        });
+    }
+
+    /// Returns this supervisor and its ancestors.
+    pub(crate) fn lineage(self: Arc<Self>) -> impl Iterator<Item = Arc<Self>> {
+        std::iter::successors(Some(self), |cell| cell.above.upgrade())
+    }
+
+    /// Records that the program has begun to shut this supervisor down.
+    pub(crate) fn begin_grace_period(&self) {
+        let new = || Arc::new(GracePeriod::new());
+        self.grace.locked().get_or_insert_with(new);
+    }
+
+    /// Returns the grace period of the outermost shutdown that includes this supervisor, if any.
+    pub(crate) fn grace_period(&self) -> Option<Arc<GracePeriod>> {
+        let lineage = self.myself.upgrade()?.lineage();
+        lineage
+            .filter_map(|cell| cell.grace.locked().clone())
+            .last()
+    }
+
+    /// Returns whether a command to shut down is part of a restart.
+    pub(crate) fn is_stopped_for_restart(&self) -> bool {
+        self.restart_follows.load(Ordering::SeqCst) && self.grace_period().is_none()
     }
 
     // Commands and requests.
 
     pub(crate) fn order_shutdown(&self) {
-        self.shutdown_at.locked().get_or_insert_with(Instant::now);
         self.inbox.send(Message::Shutdown);
     }
 
@@ -309,6 +357,7 @@ impl SupervisorCell {
     pub(crate) async fn shut_down(&self) -> ShutdownReport {
         if !self.has_ended() {
             self.log.begin_shutdown(&self.path);
+            self.begin_grace_period();
             if self.is_root() {
                 self.system
                     .emit_event(|| occurrence::tree_stopping(&self.path));
@@ -429,6 +478,7 @@ impl Root for SupervisorCell {
         Box::pin(async move {
             let report = self.shut_down().await;
             if !report.is_clean() {
+                let report = occurrence::in_words(|| report.to_string());
                 tracing::warn!(path = %self.path, "{report}");
             }
         })

@@ -2,14 +2,14 @@
 //! `machine/needs.rs`.
 
 use std::fmt;
-use std::future::Future;
-use std::panic::AssertUnwindSafe;
+use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use tokio::time::timeout;
+use treewarden_runtime::plumbing::{Contained, contain};
 
 /// The timeout of a probe. A slower probe counts as unavailable.
 const PROBE_TIME_MAX: Duration = Duration::from_secs(10);
@@ -52,9 +52,11 @@ impl Need {
         F: Fn() -> Fut + Send + Sync + 'static,
         Fut: Future<Output = bool> + Send + 'static,
     {
+        let name = name.into();
+        let probe = Contained::new(probe, name.clone());
         Need {
-            name: name.into(),
-            probe: Some(Arc::new(move || Box::pin(probe()))),
+            name,
+            probe: Some(Arc::new(move || Box::pin((*probe)()))),
         }
     }
 
@@ -72,7 +74,12 @@ impl Need {
             return true;
         };
         // Both the function and its future are user code, and may panic.
-        let probing = AssertUnwindSafe(async { probe().await }).catch_unwind();
+        let probe = probe.clone();
+        let mut probing = Contained::new(Box::pin(async move { probe().await }), self.name.clone());
+        let probing = poll_fn(|cx| match contain(|| probing.as_mut().poll(cx)) {
+            Ok(polled) => polled.map(Ok),
+            Err(panic) => Poll::Ready(Err(panic)),
+        });
         match timeout(PROBE_TIME_MAX, probing).await {
             Ok(Ok(is_there)) => is_there,
             Ok(Err(_)) => {

@@ -1,8 +1,8 @@
 //! Converts the events of trees into [system events](treewarden_runtime::System::emit_event).
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Severity, SystemEvent};
 
 use crate::machine::{Exceeded, Report};
@@ -111,8 +111,8 @@ pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> SystemEvent {
 }
 
 /// Calls `describe` and catches panics, because it formats a user's error.
-fn in_words(describe: impl FnOnce() -> String) -> String {
-    let text = catch_unwind(AssertUnwindSafe(describe));
+pub(crate) fn in_words(describe: impl FnOnce() -> String) -> String {
+    let text = contain(describe);
     text.unwrap_or_else(|_| {
         "its failure cannot be shown: the `Display` of the error panicked".into()
     })

@@ -7,15 +7,15 @@
 //! is abandoned and named in the report, and the next phase begins.
 
 use std::fmt;
-use std::future::Future;
-use std::panic::AssertUnwindSafe;
+use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::time::{Instant, timeout_at};
+use treewarden_runtime::plumbing::{Contained, contain};
 
 use crate::error::CallError;
 use crate::report::ShutdownReport;
@@ -125,6 +125,7 @@ impl ShutdownPlan {
     /// This method is not cancel safe. Dropping the future cancels the current actions and skips
     /// the rest.
     pub async fn run(self, tree: &Tree) -> PlanReport {
+        tree.cell.begin_grace_period();
         let mut phases = Vec::new();
         for phase in self.phases {
             phases.push(phase.run(tree).await);
@@ -148,10 +149,7 @@ impl Phase {
             .into_iter()
             .map(|(name, step)| async move {
                 let outcome = match step {
-                    Step::Action(action) => match AssertUnwindSafe(action).catch_unwind().await {
-                        Ok(()) => Outcome::Done,
-                        Err(_) => Outcome::Panicked,
-                    },
+                    Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
                     Step::Child => stop_child(tree, &name).await,
                 };
                 (name, outcome)
@@ -190,6 +188,15 @@ enum Outcome {
     Panicked,
     /// The tree has no such child, so nothing was stopped.
     NotFound,
+}
+
+/// Runs an action, which may panic when it is polled or dropped.
+async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
+    poll_fn(|cx| match contain(|| action.as_mut().poll(cx)) {
+        Ok(polled) => polled.map(|()| Outcome::Done),
+        Err(_) => Poll::Ready(Outcome::Panicked),
+    })
+    .await
 }
 
 async fn stop_child(tree: &Tree, path: &str) -> Outcome {

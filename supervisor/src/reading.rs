@@ -21,6 +21,10 @@ use crate::machine::{Child, ChildKey, ChildRole, Status};
 /// about 0.1 ms for a snapshot.
 pub(crate) const SLICE: usize = 256;
 
+/// The position of the first one-shot future in a reading. The other children come before it.
+const ONE_SHOTS_FROM: usize = usize::MAX / 2;
+const ONE_SHOT_KIND: &str = "one-shot task";
+
 /// The counters of removed children, grouped by the slice that held them. The sum of each slice
 /// therefore never decreases, even though slices are read at different times.
 #[derive(Default)]
@@ -163,7 +167,33 @@ impl SupervisorCell {
             from += SLICE;
         }
         ranked.sort_by_key(|(rank, _)| *rank);
-        ranked.into_iter().map(|(_, node)| node).collect()
+        let mut children: Vec<_> = ranked.into_iter().map(|(_, node)| node).collect();
+        let mut next = Some(0);
+        while let Some(from) = next {
+            let nodes;
+            (nodes, next) = self.read_one_shots(from);
+            let snapshot = |node: NodeReading| TreeSnapshot::new(node.path, node.kind, node.state);
+            children.extend(nodes.into_iter().map(snapshot));
+        }
+        children
+    }
+
+    /// Returns one slice of the one-shot futures, and the first slot of the next slice.
+    fn read_one_shots(&self, from: usize) -> (Vec<NodeReading>, Option<usize>) {
+        let core = self.core.locked_fairly();
+        let until = from + SLICE;
+        let nodes = core.one_shots.in_slots(from..until).map(|future| {
+            let state = if future.is_stopping() {
+                "stopping"
+            } else {
+                "running"
+            };
+            NodeReading::new(future.path(&self.path), ONE_SHOT_KIND, state)
+        });
+        (
+            nodes.collect(),
+            (core.one_shots.slot_count() > until).then_some(until),
+        )
     }
 }
 
@@ -181,6 +211,14 @@ impl Inspect for SupervisorCell {
 
     fn read(&self, from: usize) -> Slice {
         let mut slice = Slice::of(self.path.clone());
+        if let Some(from) = from.checked_sub(ONE_SHOTS_FROM) {
+            let (nodes, next) = self.read_one_shots(from);
+            slice.nodes = nodes;
+            if let Some(next) = next {
+                slice.set_next(ONE_SHOTS_FROM + next);
+            }
+            return slice;
+        }
         let core = self.core.locked_fairly();
         for (_, child) in core.machine.children_in_slots(from..from + SLICE) {
             slice.nodes.push(figures(child));
@@ -196,6 +234,8 @@ impl Inspect for SupervisorCell {
         }
         if core.machine.slot_count() > from + SLICE {
             slice.set_next(from + SLICE);
+        } else if !core.one_shots.is_empty() {
+            slice.set_next(ONE_SHOTS_FROM);
         }
         slice
     }

@@ -4,6 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use treewarden_runtime::plumbing::Contained;
+
 /// The minimum age, because each renewal costs a start.
 const AGE_MIN: Duration = Duration::from_secs(1);
 
@@ -64,7 +66,8 @@ impl Recycle {
         bytes_max: u64,
         measure: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> Self {
-        self.memory = Some((bytes_max, Memory::Measured(Arc::new(measure))));
+        let measure = Contained::new(measure, "the memory measurement of a child");
+        self.memory = Some((bytes_max, Memory::Measured(Arc::new(move || (*measure)()))));
         self
     }
 

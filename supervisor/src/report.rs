@@ -1,5 +1,6 @@
 //! The events of a tree, and the report of a shutdown. [`tree_log`](crate::tree_log) records them.
 
+use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,8 +30,10 @@ impl fmt::Display for TreeEvent {
             Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
             Report::Exited { reason, .. } => {
                 write!(f, "exited: {reason}")?;
-                if let ExitReason::Failed(failure) = reason {
-                    write!(f, " (at {})", failure.location())?;
+                if let ExitReason::Failed(failure) = reason
+                    && let Some(location) = failure.user_location()
+                {
+                    write!(f, " (at {location})")?;
                 }
                 match &self.suspect {
                     Some(suspect) => write!(f, "; it was handling {}", suspect.label),
@@ -119,6 +122,10 @@ pub struct ShutdownReport {
     /// The children that made a supervisor give up, each with the exceeded limit. They explain an
     /// exit of the tree that was not requested.
     pub gave_up: Vec<(Arc<str>, Exceeded)>,
+    /// The [spawned](crate::Tree::spawn) futures that were dropped before they had completed. One
+    /// that exceeded its shutdown timeout is also in [`stalled`](Self::stalled). The others do not
+    /// make the report unclean.
+    pub dropped: Vec<Arc<str>>,
 }
 
 impl ShutdownReport {
@@ -147,6 +154,10 @@ impl fmt::Display for ShutdownReport {
         }
         for (path, exceeded) in &self.gave_up {
             write!(f, "\n{path} was restarted too often: {exceeded}")?;
+        }
+        let stalled: HashSet<_> = self.stalled.iter().map(|stall| &stall.path).collect();
+        for path in self.dropped.iter().filter(|path| !stalled.contains(path)) {
+            write!(f, "\n{path} was dropped")?;
         }
         Ok(())
     }

@@ -13,6 +13,8 @@
 //!   and a caller has one call.
 //! - Commands are sent to children with the core locked. They only wake tasks, so any response goes
 //!   to the inbox and does not re-enter the core. Locks are always taken from parent to child.
+//! - The values of users are dropped after the core is unlocked, and their panics are reported
+//!   against their child. If the supervisor itself panics, it kills its children and exits.
 //! - The children of a subtree outlive its incarnations. A restarted supervisor's children keep
 //!   their addresses, so references into the subtree stay valid.
 //!
@@ -21,23 +23,28 @@
 //! than the panic itself. As a side effect of inline handling, an actor on another dispatcher is
 //! restarted even while its supervisor's runtime is blocked.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
+use treewarden_runtime::plumbing::contain;
 
 use crate::cell::{State, SupervisorCell};
 use crate::core::{End, Message};
 
 /// Spawns the task for the next incarnation of a supervisor, unless it is already running.
 pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
+    if cell.core.locked().is_beyond_restart() {
+        return cell.announce_end(End::of(ExitReason::Killed));
+    }
     if !cell.core.locked().begin(&cell) {
         return;
     }
-    *cell.shutdown_at.locked() = None;
+    *cell.grace.locked() = None;
+    cell.restart_follows.store(false, Ordering::SeqCst);
     cell.set_state(State::Starting);
     let mut incarnation = Incarnation {
         cell: Some(cell.clone()),
@@ -63,14 +70,12 @@ pub(crate) fn try_handle_inline(cell: &SupervisorCell, message: Message) -> Opti
     };
     // The caller may be on another runtime or on a plain thread.
     let _runtime = cell.runtime.enter();
-    let handled = catch_unwind(AssertUnwindSafe(|| core.handle(cell, message)));
-    if handled.is_err() {
-        // A command called user code that panicked. The supervisor's state is no longer reliable,
-        // so kill it.
-        cell.inbox.send(Message::Kill);
-    } else if core.needs_its_task() {
+    core.guarded(cell, |core| core.handle(cell, message));
+    if core.needs_its_task() {
         cell.inbox.wake();
     }
+    // Unlocking drops values of users, which may need the runtime.
+    drop(core);
     None
 }
 
@@ -95,11 +100,19 @@ impl Incarnation {
             // Yield to the scheduler eventually, even if the task is woken continuously.
             consume_budget().await;
             let mut core = cell.core.locked();
-            core.take_turn(cell);
-            if let Some(end) = core.end(cell) {
-                return end;
+            let mut end = None;
+            core.guarded(cell, |core| {
+                core.take_turn(cell);
+                end = core.end(cell);
+            });
+            match (&core.crash, end) {
+                (Some(panic), end) if end.is_some() || core.is_broken => {
+                    cell.fail_health();
+                    return End::of(ExitReason::Panicked(panic.clone()));
+                }
+                (_, Some(end)) => return end,
+                (_, None) => next_timer = core.sleep(),
             }
-            next_timer = core.sleep();
         }
     }
 
@@ -109,9 +122,10 @@ impl Incarnation {
         };
         {
             let mut core = cell.core.locked();
-            core.close(&cell);
+            // After a crash these may panic too, and the exit must still be announced.
+            let _ = contain(|| core.close(&cell));
             if cell.is_root() {
-                core.retire();
+                let _ = contain(|| core.retire());
             }
         }
         cell.announce_end(end);

@@ -115,8 +115,9 @@ impl Supervisor {
         self
     }
 
-    /// Sets the maximum number of children for [`Tree::start_child`]. By default, there is no
-    /// limit.
+    /// Sets the maximum number of children for [`Tree::start_child`] and the spawn methods. By
+    /// default, there is no limit. [One-shot futures](Tree::spawn_once) are counted only when
+    /// another one is spawned, so they never keep other children out.
     pub fn children_max(mut self, most: usize) -> Self {
         self.flags.children_max = Some(most);
         self
@@ -137,6 +138,11 @@ impl Supervisor {
 
     /// Makes a shutdown abandon [hung](Self::report_hung_after) children. By default, it waits for
     /// them. A restart always waits, so that two incarnations never run at once.
+    ///
+    /// An abandoned [blocking child](Child::blocking) or `pipe_blocking` call does not keep the
+    /// program from exiting. A child that blocks one of tokio's own threads does, because dropping
+    /// a runtime waits for them. In that case, end `main` with `Runtime::shutdown_background` or
+    /// `std::process::exit`.
     pub fn abandon_hung_on_shutdown(mut self) -> Self {
         self.flags.abandon_hung = true;
         self

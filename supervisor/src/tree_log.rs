@@ -3,14 +3,14 @@
 //! overrides.
 
 use std::collections::HashMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::broadcast;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{ExitReason, Suspect, System};
+use treewarden_runtime::plumbing::{Owner, contain, log_drop_panic};
+use treewarden_runtime::{ExitReason, Panic, Suspect, System};
 
 use crate::machine::{Exceeded, Report};
 use crate::occurrence;
@@ -44,6 +44,7 @@ struct ShutdownRecord {
     stalled: Vec<Stall>,
     ended_badly: Vec<(Arc<str>, ExitReason)>,
     gave_up: Vec<(Arc<str>, Exceeded)>,
+    dropped: Vec<Arc<str>>,
 }
 
 impl ShutdownRecord {
@@ -114,7 +115,7 @@ impl TreeLog {
     /// Records an event. `exceeded` adds the limit's values to the log line of an escalation.
     pub(crate) fn record_with(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
         // Formatting the user's error may panic, which must not crash the supervisor.
-        if catch_unwind(AssertUnwindSafe(|| log(&event, exceeded))).is_err() {
+        if contain(|| log(&event, exceeded)).is_err() {
             tracing::error!(path = %event.path, "its failure cannot be shown: the `Display` of the error panicked");
         }
         if self.0.system.has_event_sink()
@@ -142,6 +143,7 @@ impl TreeLog {
                 stalled: Vec::new(),
                 ended_badly: Vec::new(),
                 gave_up: Vec::new(),
+                dropped: Vec::new(),
             };
             shutdowns.insert(path.clone(), record);
         }
@@ -191,6 +193,19 @@ impl TreeLog {
         });
     }
 
+    /// Records that a spawned future was dropped before it had completed.
+    pub(crate) fn note_dropped(&self, path: &Arc<str>) {
+        self.for_each_shutdown_above(path, |record| record.dropped.push(path.clone()));
+    }
+
+    /// Returns the owner of the user's values in the child at this path.
+    pub(crate) fn blame(&self, path: &Arc<str>) -> Blame {
+        Blame {
+            log: Arc::downgrade(&self.0),
+            path: path.clone(),
+        }
+    }
+
     /// Applies `change` to the running shutdown of each ancestor of this child.
     fn for_each_shutdown_above(&self, path: &str, mut change: impl FnMut(&mut ShutdownRecord)) {
         let mut shutdowns = self.0.shutdowns.locked();
@@ -218,6 +233,29 @@ impl TreeLog {
             gave_up: record
                 .map(|record| record.gave_up.clone())
                 .unwrap_or_default(),
+            dropped: record
+                .map(|record| record.dropped.clone())
+                .unwrap_or_default(),
+        }
+    }
+}
+
+/// Reports the panic of a dropped value against a child, in the log and in shutdown reports.
+#[derive(Clone)]
+pub(crate) struct Blame {
+    /// Weak, because a specification may outlive the trees that were built from it.
+    log: Weak<Inner>,
+    path: Arc<str>,
+}
+
+impl Owner for Blame {
+    fn blame(&self, panic: Panic) {
+        log_drop_panic(&self.path, &panic);
+        if let Some(log) = self.log.upgrade() {
+            let ended = (self.path.clone(), ExitReason::Panicked(panic));
+            TreeLog(log).for_each_shutdown_above(&self.path, |record| {
+                record.ended_badly.push(ended.clone());
+            });
         }
     }
 }

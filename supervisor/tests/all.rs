@@ -4,6 +4,7 @@
 mod blocking;
 mod change;
 mod common;
+mod contained;
 mod embedding;
 mod events;
 mod in_place;
@@ -13,6 +14,7 @@ mod limits;
 mod log;
 mod matrix;
 mod needs;
+mod one_shots;
 mod partition;
 mod pool;
 mod properties;
@@ -26,6 +28,7 @@ mod siblings;
 #[cfg(all(unix, feature = "signal"))]
 mod signal;
 mod spawn;
+mod spawn_shutdown;
 mod storm;
 mod tasks;
 mod transcripts;

@@ -80,7 +80,7 @@ async fn endless_restart_loop_yields_to_other_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn panic_in_an_inline_command_kills_the_supervisor() {
+async fn panic_in_a_custom_stop_does_not_end_a_group_restart() {
     struct Faulty(ChildContext);
     impl ChildKind for Faulty {
         fn kind(&self) -> Cow<'static, str> {
@@ -108,12 +108,28 @@ async fn panic_in_an_inline_command_kills_the_supervisor() {
         .await
         .expect("the tree starts");
     actor(&tree, "a").tell(Order::Fail).await.unwrap();
-    assert!(matches!(tree.wait().await, ExitReason::Killed));
-    assert_eq!(
-        log.take(),
-        "+a -a",
-        "it was cleaned up and not started again"
-    );
+    assert_eq!(actor(&tree, "a").ask(Order::Count).await, Ok(1));
+    assert_eq!(log.take(), "+a -a +a");
+    let faulty = &tree.inspect().children[1];
+    assert_eq!(faulty.last_exits[0].kind(), "panicked");
+}
+
+#[tokio::test(start_paused = true)]
+async fn panic_in_an_inline_command_kills_the_supervisor() {
+    let lines_too_many = Arc::<AtomicU32>::default();
+    let _log = treewarden_testkit::subscribe(FullDisk(lines_too_many.clone()));
+    let tree = Supervisor::one_for_one("app")
+        .child(puppet("a", &Log::default()))
+        .start(&system())
+        .await
+        .expect("the tree starts");
+    let child = actor(&tree, "a");
+    // Panic on the failure's log line, and on the line that reports that panic.
+    lines_too_many.store(2, Ordering::SeqCst);
+    child.tell(Order::Fail).await.unwrap();
+    assert_eq!(tree.wait().await.to_string(), "panicked: no space left");
+    child.closed().await;
+    assert!(!tree.system().health().is_ready());
 }
 
 /// A log subscriber that panics on the given number of events.

@@ -17,6 +17,7 @@ use std::sync::{Arc, Mutex};
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded, select_biased};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::thread_of;
+use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
 use super::incarnation::IncarnationReporter;
@@ -170,6 +171,8 @@ impl ChildKind for BlockingKind {
         let spawned = thread_of(&self.child.path).spawn(move || {
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);
+            // After the exit, the supervisor usually has the last reference.
+            drop(Contained::new(function, on_thread.child.path.clone()));
             *last_exit.locked() = Some(reason.clone());
             let mut reporter = on_thread.reporter.locked();
             // An orderly exit implies a successful start, even without a call to `ready`.

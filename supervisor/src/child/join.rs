@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinHandle};
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::incarnation::{IncarnationReporter, next_order};
@@ -52,6 +53,8 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
             let reason = run(&spawner, orders, &mut reporter).await;
+            // After the exit, the supervisor has the last reference, and contains its drop.
+            drop(spawner);
             reporter.report(reason);
         });
     }
@@ -106,7 +109,9 @@ fn reason_of<E: Into<Failure>>(
     match (ended, last_order) {
         (Ok(Ok(())), Order::Run) => ExitReason::Normal,
         (Ok(Ok(())), _) => ExitReason::Shutdown,
-        (Ok(Err(error)), _) => ExitReason::Failed(error.into()),
+        // The conversion may be the user's code.
+        (Ok(Err(error)), _) => contain(|| Failure::passed_on(error))
+            .map_or_else(ExitReason::Panicked, ExitReason::Failed),
         (Err(error), last_order) => match (error.try_into_panic(), last_order) {
             (Ok(payload), _) => ExitReason::Panicked(Panic::from_payload(payload)),
             (Err(_), Order::Stop) => ExitReason::Shutdown,

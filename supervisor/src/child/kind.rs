@@ -17,6 +17,7 @@ use treewarden_runtime::{
 };
 
 use crate::machine::{Restart, Shutdown};
+use crate::spawn::Control;
 use crate::tree_log::TreeLog;
 
 /// The location of a child in its tree, and the observer that it reports to.
@@ -81,6 +82,9 @@ impl fmt::Debug for ChildContext {
 /// [observer](ChildContext::observer), with the same incarnation number. After `Started`, it
 /// reports `Exited` exactly once. `Exited` and `StartFailed` mean that the incarnation is fully
 /// cleaned up, so the next one may start immediately.
+///
+/// A panic in `start` fails the start, and a panic in `stop`, `renew` or `kill` counts as the
+/// incarnation's exit. A panic in any other method is logged.
 pub trait ChildKind: Send + 'static {
     /// Returns a human-readable name of the kind: `actor`, `task`, ...
     fn kind(&self) -> Cow<'static, str>;
@@ -157,6 +161,12 @@ pub trait ChildKind: Send + 'static {
     /// Returns the control handle of the child's address, if it has one, for fault injection.
     #[doc(hidden)]
     fn host(&self) -> Option<HostHandle> {
+        None
+    }
+
+    /// Returns the shared state of a spawned future.
+    #[doc(hidden)]
+    fn spawned(&self) -> Option<&Arc<Control>> {
         None
     }
 

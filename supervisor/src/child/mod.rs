@@ -2,10 +2,12 @@
 //!
 //! A [`Child`] is a specification plus a blueprint that builds the child. Each kind has its own
 //! file and implements [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`, `join.rs`,
-//! `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives restarts.
+//! `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives restarts,
+//! and `custom.rs` isolates the kinds that users implement.
 
 mod actor;
 mod blocking;
+mod custom;
 mod incarnation;
 mod join;
 mod kept;
@@ -21,11 +23,12 @@ mod task;
 use std::fmt;
 use std::future::Future;
 use std::panic::Location;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Actor, Dispatcher, Failure, HandlerBudget, Init, Mailbox};
+use treewarden_runtime::plumbing::{Contained, Owner};
+use treewarden_runtime::{Actor, Dispatcher, Failure, HandlerBudget, Init, Mailbox, Panic};
 
 pub use self::blocking::BlockingContext;
 pub use self::kept::Kept;
@@ -36,15 +39,51 @@ pub use self::kind::{ChildContext, ChildKind, Found};
 #[cfg(all(unix, feature = "process"))]
 pub use self::process::{GroupKilled, Output, Process, ProcessFailed};
 pub use self::task::TaskContext;
-pub(crate) use self::task::{TaskFuture, TaskKind};
+pub(crate) use self::task::{TaskFactory, TaskFuture, TaskKind};
 use crate::machine::{Backoff, ChildSpec, QueueFate, Restart, Shutdown};
 use crate::need::Need;
 use crate::recycle::Recycle;
 use crate::siblings::ChildSite;
 use crate::supervisor::Supervisor;
+use crate::tree_log::Blame;
 
 type Blueprint =
     Arc<dyn Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync>;
+
+/// The owner of the values in a blueprint: the first child that was built from it, or else its ID.
+struct BlueprintOwner {
+    id: Arc<str>,
+    child: OnceLock<Blame>,
+}
+
+impl Owner for BlueprintOwner {
+    fn blame(&self, panic: Panic) {
+        match self.child.get() {
+            Some(child) => child.blame(panic),
+            None => self.id.blame(panic),
+        }
+    }
+}
+
+/// Wraps a blueprint, so that the user's values in it can be dropped anywhere.
+fn contained<F>(spec: &ChildSpec, build: F) -> Blueprint
+where
+    F: Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure>
+        + Send
+        + Sync
+        + 'static,
+{
+    let owner = BlueprintOwner {
+        id: spec.id.clone(),
+        child: OnceLock::new(),
+    };
+    let build = Contained::new(build, owner);
+    Arc::new(move |context, place| {
+        let child = &build.owner().child;
+        child.get_or_init(|| context.log.blame(&context.path));
+        (*build)(context, place)
+    })
+}
 
 /// The specification of a child: what to run, and how to supervise it.
 ///
@@ -99,7 +138,7 @@ impl Child {
         // A restarted subtree reuses its address, but a blueprint may also be used twice, so the
         // factory must be shared.
         let factory = Arc::new(Mutex::new(factory));
-        let mut child = Self::custom(id, move |context| {
+        let mut child = Self::placed(id, move |context, _| {
             let factory = factory.clone();
             Self::host_actor::<A, _, _>(context, move |init| (factory.locked())(init))
         });
@@ -187,9 +226,9 @@ impl Child {
     {
         let factory = Arc::new(Mutex::new(move |context| -> task::TaskFuture {
             let future = factory(context);
-            Box::pin(async move { future.await.map_err(Into::into) })
+            Box::pin(async move { future.await.map_err(Failure::passed_on) })
         }));
-        Self::custom(id, move |context| {
+        Self::placed(id, move |context, _| {
             Ok(Box::new(task::TaskKind::new(
                 context,
                 factory.clone(),
@@ -222,7 +261,7 @@ impl Child {
                 Ok(())
             })
         }));
-        Self::custom(id, move |context| {
+        Self::placed(id, move |context, _| {
             Ok(Box::new(task::TaskKind::new(
                 context,
                 factory.clone(),
@@ -262,9 +301,10 @@ impl Child {
         F: Fn(&BlockingContext) -> Result<(), E> + Send + Sync + 'static,
         E: Into<Failure>,
     {
-        let function =
-            Arc::new(move |context: &BlockingContext| function(context).map_err(Into::into));
-        Self::custom(id, move |context| {
+        let function = Arc::new(move |context: &BlockingContext| {
+            function(context).map_err(Failure::passed_on)
+        });
+        Self::placed(id, move |context, _| {
             Ok(Box::new(blocking::BlockingKind::new(
                 context,
                 function.clone(),
@@ -319,9 +359,9 @@ impl Child {
     {
         let factory = Arc::new(Mutex::new(move |parent| -> ractor::RactorFuture {
             let future = factory(parent);
-            Box::pin(async move { future.await.map_err(Into::into) })
+            Box::pin(async move { future.await.map_err(Failure::passed_on) })
         }));
-        Self::custom(id, move |context| {
+        Self::placed(id, move |context, _| {
             Ok(Box::new(ractor::RactorKind::new(context, factory.clone())))
         })
     }
@@ -344,7 +384,7 @@ impl Child {
         E: Into<Failure> + Send + 'static,
     {
         let spawner = Arc::new(Mutex::new(spawn));
-        Self::custom(id, move |context| {
+        Self::placed(id, move |context, _| {
             Ok(Box::new(join::JoinKind::new(context, spawner.clone())))
         })
     }
@@ -361,7 +401,7 @@ impl Child {
     /// then killed: see [`GroupKilled`].
     #[cfg(all(unix, feature = "process"))]
     pub fn process(id: impl Into<Arc<str>>, process: Process) -> Self {
-        Self::custom(id, move |context| {
+        Self::placed(id, move |context, _| {
             Ok(Box::new(process::ProcessKind::new(
                 context,
                 process.clone(),
@@ -376,7 +416,9 @@ impl Child {
     where
         F: Fn(ChildContext) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync + 'static,
     {
-        Self::placed(id, move |context, _| blueprint(context))
+        Self::placed(id, move |context, _| {
+            custom::CustomKind::build(context, &blueprint)
+        })
     }
 
     /// Like `custom`, but the blueprint also receives the child's position among its siblings.
@@ -388,24 +430,25 @@ impl Child {
             + Sync
             + 'static,
     {
+        let spec = ChildSpec::worker(id);
         Child {
-            spec: ChildSpec::worker(id),
+            blueprint: contained(&spec, blueprint),
+            spec,
             options: ChildOptions {
                 specified_at: Some(Location::caller()),
                 ..ChildOptions::default()
             },
-            blueprint: Arc::new(blueprint),
         }
     }
 
     pub(crate) fn supervisor(supervisor: Supervisor) -> Self {
         let spec = ChildSpec::supervisor(supervisor.id.clone());
         Child {
-            spec,
-            options: ChildOptions::default(),
-            blueprint: Arc::new(move |context: ChildContext, place: &ChildSite<'_>| {
+            blueprint: contained(&spec, move |context, place| {
                 supervisor::SupervisorKind::build(&supervisor, context, place)
             }),
+            spec,
+            options: ChildOptions::default(),
         }
     }
 
@@ -416,9 +459,10 @@ impl Child {
     }
 
     /// Sets how the child is stopped. By default, it is asked to stop and is killed after five
-    /// seconds. A supervisor has no time limit by default.
+    /// seconds. A supervisor has no time limit by default. For a [spawned](Self::spawned) child,
+    /// see [`Spawned::shutdown`](crate::Spawned::shutdown).
     pub fn shutdown(mut self, shutdown: Shutdown) -> Self {
-        self.spec.shutdown = shutdown;
+        self.spec.set_shutdown(shutdown);
         self
     }
 

@@ -16,6 +16,7 @@ use std::task::Poll;
 use tokio::sync::{Notify, watch};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
 use super::order::{Order, Orders};
@@ -202,7 +203,7 @@ impl ChildKind for TaskKind {
         let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
             Ok(runtime) => runtime,
             Err(error) => {
-                let reason = ExitReason::Failed(error.into());
+                let reason = ExitReason::Failed(Failure::passed_on(error));
                 return self.child.observer.on_life(Life::StartFailed {
                     incarnation,
                     reason,
@@ -235,6 +236,8 @@ impl ChildKind for TaskKind {
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
             let reason = run(&factory, context, orders, style, &readiness).await;
+            // After the exit, the supervisor has the last reference, and contains its drop.
+            drop(factory);
             reporter.report(reason);
         });
     }
@@ -294,6 +297,7 @@ async fn run(
     style: Style,
     readiness: &Readiness,
 ) -> ExitReason {
+    let path = context.path().clone();
     // The lock is released before the future is polled, so incarnations of one blueprint do not
     // wait for each other.
     let made = catch_unwind(AssertUnwindSafe(|| (factory.locked())(context)));
@@ -326,7 +330,12 @@ async fn run(
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
     let order = *orders.borrow();
     match (result, dropped) {
-        (Some(Err(reason)), _) => reason,
+        (Some(Err(reason)), Ok(())) => reason,
+        // The original failure takes precedence.
+        (Some(Err(reason)), Err(payload)) => {
+            log_drop_panic(&path, &Panic::from_payload(payload));
+            reason
+        }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),
         (Some(Ok(())), _) if order == Order::Run => ExitReason::Normal,
         (Some(Ok(())), _) => ExitReason::Shutdown,

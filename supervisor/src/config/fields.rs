@@ -140,7 +140,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
             Shutdown::Timeout(time) => Some(Setting::Time(time)),
             Shutdown::Infinity => None,
         },
-        set: |child, time| child.spec.shutdown = Shutdown::Timeout(time.time()),
+        set: |child, time| child.spec.set_shutdown(Shutdown::Timeout(time.time())),
     },
     Field {
         name: "start_timeout",

@@ -1,6 +1,7 @@
 //! Applies new settings and child specifications to a running supervisor.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 
 use treewarden_runtime::ExitReason;
 
@@ -50,6 +51,8 @@ impl Core {
         }
         let changed = self.machine.change(flags, &specs);
         let changed = changed.map_err(AdminError::Invalid)?;
+        let abandons_hung = self.machine.flags().abandon_hung;
+        cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
         for child in &children {
             if let Some(entry) = made.remove(&child.spec.id)
                 && let Ok(key) = self.machine.add(child.spec.clone(), entry)

@@ -1,11 +1,13 @@
 //! The driver's state for each child, and the observer that forwards the child's reports.
 
+use std::borrow::Cow;
 use std::num::NonZeroU64;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
@@ -60,7 +62,24 @@ impl ChildEntry {
 impl Drop for ChildEntry {
     fn drop(&mut self) {
         self.kind.retire();
+        let kind = std::mem::replace(&mut self.kind, Box::new(Dropped));
+        drop(Contained::new(kind, self.observer.log.blame(self.path())));
     }
+}
+
+/// Takes the place of a kind that an entry has moved out in order to drop it.
+struct Dropped;
+
+impl ChildKind for Dropped {
+    fn kind(&self) -> Cow<'static, str> {
+        "dropped".into()
+    }
+
+    fn start(&mut self, _: u64) {}
+
+    fn stop(&mut self) {}
+
+    fn kill(&mut self) {}
 }
 
 impl std::fmt::Debug for ChildEntry {
@@ -112,6 +131,15 @@ impl Observer for ChildObserver {
         if let Some((cell, message)) = self.message(life) {
             crate::shell::handle_inline(&cell, message);
         }
+    }
+
+    fn may_abandon(&self) -> bool {
+        let mut supervisors = self
+            .cell
+            .upgrade()
+            .into_iter()
+            .flat_map(SupervisorCell::lineage);
+        supervisors.any(|cell| cell.abandons_hung.load(Ordering::Relaxed))
     }
 }
 

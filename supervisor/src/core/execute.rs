@@ -3,12 +3,14 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, NodeReading, Panic};
 
 use super::{ChildEntry, Core, Message};
 use crate::cell::SupervisorCell;
 use crate::error::{GaveUp, StartError};
-use crate::machine::{ChildKey, Command, Escalation, ExitCause, Report, Restart};
+use crate::machine::{Answer, ChildKey, Command, Escalation, ExitCause, Mark, Report, Restart};
+use crate::occurrence::in_words;
 use crate::recycle::Memory;
 use crate::report::{TreeEvent, state_of};
 
@@ -24,7 +26,7 @@ impl Core {
         while let Some(command) = self.machine.poll_command() {
             match command {
                 Command::Start { child, generation } => self.start(child, generation),
-                Command::Stop { child, .. } => self.with(child, |entry| entry.kind.stop()),
+                Command::Stop { child, .. } => self.stop(cell, child),
                 Command::Kill { child, .. } => self.with(child, |entry| entry.kind.kill()),
                 Command::SetOwnRestart { child, restart } => self.with(child, |entry| {
                     if let Some(supervisor) = entry.supervisor() {
@@ -34,9 +36,7 @@ impl Core {
                 Command::Look { child, generation } => self.look(cell, child, generation),
                 Command::Renew { child, .. } => self.with(child, |entry| entry.kind.renew()),
                 Command::Measure { child, generation } => self.measure(cell, child, generation),
-                Command::Mark { child, mark } => {
-                    self.with(child, |entry| entry.kind.mark(state_of(mark)))
-                }
+                Command::Mark { child, mark } => self.mark(child, mark),
                 Command::DiscardQueue { child } => {
                     self.with(child, |entry| entry.kind.discard_queue())
                 }
@@ -52,7 +52,11 @@ impl Core {
                 Command::CancelTimer { timer } => {
                     self.timers.remove(&(timer.at, timer.sequence));
                 }
-                Command::Reply { call, result } => {
+                Command::Reply { call, mut result } => {
+                    if let Ok(Answer::Counts(counts)) = &mut result {
+                        counts.active += self.one_shots.len();
+                        counts.workers += self.one_shots.len();
+                    }
                     let position = self.calls.iter().position(|(waiting, _)| *waiting == call);
                     if let Some((_, reply)) = position.and_then(|at| self.calls.remove(at)) {
                         // The call takes effect even if the caller has stopped waiting.
@@ -79,6 +83,23 @@ impl Core {
         if let Some(entry) = self.machine.handle_mut(child) {
             order(entry);
         }
+    }
+
+    fn mark(&mut self, child: ChildKey, mark: Mark) {
+        let is_last = mark == Mark::Stopped
+            && (self.machine.exit_cause().is_some() || self.machine.has_ended());
+        self.with(child, |entry| {
+            // Drop the closure now: a sibling may be waiting for a channel in it to close.
+            if is_last
+                && entry
+                    .kind
+                    .spawned()
+                    .is_some_and(|control| control.has_handle)
+            {
+                entry.kind.retire();
+            }
+            entry.kind.mark(state_of(mark));
+        });
     }
 
     fn start(&mut self, child: ChildKey, generation: u64) {
@@ -108,6 +129,7 @@ impl Core {
                 });
             }
         });
+        self.confirm_start_of_spawned(child, generation);
     }
 
     fn measure(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
@@ -119,9 +141,7 @@ impl Core {
         let kind = &measured.handle().kind;
         let memory = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
             // This is user code, so it may panic.
-            Some((_, Memory::Measured(measure))) => {
-                catch_unwind(AssertUnwindSafe(|| measure())).ok()
-            }
+            Some((_, Memory::Measured(measure))) => contain(|| measure()).ok(),
             Some((_, Memory::Own)) => kind.memory(),
             None => None,
         };
@@ -207,8 +227,12 @@ impl Core {
         cell.record(event, exceeded);
     }
 
-    /// Returns how the supervisor ends, once the machine has commanded its exit.
+    /// Returns how the supervisor ends, once the machine has commanded its exit and the one-shot
+    /// futures are gone.
     pub(crate) fn end(&mut self, cell: &SupervisorCell) -> Option<End> {
+        if self.cause.is_none() || !self.finish_drain(cell) {
+            return None;
+        }
         let cause = self.cause.take()?;
         let blamed = self.blamed.take();
         // Prefer the recorded path to the ID, because dynamic children may share an ID.
@@ -226,7 +250,7 @@ impl Core {
                     reason,
                 };
                 End {
-                    reason: ExitReason::Failed(Failure::from(error.clone())),
+                    reason: ExitReason::Failed(Failure::passed_on(error.clone())),
                     start_error: Some(error),
                 }
             }
@@ -238,10 +262,10 @@ impl Core {
                         limit,
                         reason,
                     };
-                    let text = match &blamed {
+                    let text = in_words(|| match &blamed {
                         Some((_, Some(exceeded))) => gave_up.text(exceeded),
                         _ => gave_up.to_string(),
-                    };
+                    });
                     End::of(ExitReason::Escalated(Failure::with_text(gave_up, text)))
                 }
             },

@@ -7,11 +7,15 @@
 //! | `execute` | execution of the machine's commands |
 //! | `change` | changes of settings and specifications |
 //! | `numbers` | finding dynamic children by their path |
+//! | `spawned` | the requests of spawned children's handles, and how those children are stopped |
+//! | `one_shots` | the table of one-shot futures, and their drain |
 
 mod change;
 mod entry;
 mod execute;
 mod numbers;
+pub(crate) mod one_shots;
+mod spawned;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -19,21 +23,23 @@ use std::sync::Arc;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use treewarden_runtime::host::Life;
-use treewarden_runtime::{ExitReason, Failure, Totals};
+use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::{ExitReason, Failure, Panic, Totals};
 
 pub(crate) use self::entry::ChildEntry;
 pub(crate) use self::execute::End;
 use self::numbers::Numbers;
+use self::one_shots::OneShots;
 use crate::cell::SupervisorCell;
 use crate::child::Child;
 use crate::error::{CallError, StartError};
 use crate::machine::{
     AdminError, Answer, CallId, Changed, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass,
-    Machine, Reason, Request, Target, Timer,
+    Machine, Reason, Request, Timer,
 };
 use crate::reading::RemovedTotals;
 use crate::siblings::{Building, View};
-use crate::spawn::Address;
+use crate::spawn::Control;
 use crate::supervisor::Supervisor;
 
 impl Reason for ExitReason {
@@ -77,8 +83,8 @@ pub(crate) enum Message {
     },
     /// A request to spawn a child. It has no reply.
     Spawn(Box<Child>),
-    /// A request to stop a spawned child.
-    Abort(Arc<Address>),
+    /// The handle of a spawned child has changed its requests.
+    Requested(Arc<Control>),
     /// A request to apply new settings and child specifications.
     Change {
         supervisor: Box<Supervisor>,
@@ -104,6 +110,7 @@ pub(crate) struct Core {
     /// The children of the specification in start order, with their keys unless they were deleted.
     initial: Vec<(Child, Option<ChildKey>)>,
     numbers: Numbers,
+    pub(crate) one_shots: OneShots,
     /// The counters of removed children.
     pub(crate) removed_totals: RemovedTotals,
     /// Counters of child exits and of this supervisor's escalations.
@@ -125,6 +132,10 @@ pub(crate) struct Core {
     blamed: Option<(Arc<str>, Option<Exceeded>)>,
     /// The cause of the exit, kept until the supervisor's task takes it.
     cause: Option<ExitCause<ExitReason>>,
+    /// The first panic of this incarnation's own code.
+    pub(crate) crash: Option<Panic>,
+    /// Whether the machine cannot even kill the children after a crash.
+    pub(crate) is_broken: bool,
 }
 
 impl Core {
@@ -133,6 +144,7 @@ impl Core {
             machine,
             initial: Vec::new(),
             numbers: Numbers::default(),
+            one_shots: OneShots::default(),
             removed_totals: RemovedTotals::default(),
             outcomes: Totals::default(),
             calls: VecDeque::new(),
@@ -146,6 +158,8 @@ impl Core {
             is_running: false,
             blamed: None,
             cause: None,
+            crash: None,
+            is_broken: false,
         }
     }
 
@@ -157,12 +171,32 @@ impl Core {
     /// Cleans up after the incarnation has exited: drops pending calls, changes and timers.
     pub(crate) fn close(&mut self, cell: &SupervisorCell) {
         // Dropping a reply sender wakes its caller. The core is locked, so no new call can arrive.
+        self.is_running = false;
+        self.cause = None;
+        self.timers.clear();
+        self.cut_one_shots();
+        self.one_shots = OneShots::default();
+        if self.is_beyond_restart() {
+            self.abandon();
+        }
         cell.inbox.clear();
         self.calls.clear();
         self.changes.clear();
-        self.timers.clear();
-        self.cause = None;
-        self.is_running = false;
+    }
+
+    /// Runs the supervisor's own code. The values of users cannot make it panic, but a waker, a log
+    /// subscriber or a bug can. The state is then no longer reliable, so the supervisor is killed.
+    pub(crate) fn guarded(&mut self, cell: &SupervisorCell, work: impl FnOnce(&mut Self)) {
+        if let Err(panic) = contain(|| work(self)) {
+            self.is_broken = self.crash.is_some() || self.machine.has_ended();
+            self.crash.get_or_insert(panic);
+            cell.inbox.send(Message::Kill);
+        }
+    }
+
+    /// Returns whether a crash has left the machine in a state from which it cannot start again.
+    pub(crate) fn is_beyond_restart(&self) -> bool {
+        self.is_broken && !self.machine.has_ended()
     }
 
     pub(crate) fn is_running(&self) -> bool {
@@ -172,7 +206,10 @@ impl Core {
     /// Returns whether a new message would be the next one handled. The caller holds the core's
     /// lock, so the result stays valid.
     pub(crate) fn is_free(&self, cell: &SupervisorCell) -> bool {
-        self.is_running && !self.machine.has_ended() && cell.inbox.is_empty()
+        self.is_running
+            && self.crash.is_none()
+            && !self.machine.has_ended()
+            && cell.inbox.is_empty()
     }
 
     /// Adds the children of the specification, before the first start.
@@ -221,6 +258,8 @@ impl Core {
         if std::mem::replace(&mut self.is_running, true) {
             return false;
         }
+        self.crash = None;
+        self.is_broken = false;
         // Messages that arrived after the previous incarnation exited are not meant for this one.
         cell.inbox.clear();
         if self.machine.has_ended() {
@@ -255,6 +294,7 @@ impl Core {
         if !self.machine.has_ended() {
             self.abandon();
         }
+        self.initial.clear();
         self.machine.renew(&[]);
         self.execute_removals();
     }
@@ -292,15 +332,21 @@ impl Core {
         // Commands are left over if one of them panicked while it ran inline in a child's task.
         self.execute(cell);
         for _ in 0..BATCH {
-            if self.machine.has_ended() {
-                return; // queued messages are dropped when the task exits
-            }
             let Some(message) = cell.inbox.next() else {
                 break;
             };
-            self.handle(cell, message);
+            if !self.machine.has_ended() {
+                self.handle(cell, message);
+            } else if matches!(message, Message::Kill) {
+                // Only one-shot futures are left. Any other message is dropped, which fails its
+                // call.
+                self.cut_one_shots();
+            }
         }
-        self.fire_due_timers(cell);
+        if !self.machine.has_ended() {
+            self.fire_due_timers(cell);
+            self.advance_drain(cell);
+        }
         if !cell.inbox.is_empty() {
             cell.inbox.wake();
         }
@@ -366,13 +412,14 @@ impl Core {
                 Some(request) => self.call_of_nobody(request),
                 None => return,
             },
-            Message::Abort(address) => match self.key_at(&address) {
-                Some(key) => self.call_of_nobody(Request::TerminateChild(Target::Key(key))),
-                None => return,
-            },
+            Message::Requested(control) => return self.apply_requests(&control),
             Message::Begin => Event::Begin,
-            Message::Shutdown => Event::Shutdown,
-            Message::Kill => Event::Kill,
+            Message::Shutdown if self.begin_drain(cell) => Event::Shutdown,
+            Message::Shutdown => return,
+            Message::Kill => {
+                self.cut_one_shots();
+                Event::Kill
+            }
         };
         self.machine.handle(event, self.epoch.elapsed());
     }
@@ -421,11 +468,6 @@ impl Core {
         let handle = self.make(cell, &child, None).ok()?;
         let spec = Box::new(child.spec);
         Some(Request::StartChild { spec, handle })
-    }
-
-    /// Returns the key of a spawned child, or `None` if it has exited.
-    fn key_at(&self, address: &Address) -> Option<ChildKey> {
-        self.key_of(address.path.get()?.rsplit('/').next()?)
     }
 
     /// Converts a lifecycle event. Returns `None` if it is irrelevant to the machine.
@@ -496,7 +538,9 @@ impl Core {
 
     /// Returns `None` if there is no timer, or if its deadline overflows `Instant`.
     fn next_timer(&self) -> Option<Instant> {
-        let ((at, _), _) = self.timers.first_key_value()?;
-        self.epoch.checked_add(*at)
+        let first = self.timers.keys().next();
+        let of_machine = first.filter(|_| !self.machine.has_ended());
+        let of_machine = of_machine.and_then(|(at, _)| self.epoch.checked_add(*at));
+        of_machine.into_iter().chain(self.drain_timer()).min()
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::supervisor::{Activity, Deadline, DeadlinePurpose};
-use super::{ChildKey, ExitCause, Machine, Reason, Report, Shutdown, Status, Timer};
+use super::{ChildKey, ExitCause, Machine, Reason, Report, Status, Timer};
 
 impl<H, R: Reason> Machine<H, R> {
     pub(super) fn handle_deadline(&mut self, timer: Timer, now: Duration) {
@@ -84,6 +84,8 @@ impl<H, R: Reason> Machine<H, R> {
     fn overdue_together(&mut self, cause: ExitCause<R>, deadline: Deadline, now: Duration) {
         let is_hung = deadline.purpose == DeadlinePurpose::Hung;
         let abandon = self.flags.abandon_hung && is_hung;
+        let longest = self.longest_timeout;
+        let mut next_timeout: Option<Duration> = None;
         let mut left = 0;
         let mut next = self.children.first();
         while let Some(key) = next {
@@ -93,12 +95,24 @@ impl<H, R: Reason> Machine<H, R> {
             };
             left += 1;
             // The shared deadline does not apply to children with `Shutdown::Infinity`.
-            if matches!(cause, ExitCause::Killed) || child.spec.shutdown != Shutdown::Infinity {
+            let is_overdue = match child.spec.timeout_together(longest) {
+                timeout if is_hung => timeout.is_some() || matches!(cause, ExitCause::Killed),
+                Some(timeout) if timeout > deadline.waited => {
+                    next_timeout = Some(next_timeout.map_or(timeout, |next| next.min(timeout)));
+                    false
+                }
+                // A child with a shorter timeout has been killed already.
+                timeout => timeout == Some(deadline.waited),
+            };
+            if is_overdue {
                 self.kill_overdue(key, deadline, abandon);
                 left -= usize::from(abandon);
             }
         }
-        if !is_hung {
+        if let Some(timeout) = next_timeout {
+            let stopped_at = deadline.timer.at.saturating_sub(deadline.waited);
+            self.set_deadline(DeadlinePurpose::Stop, timeout, stopped_at);
+        } else if !is_hung {
             self.expect_end_of_killed(now);
         }
         self.activity = Activity::StopTogether { cause, left };

@@ -67,11 +67,12 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Stops all children concurrently, with the longest of their timeouts as the deadline (OTP:
-    /// `terminate_dynamic_children/1`).
+    /// `terminate_dynamic_children/1`). A child with its own deadline is killed earlier.
     fn stop_together(&mut self, cause: ExitCause<R>, now: Duration) {
         self.clear_deadline();
         let mut left = 0;
         let mut longest: Option<Duration> = None;
+        let mut shortest_own = Duration::MAX;
         let mut next = self.children.first();
         while let Some(key) = next {
             next = self.children.later(key);
@@ -79,6 +80,7 @@ impl<H, R: Reason> Machine<H, R> {
                 continue;
             };
             let (status, shutdown) = (child.status(), child.spec.shutdown);
+            let own_timeout = child.spec.timeout_together(Duration::MAX);
             let restart_after = self.restart_after_end(key, &cause);
             if !status.is_live() {
                 self.stop(key, restart_after, now);
@@ -86,6 +88,7 @@ impl<H, R: Reason> Machine<H, R> {
                 continue;
             }
             left += 1;
+            shortest_own = shortest_own.min(own_timeout.unwrap_or(Duration::MAX));
             if let Shutdown::Timeout(after) = shutdown {
                 longest = Some(longest.map_or(after, |longest| longest.max(after)));
             }
@@ -95,7 +98,10 @@ impl<H, R: Reason> Machine<H, R> {
             }
         }
         match longest {
-            Some(after) if left > 0 => self.set_deadline(DeadlinePurpose::Stop, after, now),
+            Some(longest) if left > 0 => {
+                self.longest_timeout = longest;
+                self.set_deadline(DeadlinePurpose::Stop, longest.min(shortest_own), now);
+            }
             None if left > 0 => self.expect_end_of_killed(now),
             _ => {}
         }

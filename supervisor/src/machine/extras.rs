@@ -1,7 +1,9 @@
 //! Rarely used child settings. They are stored behind one pointer, so other children use no memory
 //! for them.
 
-use super::{ChildSpec, Machine, Reason, Strategy};
+use std::time::Duration;
+
+use super::{ChildSpec, Machine, Reason, Shutdown, Status, Strategy};
 use crate::machine::ChildKey;
 use crate::need::Need;
 use crate::recycle::Recycle;
@@ -23,12 +25,40 @@ pub struct Extras {
     pub needs: Vec<Need>,
     /// When the child is restarted although it has not failed.
     pub recycle: Option<Recycle>,
+    /// Whether the child is a spawned future.
+    pub is_spawned: bool,
+    /// Whether the child's shutdown timeout also applies when children are stopped together.
+    /// Otherwise it has the longest timeout among them.
+    pub has_own_deadline: bool,
 }
 
 impl ChildSpec {
     /// Returns the rarely used settings for modification, and creates them if necessary.
     pub(crate) fn extras_mut(&mut self) -> &mut Extras {
         std::sync::Arc::make_mut(self.extras.get_or_insert_default())
+    }
+
+    /// Sets the shutdown explicitly. For a spawned future, such a setting is exact.
+    pub(crate) fn set_shutdown(&mut self, shutdown: Shutdown) {
+        self.shutdown = shutdown;
+        if self.extras.as_ref().is_some_and(|extras| extras.is_spawned) {
+            self.extras_mut().has_own_deadline = true;
+        }
+    }
+
+    pub(crate) fn has_own_deadline(&self) -> bool {
+        let extras = self.extras.as_ref();
+        extras.is_some_and(|extras| extras.has_own_deadline)
+    }
+
+    /// Returns the child's timeout when children are stopped together, or `None` if it has none.
+    /// `longest` is the longest of their timeouts.
+    pub(super) fn timeout_together(&self, longest: Duration) -> Option<Duration> {
+        match self.shutdown {
+            Shutdown::Infinity => None,
+            Shutdown::Timeout(own) if self.has_own_deadline() => Some(own),
+            Shutdown::Timeout(_) | Shutdown::BrutalKill => Some(longest),
+        }
     }
 
     pub(super) fn leaves(&self) -> bool {
@@ -42,6 +72,16 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
+    /// Changes how a child is stopped, unless it is gone or its stop has begun.
+    pub(crate) fn set_shutdown(&mut self, key: ChildKey, shutdown: Shutdown) {
+        let child = self.children.get(key);
+        if let Some(child) = child.filter(|child| child.status() != Status::Stopping) {
+            let mut spec = child.spec().clone();
+            spec.set_shutdown(shutdown);
+            self.children.set_spec(key, spec);
+        }
+    }
+
     /// Returns whether this child is removed when it exits permanently.
     pub(super) fn forgets(&self, key: ChildKey) -> bool {
         let leaves = || self.children.get(key).is_some_and(|c| c.spec.leaves());

@@ -32,6 +32,8 @@ pub struct Machine<H, R> {
     pub(super) random: Random,
     /// The deadline of the activity, if it has one.
     pub(super) deadline: Option<Deadline>,
+    /// The longest timeout of the children that are being stopped together.
+    pub(super) longest_timeout: Duration,
     /// Removed children whose `Remove` command has not been polled yet. They remain accessible
     /// until then. Commands are polled in order of removal, so a lookup finds its child at the
     /// front.
@@ -161,6 +163,7 @@ impl<H, R: Reason> Machine<H, R> {
             activity: Activity::NotBegun,
             random: Random::new(seed),
             deadline: None,
+            longest_timeout: Duration::ZERO,
             removed: VecDeque::new(),
             renewals: Renewals::default(),
             inbox: VecDeque::new(),
@@ -278,6 +281,19 @@ impl<H, R: Reason> Machine<H, R> {
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(self.activity, Activity::Idle)
+    }
+
+    /// Returns why the supervisor is stopping all its children, if it is.
+    pub(crate) fn exit_cause(&self) -> Option<&ExitCause<R>> {
+        match &self.activity {
+            Activity::StopAll { cause, .. } | Activity::StopTogether { cause, .. } => Some(cause),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the siblings of a failed child are being stopped.
+    pub(crate) fn is_stopping_group(&self) -> bool {
+        matches!(self.activity, Activity::StopGroup { .. })
     }
 
     /// Whether `Exit` has been commanded.

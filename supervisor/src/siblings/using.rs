@@ -96,7 +96,7 @@ impl<S> Using<S> {
                 match used.find() {
                     Ok(given) => {
                         let future = (factory.locked())(context, given);
-                        Box::pin(async move { future.await.map_err(Into::into) })
+                        Box::pin(async move { future.await.map_err(Failure::passed_on) })
                     }
                     Err(failure) => Box::pin(ready(Err(failure))),
                 }
@@ -142,7 +142,7 @@ impl<S> Using<S> {
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let function = function.clone();
             Ok(Child::host_blocking(context, move |cx| {
-                function(cx, used.find()?).map_err(Into::into)
+                function(cx, used.find()?).map_err(Failure::passed_on)
             }))
         })
     }

@@ -1,11 +1,14 @@
-//! Lets a spawned future finish the cleanup that the program's own token has started.
+//! How long a future without a token keeps running after its supervisor has stopped it.
 //!
-//! The supervisor cannot see that token, but its cancellation wakes the future. A future that was
-//! not woken recently is therefore idle, and is dropped at once.
+//! With a shutdown setting, the future runs until it returns or the supervisor kills it.
+//!
+//! Without one, it may still be doing a cleanup that the program's own token has started. The
+//! supervisor cannot see that token, but its cancellation usually wakes the future. At the shutdown
+//! of the tree, the futures that were woken recently therefore share one grace period.
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
@@ -14,9 +17,33 @@ use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 
+use super::control::{Control, Wait};
+use crate::cell::SupervisorCell;
 use crate::child::{TaskContext, TaskFuture};
 
 pub(super) const GRACE: Duration = Duration::from_secs(5);
+
+/// The grace period of one shutdown, which all subtrees share.
+pub(crate) struct GracePeriod {
+    shutdown_began: Instant,
+    /// Set by the first future that uses the period.
+    ends: OnceLock<Instant>,
+}
+
+impl GracePeriod {
+    pub(crate) fn new() -> Self {
+        GracePeriod {
+            shutdown_began: Instant::now(),
+            ends: OnceLock::new(),
+        }
+    }
+
+    /// Returns the deadline of a future that was last woken at `woken`, or `None` if it is idle.
+    fn deadline(&self, woken: Option<Instant>) -> Option<Instant> {
+        let is_recent = woken? + GRACE > self.shutdown_began;
+        is_recent.then(|| *self.ends.get_or_init(|| Instant::now() + GRACE))
+    }
+}
 
 #[derive(Default)]
 struct Wakeups {
@@ -31,13 +58,14 @@ impl Wake for Wakeups {
     }
 }
 
-/// Runs `future` until the child is stopped. `since` then returns the start of the grace period, or
-/// `None` if there is none.
+/// Runs `future` until the child is stopped, and then for as long as `control` allows. Returns
+/// `None` if the future has not completed.
 pub(super) async fn run(
     cx: TaskContext,
     mut future: TaskFuture,
-    since: impl FnOnce() -> Option<Instant>,
-) -> Result<(), Failure> {
+    control: Arc<Control>,
+    supervisor: Weak<SupervisorCell>,
+) -> Option<Result<(), Failure>> {
     let wakeups = Arc::<Wakeups>::default();
     let waker = Waker::from(wakeups.clone());
     let mut watched = pin!(poll_fn(|task| {
@@ -47,17 +75,23 @@ pub(super) async fn run(
     tokio::select! {
         biased;
         () = cx.cancelled() => {}
-        result = &mut watched => return result,
+        result = &mut watched => return Some(result),
     }
+    match control.wait() {
+        Wait::No => return None,
+        Wait::UntilKilled => return Some(watched.await),
+        Wait::IfRecentlyWoken => {}
+    }
+    let period = supervisor.upgrade()?.grace_period()?;
     let woken = *wakeups.latest.locked();
-    let Some(since) = since().filter(|since| woken.is_some_and(|at| at + GRACE > *since)) else {
-        return Ok(());
-    };
-    timeout_at(since + GRACE, watched).await.unwrap_or_else(|_| {
-        tracing::warn!(
-            path = %cx.path(),
-            "dropped a future that was still running {GRACE:?} after the stop; let it return when a token is cancelled"
-        );
-        Ok(())
-    })
+    if let Some(deadline) = period.deadline(woken)
+        && let Ok(result) = timeout_at(deadline, watched).await
+    {
+        return Some(result);
+    }
+    tracing::warn!(
+        path = %cx.path(),
+        "dropped a spawned future that has no shutdown setting; set `shutdown` to wait for it or to drop it at once"
+    );
+    None
 }

@@ -1,46 +1,58 @@
-//! The child kind of a spawned future: a task that reports its final exit to its handle.
+//! The child kind of a spawned future: a task that reports whether it was dropped, and reports its
+//! final exit to its handle.
 
 use std::borrow::Cow;
+use std::panic::Location;
 use std::sync::{Arc, Mutex};
 
+use futures_util::FutureExt;
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
-use super::Address;
-use crate::child::{Child, ChildKind, TaskContext, TaskFuture, TaskKind};
+use super::control::{Control, Wait};
+use super::grace;
+use crate::child::{ChildContext, ChildKind, TaskContext, TaskFactory, TaskFuture, TaskKind};
+use crate::siblings::ChildSite;
+use crate::tree_log::{Blame, TreeLog};
+
+/// How a spawned future learns that it should return.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stops {
+    /// The supervisor does not tell it.
+    Unaware,
+    /// The supervisor cancels its token.
+    #[cfg(feature = "cancellation")]
+    ByToken,
+}
+
+/// What a spawned child runs.
+#[derive(Clone)]
+pub(super) struct Recipe {
+    pub(super) make: Arc<Mutex<TaskFactory>>,
+    pub(super) stops: Stops,
+    /// The location of errors that have none.
+    pub(super) spawned_at: &'static Location<'static>,
+}
 
 /// Reports the final exit to the handle. If it is dropped unused, it reports that the child was
 /// never started.
 pub(super) struct Ending {
-    told: Option<oneshot::Sender<ExitReason>>,
-    supervisor: Arc<str>,
-    name: Arc<str>,
+    pub(super) told: Option<oneshot::Sender<ExitReason>>,
+    pub(super) log: TreeLog,
+    pub(super) supervisor: Arc<str>,
+    pub(super) name: Arc<str>,
 }
 
 impl Ending {
-    pub(super) fn new(
-        told: oneshot::Sender<ExitReason>,
-        supervisor: Arc<str>,
-        name: Arc<str>,
-    ) -> Self {
-        Ending {
-            told: Some(told),
-            supervisor,
-            name,
-        }
-    }
-
     /// `last_exit` is `None` if the child was never started.
     fn tell(&mut self, last_exit: Option<ExitReason>) {
         let Some(told) = self.told.take() else {
             return;
         };
-        let reason = last_exit.unwrap_or_else(|| {
-            let (path, name) = (&self.supervisor, &self.name);
-            tracing::warn!(%path, "{name:?} was spawned and not started: its supervisor has ended, or has as many children as children_max allows");
-            ExitReason::Failed(Failure::msg("it was not started"))
-        });
+        let reason =
+            last_exit.unwrap_or_else(|| not_started(&self.log, &self.supervisor, &self.name));
         // The send usually fails, because most handles are dropped immediately.
         let _ = told.send(reason);
     }
@@ -52,58 +64,141 @@ impl Drop for Ending {
     }
 }
 
-#[track_caller]
-pub(super) fn child(
-    name: Arc<str>,
-    make: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
-    ending: Ending,
-    address: Arc<Address>,
-) -> Child {
-    // The child belongs to one supervisor, which builds it once.
-    let made_of = Mutex::new(Some((ending, make)));
-    Child::custom(name, move |context| {
-        let (ending, make) = made_of
-            .locked()
-            .take()
-            .ok_or_else(|| Failure::msg("a spawned child is made once"))?;
-        // The child is built only once, so the path is not set yet.
-        let _ = address.path.set(context.path().clone());
-        let make = Arc::new(Mutex::new(make));
-        let task = TaskKind::task(context, make);
-        Ok(Box::new(SpawnedKind { task, ending }))
-    })
+/// Reports a future that its supervisor has rejected, and returns the reason for its handle.
+pub(super) fn not_started(log: &TreeLog, supervisor: &str, name: &str) -> ExitReason {
+    tracing::warn!(
+        path = supervisor,
+        "{name:?} was spawned and not started: its supervisor has ended, or has as many children as children_max allows"
+    );
+    log.note_dropped(&format!("{supervisor}/{name}").into());
+    ExitReason::Failed(Failure::passed_on_boxed("it was not started".into()))
 }
 
-struct SpawnedKind {
-    task: TaskKind,
-    ending: Ending,
+/// Adds a future to the report of a shutdown if it is dropped before it completes.
+struct Unfinished(Option<(TreeLog, Arc<str>)>);
+
+impl Unfinished {
+    fn complete(mut self) {
+        self.0 = None;
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        // A panic is reported as the child's exit.
+        if let Some((log, path)) = &self.0
+            && !std::thread::panicking()
+        {
+            log.note_dropped(path);
+        }
+    }
+}
+
+pub(super) struct SpawnedKind {
+    /// `None` once the child is retired.
+    task: Option<TaskKind>,
+    control: Arc<Control>,
+    ending: Option<Ending>,
+    blame: Blame,
+}
+
+impl SpawnedKind {
+    pub(super) fn build(
+        context: ChildContext,
+        site: &ChildSite<'_>,
+        recipe: Recipe,
+        control: Arc<Control>,
+        ending: Option<Ending>,
+    ) -> Box<dyn ChildKind> {
+        let blame = context.log.blame(&context.path);
+        let log = context.log.clone();
+        let supervisor = site.supervisor();
+        let shared = control.clone();
+        let start = move |cx: TaskContext| -> TaskFuture {
+            // Otherwise a panic in `make` would be a failed start, which is not retried.
+            cx.ready();
+            let future = (recipe.make.locked())(cx.clone());
+            let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
+            let run = if recipe.stops == Stops::Unaware {
+                grace::run(cx, future, shared.clone(), supervisor.clone()).left_future()
+            } else {
+                future.map(Some).right_future()
+            };
+            let spawned_at = recipe.spawned_at;
+            Box::pin(async move {
+                let Some(result) = run.await else {
+                    return Ok(());
+                };
+                unfinished.complete();
+                result.map_err(|failure| failure.or_at(spawned_at))
+            })
+        };
+        Box::new(SpawnedKind {
+            task: Some(TaskKind::task(context, Arc::new(Mutex::new(start)))),
+            control,
+            ending,
+            blame,
+        })
+    }
 }
 
 impl ChildKind for SpawnedKind {
     fn kind(&self) -> Cow<'static, str> {
-        "spawned task".into()
+        if self.control.has_handle {
+            "spawned task".into()
+        } else {
+            "task".into()
+        }
     }
 
     fn start(&mut self, incarnation: u64) {
-        self.task.start(incarnation);
+        self.control.set_wait(Wait::No);
+        if let Some(task) = &mut self.task {
+            task.start(incarnation);
+        }
     }
 
     fn stop(&mut self) {
-        self.task.stop();
+        if let Some(task) = &mut self.task {
+            task.stop();
+        }
     }
 
     fn kill(&mut self) {
-        self.task.kill();
+        if let Some(task) = &mut self.task {
+            task.kill();
+        }
     }
 
     fn mark(&mut self, state: AddressState) {
         // The supervisor has exited, and its next incarnation will not have this child.
-        if state == AddressState::Stopped {
-            self.retire();
+        if state == AddressState::Stopped
+            && let (Some(ending), Some(task)) = (&mut self.ending, &self.task)
+        {
+            ending.tell(task.last_exit());
         }
     }
 
+    /// Drops the closure, and then resolves the handle, which thus reports a panic of that drop.
     fn retire(&mut self) {
-        self.ending.tell(self.task.last_exit());
+        let Some(task) = self.task.take() else {
+            return;
+        };
+        let ending = self.ending.take();
+        let blame = self.blame.clone();
+        when_unlocked(move || {
+            let mut last_exit = task.last_exit();
+            if let Err(panic) = contain(|| drop(task)) {
+                last_exit = Some(ExitReason::Panicked(panic.clone()));
+                blame.blame(panic);
+            }
+            if let Some(mut ending) = ending {
+                ending.tell(last_exit);
+            }
+        });
+    }
+
+    fn spawned(&self) -> Option<&Arc<Control>> {
+        Some(&self.control)
     }
 }

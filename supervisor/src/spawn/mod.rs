@@ -4,29 +4,39 @@
 //! |---|---|
 //! | `mod` | the public methods, and the [`Spawned`] handle |
 //! | `outcome` | the permitted output types |
-//! | `grace` | the time for a cleanup at a shutdown |
+//! | `control` | the state that a child shares with its handle and its supervisor |
+//! | `grace` | how long a future runs after a stop command |
 //! | `kind` | the child kind, which reports its exit to the handle |
+//! | `once` | the task of a one-shot future |
 //!
 //! It is meant for existing programs, so a spawned child must not stop anything that a tokio task
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
 //! is removed from the tree.
 
+mod control;
 mod grace;
 mod kind;
+mod once;
 mod outcome;
 
+use std::borrow::Cow;
 use std::future::Future;
+use std::panic::Location;
 use std::pin::Pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::sync::oneshot;
-use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::ExitReason;
+use treewarden_runtime::{ExitReason, Failure};
 
-use self::kind::Ending;
+use self::control::Requests;
+pub(crate) use self::control::{Control, Wait};
+pub(crate) use self::grace::GracePeriod;
+use self::kind::{Ending, Recipe, SpawnedKind, Stops};
+pub(crate) use self::once::OneShot;
 pub use self::outcome::Outcome;
 use crate::child::{Child, TaskContext, TaskFuture};
 use crate::core::Message;
@@ -40,62 +50,74 @@ const LONGEST_DELAY: Duration = Duration::from_secs(30);
 const AFTER_GRACE: Shutdown =
     Shutdown::Timeout(grace::GRACE.saturating_add(Duration::from_secs(1)));
 
-/// Starts one incarnation of a future that is unaware of its supervisor.
-fn start<Fut: Future<Output: Outcome> + Send + 'static>(
-    cx: TaskContext,
-    make: impl FnOnce() -> Fut,
-    grace_since: impl FnOnce() -> Option<Instant> + Send + 'static,
-) -> TaskFuture {
-    // Otherwise a panic in `make` would be a failed start, which is not retried.
-    cx.ready();
-    let future = make();
-    let future = Box::pin(async move { future.await.into_result() });
-    Box::pin(grace::run(cx, future, grace_since))
+impl Recipe {
+    #[track_caller]
+    fn new<Fut: Future<Output: Outcome> + Send + 'static>(
+        stops: Stops,
+        mut make: impl FnMut(TaskContext) -> Fut + Send + 'static,
+    ) -> Self {
+        let make = move |cx| -> TaskFuture { Box::pin(make(cx).map(Outcome::into_result)) };
+        Recipe {
+            make: Arc::new(Mutex::new(make)),
+            stops,
+            spawned_at: Location::caller(),
+        }
+    }
 }
 
 impl Child {
-    /// Creates a child from the closure that [`Tree::spawn`] takes, with the same backoff and the
-    /// same time for a cleanup: `Child::spawned("prices", move || refresh(db.clone()))`.
+    /// Creates a child from the closure that [`Tree::spawn`] takes, with the same backoff.
     ///
     /// It counts as started immediately, and is not restarted after it has returned `Ok`. Its
     /// failures follow the supervisor's strategy and count toward its restart intensity.
+    ///
+    /// Set [`shutdown`](Self::shutdown) to choose whether the supervisor waits for the future or
+    /// drops it. It has the same meaning and the same default as [`Spawned::shutdown`].
+    ///
+    /// ```
+    /// # use treewarden_supervisor::{Child, Shutdown};
+    /// # async fn refresh_prices() {}
+    /// let prices = Child::spawned("prices", refresh_prices).shutdown(Shutdown::BrutalKill);
+    /// ```
     #[track_caller]
     pub fn spawned<F, Fut>(id: impl Into<Arc<str>>, mut make: F) -> Self
     where
         F: FnMut() -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        Self::task(id, move |cx| start(cx, &mut make, || Some(Instant::now())))
-            .restarted_like_spawned()
-            .shutdown(AFTER_GRACE)
+        Self::listed(id.into(), Recipe::new(Stops::Unaware, move |_| make()))
     }
 
     /// Like [`spawned`](Self::spawned), for the closure that [`Tree::spawn_with_token`] takes
     /// (feature `cancellation`).
     #[cfg(feature = "cancellation")]
     #[track_caller]
-    pub fn spawned_with_token<F, Fut>(id: impl Into<Arc<str>>, make: F) -> Self
+    pub fn spawned_with_token<F, Fut>(id: impl Into<Arc<str>>, mut make: F) -> Self
     where
         F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        Self::task(id, with_token(make)).restarted_like_spawned()
+        let make = move |cx: TaskContext| make(cx.cancellation_token());
+        Self::listed(id.into(), Recipe::new(Stops::ByToken, make))
     }
 
-    fn restarted_like_spawned(self) -> Self {
+    #[track_caller]
+    fn listed(id: Arc<str>, recipe: Recipe) -> Self {
+        let stops = recipe.stops;
+        let child = Self::placed(id, move |context, site| {
+            let kind = SpawnedKind::build(context, site, recipe.clone(), Arc::default(), None);
+            Ok(kind)
+        });
+        child.supervised_as_spawned(stops)
+    }
+
+    fn supervised_as_spawned(mut self, stops: Stops) -> Self {
+        if stops == Stops::Unaware {
+            self.spec.shutdown = AFTER_GRACE;
+        }
+        self.spec.extras_mut().is_spawned = true;
         self.restart(Restart::Transient)
             .backoff(Backoff::exponential(FIRST_DELAY, LONGEST_DELAY))
-    }
-}
-
-#[cfg(feature = "cancellation")]
-fn with_token<Fut: Future<Output: Outcome> + Send + 'static>(
-    mut make: impl FnMut(tokio_util::sync::CancellationToken) -> Fut,
-) -> impl FnMut(TaskContext) -> TaskFuture {
-    move |cx| {
-        cx.ready();
-        let future = make(cx.cancellation_token());
-        Box::pin(async move { future.await.into_result() })
     }
 }
 
@@ -107,7 +129,7 @@ impl Tree {
     /// ```
     /// # use std::{io, time::Duration};
     /// # use treewarden_runtime::System;
-    /// # use treewarden_supervisor::Supervisor;
+    /// # use treewarden_supervisor::{Shutdown, Supervisor};
     /// # #[derive(Clone)]
     /// # struct Pool;
     /// # async fn sweep(_: Pool) -> io::Result<()> { Ok(()) }
@@ -117,7 +139,7 @@ impl Tree {
     /// let tree = Supervisor::dynamic("app").start(&System::new("shop")).await?;
     ///
     /// // before: tokio::spawn(sweep(pool.clone()));
-    /// tree.spawn("sweeper", move || sweep(pool.clone()));
+    /// tree.spawn("sweeper", move || sweep(pool.clone())).shutdown(Shutdown::BrutalKill);
     /// # tree.shutdown().await;
     /// # Ok(())
     /// # }
@@ -127,9 +149,8 @@ impl Tree {
     ///   delays that double up to 30 s, for as long as it fails. No sibling is restarted, and the
     ///   supervisor does not give up. For other rules there is [`start_child`](Tree::start_child).
     /// - **When it returns**, it is done and leaves the tree.
-    /// - **When the tree shuts down**, an idle future is dropped. One that was woken in the last five
-    ///   seconds, for example by your own cancellation token, has five seconds to return. It is then
-    ///   dropped with a warning. See also `spawn_with_token` (feature `cancellation`).
+    /// - **When the tree shuts down**, it is waited for or dropped, as [`Spawned::shutdown`] sets.
+    ///   See also `spawn_with_token` (feature `cancellation`).
     ///
     /// Several children may have the same name. A dynamic supervisor numbers all its children, and
     /// any other supervisor numbers the later ones. If the supervisor has exited or is
@@ -141,17 +162,13 @@ impl Tree {
         F: FnMut() -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        let cell = Arc::downgrade(&self.cell);
-        // All futures share one grace period, and an abort has none.
-        let since = move || *cell.upgrade()?.shutdown_at.locked();
-        self.spawn_task(name.into(), Some(AFTER_GRACE), move |cx| {
-            start(cx, &mut make, since.clone())
-        })
+        self.spawn_task(name.into(), Recipe::new(Stops::Unaware, move |_| make()))
     }
 
     /// Spawns a future that takes a [`CancellationToken`](tokio_util::sync::CancellationToken)
     /// (feature `cancellation`). When the tree stops, the token is cancelled, and the future has
-    /// five seconds to return. Then it is dropped, and the report of the shutdown names it.
+    /// five seconds to return, or the time that [`Spawned::shutdown`] sets. Then it is dropped, and
+    /// the report of the shutdown names it.
     ///
     /// ```
     /// use tokio_util::sync::CancellationToken;
@@ -173,47 +190,99 @@ impl Tree {
     /// ```
     #[cfg(feature = "cancellation")]
     #[track_caller]
-    pub fn spawn_with_token<F, Fut>(&self, name: impl Into<Arc<str>>, make: F) -> Spawned
+    pub fn spawn_with_token<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
         F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
         Fut: Future<Output: Outcome> + Send + 'static,
     {
-        self.spawn_task(name.into(), None, with_token(make))
+        let make = move |cx: TaskContext| make(cx.cancellation_token());
+        self.spawn_task(name.into(), Recipe::new(Stops::ByToken, make))
+    }
+
+    /// Runs a future once, as a child that is never restarted. Use it for each connection or job.
+    /// It starts immediately, and costs little more than `tokio::spawn` into a `JoinSet`.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use treewarden_supervisor::Shutdown;
+    /// # use treewarden_runtime::System;
+    /// # use treewarden_supervisor::Supervisor;
+    /// # async fn serve(_: u8) -> std::io::Result<()> { Ok(()) }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// # let socket = 0;
+    ///
+    /// let tree = Supervisor::dynamic("server").start(&System::new("shop")).await?;
+    /// tree.spawn_once("connection", serve(socket))
+    ///     .shutdown(Shutdown::Timeout(Duration::from_secs(30)));
+    /// assert!(tree.shutdown().await.is_clean());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// - **While it runs**, [`inspect`](Self::inspect) and [`read`](Self::read) list it as
+    ///   `name#number`, and [`count_children`](Self::count_children) counts it. It has no key, so
+    ///   [`which_children`](Self::which_children) omits it.
+    /// - **When it returns**, nothing is logged. An error or a panic is logged and counted like
+    ///   that of any child, and has no other effect.
+    /// - **When the tree shuts down**, it has five seconds to return, or the time that
+    ///   [`Spawned::shutdown`] sets. A dynamic supervisor stops its other children in the meantime,
+    ///   and any other supervisor stops them afterwards. A future that is spawned during the
+    ///   shutdown still runs, and has the same time.
+    /// - **When its supervisor is restarted or killed**, it is dropped at once.
+    ///
+    /// If the supervisor has exited or is [full](crate::Supervisor::children_max), the future is
+    /// dropped, and both the log and [`Spawned`] report that.
+    #[track_caller]
+    pub fn spawn_once<Fut>(&self, name: impl Into<Cow<'static, str>>, future: Fut) -> Spawned
+    where
+        Fut: Future<Output: Outcome> + Send + 'static,
+    {
+        let future = Box::pin(future.map(Outcome::into_result));
+        let shared = once::spawn(&self.cell, name.into(), future, Location::caller());
+        Spawned(Handle::Once(shared))
     }
 
     #[track_caller]
-    fn spawn_task(
-        &self,
-        name: Arc<str>,
-        shutdown: Option<Shutdown>,
-        make: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
-    ) -> Spawned {
+    fn spawn_task(&self, name: Arc<str>, recipe: Recipe) -> Spawned {
         let (told, end) = oneshot::channel();
-        let address = Arc::new(Address {
-            path: OnceLock::new(),
+        let control = Arc::new(Control::of_handle());
+        let ending = Ending {
+            told: Some(told),
+            log: self.cell.log.clone(),
+            supervisor: self.path().clone(),
+            name: name.clone(),
+        };
+        let stops = recipe.stops;
+        // The child belongs to one supervisor, which builds it once.
+        let parts = Mutex::new(Some((recipe, control.clone(), ending)));
+        let child = Child::placed(name, move |context, site| {
+            let (recipe, control, ending) = parts
+                .locked()
+                .take()
+                .ok_or_else(|| Failure::msg("a spawned child is made once"))?;
+            let kind = SpawnedKind::build(context, site, recipe, control, Some(ending));
+            Ok(kind)
         });
-        let ending = Ending::new(told, self.path().clone(), name.clone());
-        let mut child = kind::child(name, make, ending, address.clone()).restarted_like_spawned();
-        if let Some(shutdown) = shutdown {
-            child = child.shutdown(shutdown);
-        }
+        let mut child = child.supervised_as_spawned(stops);
         let extras = child.spec.extras_mut();
         (extras.leaves, extras.stands_alone) = (true, true);
         // If the supervisor has exited, the message and the child are dropped, and the handle
         // reports that.
         let _ = self.cell.post(Message::Spawn(Box::new(child)));
-        Spawned {
+        Spawned(Handle::Restarted {
             end,
-            address,
+            control,
             tree: self.clone(),
-        }
+        })
     }
-}
 
-/// The path of a spawned child, set once its supervisor has built it.
-#[derive(Debug)]
-pub(crate) struct Address {
-    pub(crate) path: OnceLock<Arc<str>>,
+    /// Changes the requests for a spawned child, and notifies the supervisor.
+    fn request(&self, control: &Arc<Control>, change: impl FnOnce(&mut Requests)) {
+        change(&mut control.requests.locked());
+        // A supervisor that has exited has no child to change.
+        let _ = self.cell.post(Message::Requested(control.clone()));
+    }
 }
 
 /// The handle of a [spawned](Tree::spawn) child, equivalent to a task's `JoinHandle`.
@@ -221,23 +290,67 @@ pub(crate) struct Address {
 /// As a future, it resolves with the last exit reason when the child has exited permanently, after
 /// any number of restarts. Dropping the handle has no effect on the child.
 #[derive(Debug)]
-pub struct Spawned {
-    end: oneshot::Receiver<ExitReason>,
-    address: Arc<Address>,
-    tree: Tree,
+pub struct Spawned(Handle);
+
+#[derive(Debug)]
+enum Handle {
+    Restarted {
+        end: oneshot::Receiver<ExitReason>,
+        control: Arc<Control>,
+        tree: Tree,
+    },
+    Once(Arc<OneShot>),
 }
 
 impl Spawned {
+    /// Sets whether the supervisor waits for the future when it stops it.
+    ///
+    /// | Setting | The future |
+    /// |---|---|
+    /// | [`Shutdown::Timeout`] | runs until it returns, for at most this time |
+    /// | [`Shutdown::Infinity`] | runs until it returns |
+    /// | [`Shutdown::BrutalKill`] | is dropped at once |
+    ///
+    /// The setting does not ask the future to return. Cancel your own token before the shutdown, or
+    /// use `spawn_with_token`. The [report](crate::ShutdownReport) names each dropped future, and
+    /// is not clean if one has exceeded its timeout.
+    ///
+    /// A restart and [`abort`](Self::abort) never wait for a future without the tree's token,
+    /// because nothing has asked it to return.
+    ///
+    /// # Default
+    ///
+    /// A future with the tree's token and a [one-shot](Tree::spawn_once) future have five seconds.
+    /// For any other future, the default is not exact, so always choose a setting. At the shutdown
+    /// of the tree, those that were woken in the last five seconds share one period of five
+    /// seconds, and the others are dropped at once. Each drop is logged as a warning.
+    pub fn shutdown(self, shutdown: Shutdown) -> Self {
+        match &self.0 {
+            Handle::Restarted { control, tree, .. } => {
+                tree.request(control, |requests| requests.shutdown = Some(shutdown));
+            }
+            Handle::Once(shared) => shared.set_shutdown(shutdown),
+        }
+        self
+    }
+
     /// Stops the child, without waiting for it. It is not restarted.
     pub fn abort(&self) {
-        // The inbox is ordered, so this is handled after a pending spawn request.
-        let _ = self.tree.cell.post(Message::Abort(self.address.clone()));
+        match &self.0 {
+            Handle::Restarted { control, tree, .. } => {
+                tree.request(control, |requests| requests.is_aborted = true);
+            }
+            Handle::Once(shared) => shared.cut(ExitReason::Shutdown),
+        }
     }
 
     /// Returns whether the child has exited permanently.
     #[must_use]
     pub fn is_finished(&self) -> bool {
-        !self.end.is_empty() || self.end.is_terminated()
+        match &self.0 {
+            Handle::Restarted { end, .. } => !end.is_empty() || end.is_terminated(),
+            Handle::Once(shared) => shared.is_finished(),
+        }
     }
 }
 
@@ -245,8 +358,12 @@ impl Future for Spawned {
     type Output = ExitReason;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<ExitReason> {
-        let end = Pin::new(&mut self.end).poll(cx);
-        // An error means that the sender was dropped with the runtime.
-        end.map(|end| end.unwrap_or(ExitReason::Killed))
+        match &mut self.0 {
+            // An error means that the sender was dropped with the runtime.
+            Handle::Restarted { end, .. } => end
+                .poll_unpin(cx)
+                .map(|end| end.unwrap_or(ExitReason::Killed)),
+            Handle::Once(shared) => shared.poll_exit(cx),
+        }
     }
 }

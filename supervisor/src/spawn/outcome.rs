@@ -27,7 +27,7 @@ impl<T, E: Into<Box<dyn Error + Send + Sync>>> Outcome for Result<T, E> {
     fn into_result(self) -> Result<(), Failure> {
         match self {
             Ok(_) => Ok(()),
-            Err(error) => Err(Failure::boxed(error.into())),
+            Err(error) => Err(Failure::passed_on_boxed(error.into())),
         }
     }
 }

@@ -8,7 +8,7 @@
 use std::process::ExitStatus;
 
 use tokio::time::Instant;
-use treewarden_runtime::ExitReason;
+use treewarden_runtime::{ExitReason, Failure};
 
 use super::failure::{GroupKilled, ProcessFailed, was_killed, was_terminated};
 use crate::child::order::Order;
@@ -113,7 +113,7 @@ impl Termination {
         if let Some(killed) = killed
             && self.last_order != Order::Run
         {
-            return ExitReason::Failed(GroupKilled { status, killed }.into());
+            return ExitReason::Failed(Failure::passed_on(GroupKilled { status, killed }));
         }
         let was_terminated = was_terminated(status);
         match last_order {
@@ -121,7 +121,7 @@ impl Termination {
             Order::Run if status.success() => ExitReason::Normal,
             Order::Stop | Order::Kill if status.success() || was_terminated => ExitReason::Shutdown,
             Order::Kill if was_killed(status) => ExitReason::Killed,
-            _ => ExitReason::Failed(ProcessFailed { status }.into()),
+            _ => ExitReason::Failed(Failure::passed_on(ProcessFailed { status })),
         }
     }
 }

@@ -1,0 +1,322 @@
+//! The task of a one-shot future; see [`Tree::spawn_once`](crate::Tree::spawn_once).
+//!
+//! A server starts one for each connection, so it bypasses the state machine. It only has a slot in
+//! its supervisor's [table](crate::core::one_shots), and it enforces its own shutdown timeout.
+
+use std::borrow::Cow;
+use std::future::Future;
+use std::panic::Location;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
+
+use tokio::time::{Instant, Sleep, sleep_until};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::ExitReason;
+use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
+
+use super::kind::not_started;
+use crate::cell::SupervisorCell;
+use crate::child::TaskFuture;
+use crate::machine::{Report, Shutdown};
+use crate::report::TreeEvent;
+
+/// The state that a one-shot future shares with its handle and its supervisor.
+#[derive(Debug)]
+pub(crate) struct OneShot {
+    name: Cow<'static, str>,
+    /// The number at the end of the path.
+    number: u64,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    task: Option<Waker>,
+    handle: Option<Waker>,
+    shutdown: Shutdown,
+    /// When the supervisor began to wait for the future.
+    stopped_at: Option<Instant>,
+    /// Set if the future must be dropped now, with this exit reason.
+    cut: Option<ExitReason>,
+    exit: Option<ExitReason>,
+}
+
+impl State {
+    /// Returns how long the future may run after a stop, or `None` if there is no limit.
+    fn timeout(&self) -> Option<Duration> {
+        match self.shutdown {
+            Shutdown::BrutalKill => Some(Duration::ZERO),
+            Shutdown::Timeout(timeout) => Some(timeout),
+            Shutdown::Infinity => None,
+        }
+    }
+
+    fn deadline(&self) -> Option<Instant> {
+        self.stopped_at?.checked_add(self.timeout()?)
+    }
+}
+
+impl OneShot {
+    pub(crate) fn path(&self, supervisor: &str) -> Arc<str> {
+        format!("{supervisor}/{}#{}", self.name, self.number).into()
+    }
+
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.state.locked().stopped_at.is_some()
+    }
+
+    /// Returns when a stopped future is dropped, or `None` if it has no deadline.
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        self.state.locked().deadline()
+    }
+
+    /// Changes the state, and makes the task read it.
+    fn order(&self, change: impl FnOnce(&mut State)) {
+        let mut state = self.state.locked();
+        change(&mut state);
+        let task = state.task.take();
+        drop(state);
+        if let Some(task) = task {
+            task.wake();
+        }
+    }
+
+    /// Starts the future's shutdown timeout, unless it is running already.
+    pub(crate) fn stop(&self, now: Instant) {
+        self.order(|state| state.stopped_at = state.stopped_at.or(Some(now)));
+    }
+
+    /// Drops the future at its next await.
+    pub(crate) fn cut(&self, reason: ExitReason) {
+        self.order(|state| state.cut = Some(reason));
+    }
+
+    pub(super) fn set_shutdown(&self, shutdown: Shutdown) {
+        self.order(|state| state.shutdown = shutdown);
+    }
+
+    pub(super) fn is_finished(&self) -> bool {
+        self.state.locked().exit.is_some()
+    }
+
+    pub(super) fn poll_exit(&self, cx: &Context<'_>) -> Poll<ExitReason> {
+        let mut state = self.state.locked();
+        if let Some(reason) = &state.exit {
+            return Poll::Ready(reason.clone());
+        }
+        state.handle = Some(cx.waker().clone());
+        Poll::Pending
+    }
+
+    /// Reports that the future has not returned within its shutdown timeout.
+    pub(crate) fn report_stall(&self, cell: &SupervisorCell) {
+        let waited = self.state.locked().timeout().unwrap_or_default();
+        self.report(cell, |id, generation| Report::Stalled {
+            id,
+            generation,
+            waited,
+            starting: false,
+        });
+    }
+
+    /// Records an event, which `report` builds from the child's ID and generation.
+    pub(crate) fn report(
+        &self,
+        cell: &SupervisorCell,
+        report: impl FnOnce(Arc<str>, u64) -> Report<ExitReason>,
+    ) {
+        cell.log.record(TreeEvent {
+            path: self.path(&cell.path),
+            report: report(Arc::from(&*self.name), 1),
+            suspect: None,
+        });
+    }
+}
+
+/// Starts a one-shot future, unless the supervisor rejects it.
+pub(super) fn spawn(
+    cell: &Arc<SupervisorCell>,
+    name: Cow<'static, str>,
+    future: TaskFuture,
+    spawned_at: &'static Location<'static>,
+) -> Arc<OneShot> {
+    let mut core = cell.core.locked();
+    let number = core.admit_one_shot();
+    let shared = Arc::new(OneShot {
+        name,
+        number: number.unwrap_or_default(),
+        state: Mutex::default(),
+    });
+    let slot = number.map(|_| core.one_shots.insert(shared.clone()));
+    // A runtime that shuts down drops the task at once, and its drop takes the lock.
+    drop(core);
+    let Some(slot) = slot else {
+        drop(Contained::new(future, cell.path_of(&shared.name)));
+        let reason = not_started(&cell.log, &cell.path, &shared.name);
+        shared.state.locked().exit = Some(reason);
+        return shared;
+    };
+    let task = Task {
+        future: Some(future),
+        shared: shared.clone(),
+        cell: cell.clone(),
+        slot,
+        spawned_at,
+        timer: None,
+    };
+    cell.system
+        .spawn_named_task(&cell.runtime, &shared.name, task);
+    shared
+}
+
+/// Why the task stops polling its future.
+enum End {
+    /// The future has returned or panicked.
+    Exited(ExitReason),
+    /// The future is dropped on request.
+    Cut(ExitReason),
+    /// The future has exceeded its shutdown timeout.
+    Overdue,
+}
+
+struct Task {
+    /// `None` after the exit.
+    future: Option<TaskFuture>,
+    shared: Arc<OneShot>,
+    cell: Arc<SupervisorCell>,
+    slot: usize,
+    spawned_at: &'static Location<'static>,
+    /// Created when the supervisor stops the future.
+    timer: Option<Pin<Box<Sleep>>>,
+}
+
+impl Task {
+    fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<End> {
+        let deadline = {
+            let mut state = self.shared.state.locked();
+            if let Some(reason) = state.cut.take() {
+                return Poll::Ready(End::Cut(reason));
+            }
+            if state.stopped_at.is_some() && state.shutdown == Shutdown::BrutalKill {
+                return Poll::Ready(End::Cut(ExitReason::Killed));
+            }
+            let known = state.task.as_ref();
+            if !known.is_some_and(|task| task.will_wake(cx.waker())) {
+                state.task = Some(cx.waker().clone());
+            }
+            state.deadline()
+        };
+        let future = self.future.as_mut();
+        let future = future.expect("a task is not polled after its end");
+        let reason = match contain(|| future.as_mut().poll(cx)) {
+            Ok(Poll::Pending) => return self.poll_deadline(deadline, cx),
+            Ok(Poll::Ready(Ok(()))) => ExitReason::Normal,
+            Ok(Poll::Ready(Err(failure))) => ExitReason::Failed(failure.or_at(self.spawned_at)),
+            Err(panic) => ExitReason::Panicked(panic),
+        };
+        Poll::Ready(End::Exited(reason))
+    }
+
+    fn poll_deadline(&mut self, deadline: Option<Instant>, cx: &mut Context<'_>) -> Poll<End> {
+        let Some(deadline) = deadline else {
+            return Poll::Pending;
+        };
+        // A future that spends its whole cooperative budget in each poll starves the timer.
+        if Instant::now() >= deadline {
+            return Poll::Ready(End::Overdue);
+        }
+        self.timer.take_if(|timer| timer.deadline() != deadline);
+        let timer = self
+            .timer
+            .get_or_insert_with(|| Box::pin(sleep_until(deadline)));
+        timer.as_mut().poll(cx).map(|()| End::Overdue)
+    }
+
+    /// Drops the future, reports an abnormal exit, and leaves the supervisor.
+    fn finish(&mut self, end: End) {
+        let Some(future) = self.future.take() else {
+            return;
+        };
+        let path = || self.shared.path(&self.cell.path);
+        if !matches!(end, End::Exited(_)) {
+            self.cell.log.note_dropped(&path());
+        }
+        let (mut reason, mut is_abnormal) = match end {
+            End::Exited(ExitReason::Normal) => (ExitReason::Normal, false),
+            End::Exited(reason) => (reason, true),
+            End::Cut(reason) => (reason, false),
+            End::Overdue => {
+                self.shared.report_stall(&self.cell);
+                (ExitReason::Killed, true)
+            }
+        };
+        match contain(|| drop(future)) {
+            Ok(()) => {}
+            // The original failure takes precedence.
+            Err(panic) if is_abnormal => log_drop_panic(&path(), &panic),
+            Err(panic) => {
+                reason = ExitReason::Panicked(panic);
+                is_abnormal = true;
+            }
+        }
+        if is_abnormal {
+            self.report_exit(reason.clone());
+        }
+        let mut core = self.cell.core.locked();
+        if is_abnormal {
+            core.outcomes.exits.note(&reason);
+        }
+        if core.one_shots.remove(self.slot, &self.shared) {
+            self.cell.inbox.wake();
+        }
+        // Set this under the core's lock, so that the handle and the supervisor always agree.
+        let mut state = self.shared.state.locked();
+        state.exit = Some(reason);
+        state.task = None;
+        let handle = state.handle.take();
+        drop(state);
+        drop(core);
+        if let Some(handle) = handle {
+            handle.wake();
+        }
+    }
+
+    #[cold]
+    fn report_exit(&self, reason: ExitReason) {
+        let is_stopping = self.shared.is_stopping();
+        self.shared.report(&self.cell, |id, generation| {
+            if is_stopping {
+                Report::StoppedBadly {
+                    id,
+                    generation,
+                    reason,
+                }
+            } else {
+                Report::Exited {
+                    id,
+                    generation,
+                    reason,
+                }
+            }
+        });
+    }
+}
+
+impl Future for Task {
+    type Output = ();
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        let end = ready!(self.poll_end(cx));
+        self.finish(end);
+        Poll::Ready(())
+    }
+}
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        // If the future is still there, the runtime is shutting down.
+        self.finish(End::Cut(ExitReason::Killed));
+    }
+}
