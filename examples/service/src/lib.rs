@@ -116,7 +116,8 @@ async fn open(config: &Config<Settings>, bank: &Arc<Bank>) -> Result<(Tree, Shop
         system,
     };
     let settled = shop.clone();
-    tree.spawn("settler", move || checkout::settle_pending(settled.clone()));
+    tree.spawn("settler", move || checkout::settle_pending(settled.clone()))
+        .shutdown(Shutdown::BrutalKill);
     Ok((tree, shop))
 }
 

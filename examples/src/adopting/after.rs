@@ -19,8 +19,10 @@ pub async fn run(
         .start(&System::new("shop"))
         .await?;
     let (carts, prices, mails) = (db.clone(), db.clone(), db.clone());
-    tree.spawn("carts", move || expire_carts(carts.clone()));
-    tree.spawn("prices", move || refresh_prices(prices.clone()));
+    tree.spawn("carts", move || expire_carts(carts.clone()))
+        .shutdown(Shutdown::BrutalKill);
+    tree.spawn("prices", move || refresh_prices(prices.clone()))
+        .shutdown(Shutdown::BrutalKill);
     tree.spawn_with_token("mails", move |token| send_mails(mails.clone(), token));
 
     axum::serve(listener, routes(db))
