@@ -8,6 +8,7 @@ pub(crate) mod data_dir;
 mod error;
 mod formats;
 mod gauge;
+mod kill_order;
 pub(crate) mod memory;
 mod monitors;
 mod ranges;
@@ -20,4 +21,4 @@ mod typed_paths;
 pub use self::{
     call_error::*, config::*, error::*, read_model_error::*, std_error::*, subscription_error::*,
 };
-pub(crate) use self::{formats::*, gauge::*, monitors::*, ranges::*, time::*};
+pub(crate) use self::{formats::*, gauge::*, kill_order::*, monitors::*, ranges::*, time::*};

@@ -328,7 +328,7 @@ impl<T: Send + 'static> TestCluster<T> {
         node: usize,
         task: impl Future<Output = R> + Send + 'static,
     ) -> JoinHandle<R> {
-        self.running_node(node).handle().spawn(task)
+        self.running_node(node).spawn(Box::pin(task))
     }
 
     /// Cuts the network between these nodes and all others, in both directions. It replaces the

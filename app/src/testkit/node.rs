@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::task::JoinHandle;
 use treewarden_cluster::Node;
 use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{Failure, System};
@@ -146,8 +148,11 @@ impl<T: Send + 'static> Running<T> {
         self.runtime.enter(|| inspect(self.parts()))
     }
 
-    pub(super) fn handle(&self) -> &Handle {
-        self.runtime.handle()
+    pub(super) fn spawn<R: Send + 'static>(&self, task: BoxFuture<'static, R>) -> JoinHandle<R> {
+        match &self.runtime {
+            OwnRuntime::Real(_) => self.runtime.handle().spawn(task),
+            OwnRuntime::Simulated(process) => process.spawn(task),
+        }
     }
 
     pub(super) fn set_paused(&self, is_paused: bool) {

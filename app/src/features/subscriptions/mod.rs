@@ -39,7 +39,7 @@ use self::link::Link;
 use self::monitor::Counts;
 pub use self::sse::ServerSentEvents;
 pub use self::typed::{Subscribe, Subscription, Update};
-use crate::base::{Layout, Range};
+use crate::base::{Layout, Range, in_kill_order};
 use crate::deployment::{StartOrder, Wiring};
 use crate::node::Shared;
 
@@ -82,7 +82,8 @@ impl Hub {
                 () = work => {}
             }
         };
-        self.shared.home.call(|| drop(self.runtime.spawn(task)));
+        let spawn = || drop(self.runtime.spawn(in_kill_order(Box::pin(task))));
+        self.shared.home.call(spawn);
     }
 }
 

@@ -4,19 +4,21 @@
 //! cannot be compared, and the simulator uses durations since the start of the run.
 
 use std::cell::Cell;
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::path::Path;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Poll, Wake, Waker};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures_util::FutureExt;
 use tokio::runtime::{Builder, Handle, Runtime};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
+use tokio::task::{AbortHandle, JoinHandle};
 use tokio::time::{Instant, advance, sleep_until};
 use treewarden_base::env::fs::FileSystem;
 use treewarden_base::env::{self, BoxFuture, Datagrams, Listener, Statics, Stream};
@@ -27,6 +29,7 @@ use super::disk::{Disk, Mount};
 use super::socket;
 use super::thread::{self, Threads};
 use super::world::World;
+use crate::base::{drop_in_kill_order, in_kill_order};
 
 /// The wall-clock time at which every run starts: 2030-01-01 00:00 UTC.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
@@ -195,14 +198,44 @@ impl Process {
         } = &*self.machine;
         world.processes.locked().retain(|it| !Arc::ptr_eq(it, self));
         world.network.close_all(*ip);
+        // The first wake-up of a task decides when it runs, so the shutdown must come last.
+        self.changed.notify_waiters();
         self.enter(|| {
             MACHINE.take();
             self.threads.kill();
+            drop_in_kill_order();
             runtime.shutdown_background();
             self.statics.clear();
         });
         disk.release_locks();
-        self.changed.notify_waiters();
+    }
+
+    /// Runs a task of the test in this process. The handle is that of a stand-in on the test's own
+    /// runtime, so that a kill ends such handles in a fixed order.
+    pub(crate) fn spawn<R: Send + 'static>(
+        self: &Arc<Self>,
+        task: BoxFuture<'static, R>,
+    ) -> JoinHandle<R> {
+        let (mut sender, receiver) = oneshot::channel();
+        let running = Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = sender.closed() => {}
+                ended = AssertUnwindSafe(task).catch_unwind() => drop(sender.send(ended)),
+            }
+        });
+        self.enter(|| self.handle.spawn(in_kill_order(running)));
+        let own = Arc::new(OnceLock::<AbortHandle>::new());
+        let abort = own.clone();
+        let stand_in = tokio::spawn(async move {
+            let Ok(ended) = receiver.await else {
+                abort.get().inspect(|abort| abort.abort());
+                return pending().await;
+            };
+            ended.unwrap_or_else(|panic| resume_unwind(panic))
+        });
+        own.get_or_init(|| stand_in.abort_handle());
+        stand_in
     }
 }
 

@@ -1,9 +1,13 @@
 //! A seed determines its run, and a failure explains how to repeat it.
 
 use std::collections::BTreeSet;
+use std::future::pending;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use treewarden::app::prelude::*;
 use treewarden::testkit::{NodeFault, Simulation, TestCluster};
 use treewarden_test_support::{soak, this_test};
 
@@ -51,6 +55,57 @@ fn single_process_has_the_same_trace_in_two_processes() {
 #[test]
 fn cluster_has_the_same_trace_in_two_processes() {
     assert_repeatable(1, 3);
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "sleeper", version = 1)]
+struct Sleeper;
+
+#[treewarden::entity(name = "sleepers", key = u64)]
+impl Sleeper {
+    pub async fn hang(&self) {
+        pending().await
+    }
+}
+
+/// Kills a node while tasks wait for it in several ways. Each then draws a random number.
+async fn draw_after_a_kill() {
+    let cluster = TestCluster::start(1, |app| Ok(app.entities::<Sleeper>()?));
+    let mut cluster = cluster.await.unwrap();
+    let wait = |key: u64| {
+        let sleeper = cluster.node(0).of(key);
+        let on_node = cluster.spawn(0, pending::<()>());
+        tokio::spawn(async move {
+            match key % 3 {
+                0 => drop(sleeper.hang().await),
+                1 => drop(sleeper.broadcasts::<u64>().await.unwrap().recv().await),
+                _ => assert!(on_node.await.unwrap_err().is_cancelled()),
+            }
+            Simulation::note(format_args!("{key}: {}", Simulation::random(0..1000)));
+        })
+    };
+    let tasks: Vec<_> = (0..24).map(wait).collect();
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    cluster.kill(0);
+    assert!(join_all(tasks).await.iter().all(Result::is_ok));
+}
+
+#[test]
+fn kill_replays_exactly_whatever_the_process_has_run_before() {
+    let fingerprint = |earlier_tasks| {
+        let runtime = tokio::runtime::Builder::new_current_thread().build();
+        let runtime = runtime.unwrap();
+        for _ in 0..earlier_tasks {
+            runtime.spawn(async {});
+        }
+        Simulation::new()
+            .seed(1)
+            .ranges(&[8])
+            .run(draw_after_a_kill)[0]
+            .fingerprint
+    };
+    let fingerprints: BTreeSet<_> = (0..5).map(fingerprint).collect();
+    assert_eq!(fingerprints.len(), 1);
 }
 
 /// Returns the timeline of a run without its times. The test draws a random number every `pause`.
