@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::cbor;
 use treewarden_runtime::Criticality;
 
+use super::replies::{convert, converted};
 use super::{DurableEntity, StoredCall};
 use crate::base::CallError;
 use crate::client::{CallOptions, Repeatable, call};
@@ -146,7 +147,7 @@ pub struct Call<E, R> {
 
 impl<E: DurableEntity, R> Call<E, R> {
     /// Sets a deadline for this call, instead of the app's `call_timeout`. The entity does not
-    /// handle a command whose deadline has passed.
+    /// start a command whose deadline has passed, provided that the wall clocks of the nodes agree.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.options.timeout = Some(timeout);
         self
@@ -226,7 +227,13 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
             let calling = call(&shared, E::NAME, &key, command, self.options);
             let stopped = || Err(treewarden_runtime::AskError::Disconnected.into());
             let reply = shared.home.run(calling, stopped).await?;
-            cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
+            cbor::decode(&reply).or_else(|error| {
+                converted(&reply, convert::<E>, |bytes| {
+                    cbor::decode::<R>(bytes).is_ok()
+                })
+                .and_then(|bytes| cbor::decode(&bytes).ok())
+                .ok_or_else(|| CallError::BadReply(error.to_string()))
+            })
         })
     }
 }

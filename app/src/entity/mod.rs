@@ -11,6 +11,7 @@ mod draft;
 mod durable;
 mod options;
 mod outboxes;
+mod replies;
 mod returned;
 mod schedules;
 mod slots;
