@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
 use super::caller::{Caller, with_caller};
@@ -12,7 +13,7 @@ use super::retrying::{Retries, Safeguard, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
 use crate::protocol::{
-    CallAttempt, CallId, DELETE, Origin, Request, Response, Trace, encode_headers,
+    CallAttempt, CallId, DELETE, Origin, Request, Response, Trace, encode_headers, key_window,
 };
 use crate::supervision::{EntityType, Supervision, is_in_handler};
 
@@ -105,10 +106,21 @@ pub(crate) fn call<'a>(
                     .await
             }
         };
-        let send = |headers| {
-            let headers = with_caller(headers, entity_type, key);
-            ask(shared, to, key, command.clone(), headers, context.clone())
+        let command = &command;
+        let context = &context;
+        let send = move |mut origin: Option<Origin>| async move {
+            loop {
+                let headers = origin.as_ref().map(encode_headers).unwrap_or_default();
+                let headers = with_caller(headers, entity_type, key);
+                let asked = ask(shared, to, key, command.clone(), headers, context.clone()).await;
+                // This caller still waits, so a refusal as late shows that the clocks differ.
+                let is_late = matches!(&asked, Ok(Err(refusal)) if refusal.is_late());
+                if !is_late || origin.as_mut().and_then(Origin::take_deadline_ms).is_none() {
+                    return asked;
+                }
+            }
         };
+        let deadline_ms = shared.profile.repeats_calls.then(|| unix_ms_of(deadline));
         let retries = Retries {
             calls: &to.calls,
             deadline,
@@ -117,20 +129,28 @@ pub(crate) fn call<'a>(
         };
         let result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
-            (Ok(_), Some(key)) => {
-                let headers = encode_headers(&Origin::Call { key });
-                with_retries(&retries, Safeguard::Key, |_| send(headers.clone())).await
+            (Ok(_), Some(idempotency_key)) => {
+                let window = key_window(&idempotency_key, shared.idempotency_retention, now_ms());
+                let attempt = |_| {
+                    send(Some(Origin::Call {
+                        key: idempotency_key.clone(),
+                        window: Some(window),
+                        deadline_ms,
+                    }))
+                };
+                with_retries(&retries, Safeguard::Key, attempt).await
             }
             (Ok(_), None) if shared.profile.repeats_calls => {
                 call_with_id(
                     &retries,
                     supervision.call_ids.issue(),
                     options.repeatable,
+                    deadline_ms,
                     send,
                 )
                 .await
             }
-            (Ok(_), None) => match send(Bytes::new()).await {
+            (Ok(_), None) => match send(None).await {
                 Ok(response) => response.map_err(CallError::from),
                 Err(error) => Err(error.into()),
             },
@@ -144,25 +164,43 @@ pub(crate) fn call<'a>(
     })
 }
 
+/// Returns a deadline on the wall clock, rounded up.
+///
+/// A link carries only the remaining time, which starts again when a paused node reads its socket,
+/// or when a partition ends. The owner therefore checks this time as well.
+fn unix_ms_of(deadline: Instant) -> u64 {
+    let left = deadline.saturating_duration_since(Instant::now());
+    now_ms() + left.as_millis() as u64 + 1
+}
+
 /// Makes a call that outlives the owner of its entity, as far as its handler allows.
 async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
     retries: &Retries<'_>,
     id: CallId,
     repeatable: Repeatable,
-    send: impl Fn(Bytes) -> F,
+    deadline_ms: Option<u64>,
+    send: impl Fn(Option<Origin>) -> F,
 ) -> Result<Bytes, CallError> {
-    if repeatable != Repeatable::No {
-        let attempt = |is_in_doubt| {
-            let supersedes = is_in_doubt && repeatable != Repeatable::ReadOnly;
-            send(CallAttempt { id, supersedes }.headers())
-        };
-        match with_retries(retries, Safeguard::Id, attempt).await {
-            // No attempt has had an effect. The owner may run a release that knows no IDs.
-            Err(CallError::UnknownCommand(_)) => {}
-            result => return result,
-        }
+    let is_single = repeatable == Repeatable::No;
+    let safeguard = if is_single {
+        Safeguard::None
+    } else {
+        Safeguard::Id
+    };
+    let attempt = |is_in_doubt| {
+        send(Some(Origin::Attempt(CallAttempt {
+            id,
+            supersedes: is_in_doubt && repeatable == Repeatable::Yes,
+            is_single,
+            deadline_ms,
+        })))
+    };
+    match with_retries(retries, safeguard, attempt).await {
+        // No attempt has had an effect. The owner may run a release that knows no IDs.
+        Err(CallError::UnknownCommand(_)) => {}
+        result => return result,
     }
-    with_retries(retries, Safeguard::None, |_| send(Bytes::new())).await
+    with_retries(retries, Safeguard::None, |_| send(None)).await
 }
 
 /// Makes one attempt.

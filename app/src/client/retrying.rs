@@ -141,7 +141,7 @@ where
             }
             Err(failure) => failure,
         };
-        is_in_doubt |= !failure.is_safe_to_retry();
+        is_in_doubt |= !denies_effect(&failure.into());
         crashes += u32::from(failure == AskError::CrashedWhileHandling);
         let may_pass = match failure {
             _ if is_refused => continue,
@@ -158,10 +158,27 @@ where
         next_at = if may_pass { after_pause() } else { deadline };
     }
     // The error must not claim that the command has had no effect if an attempt may have had one.
-    match (is_in_doubt || !pending.is_empty()) && error.is_safe_to_retry() {
-        true => Err(AskError::Timeout.into()),
-        false => Err(error),
+    if (is_in_doubt || !pending.is_empty()) && denies_effect(&error) {
+        tracing::debug!(
+            target: "treewarden::app",
+            %error, "an attempt of a call has failed, but another one may take effect"
+        );
+        return Err(AskError::Timeout.into());
     }
+    Err(error)
+}
+
+/// Returns whether an error says that its attempt has changed nothing, although another attempt
+/// could. A reused key is not such an error, because it refuses every attempt.
+fn denies_effect(error: &CallError) -> bool {
+    use AskError::{NotEncoded, TooLarge, TooMany};
+    error.is_safe_to_retry()
+        || matches!(
+            error,
+            CallError::Rejected(_)
+                | CallError::Cancelled(_)
+                | CallError::Ask(TooLarge { .. } | TooMany { .. } | NotEncoded)
+        )
 }
 
 #[cfg(test)]
@@ -239,6 +256,17 @@ mod tests {
             call(&calls, &[broken, shed]).await,
             (Some(AskError::Timeout.into()), 2)
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn exceeded_limit_is_reported_unless_another_attempt_is_in_doubt() {
+        let error = AskError::TooLarge { bytes_max: 1 };
+        let exceeded = (0, Some(error));
+        let broken = (0, Some(AskError::Disconnected));
+        let calls = Calls::new();
+        assert_eq!(call(&calls, &[exceeded]).await, (Some(error.into()), 1));
+        let ended = call(&calls, &[broken, exceeded]).await;
+        assert_eq!(ended, (Some(AskError::Timeout.into()), 2));
     }
 
     #[tokio::test(start_paused = true)]

@@ -212,6 +212,7 @@ impl Activity<'_> {
             due_ms: now_ms(),
             period_ms: None,
             is_result: true,
+            cause: None,
             timeline: attempt.timeline,
             trace: timer.trace,
         };

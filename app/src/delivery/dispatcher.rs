@@ -23,7 +23,7 @@ use super::kinds::{Attempting, Work, work_of};
 use crate::base::Now;
 use crate::node::Shared;
 use crate::protocol::{
-    Attempted, Cause, Envelope, Handover, Message, Progress, Record, envelope, failure,
+    Attempted, Cause, Envelope, Handover, Message, Progress, Record, Sender, envelope, failure,
 };
 use crate::scheduler::{Delivered, Next, Round, Selected, Terms, ToStore, sender_id};
 use crate::tables::{Busy, Messaging, Mover, Phase, Queue, RangeState, damage, payload_ahead};
@@ -471,7 +471,7 @@ impl Dispatcher<'_> {
             key = format_args!("{:032x}", record.key), attempts, error,
             "a message was not delivered, and is now a dead letter"
         );
-        let reason = sender.map(|it| it.reason(&error)).unwrap_or(error);
+        let reason = Sender::reason(sender.as_deref(), &error);
         self.unwritten
             .push_dead(id, &Envelope { attempts, ..record }, &reason);
         self.queue.with(|queue, _| queue.dead_letters += 1);

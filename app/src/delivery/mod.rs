@@ -12,6 +12,7 @@ mod handover;
 pub(crate) mod kinds;
 mod listing;
 pub(crate) mod monitor;
+mod replies;
 mod schedules;
 mod slots;
 #[cfg(test)]
@@ -52,6 +53,7 @@ pub(crate) fn install(wiring: &mut Wiring, program: Program) {
     attempt::serve(wiring);
     handover::serve(wiring);
     kinds::activities::serve(wiring);
+    replies::serve(wiring);
     slots::serve(wiring);
     schedules::install(wiring, &messaging.declared.schedules);
     let work = move |ranges, store, leaving| {

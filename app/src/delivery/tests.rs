@@ -147,6 +147,7 @@ impl Link {
             from,
             command,
             trace: None,
+            cause: None,
         }
         .queued(receiver, 0);
         let id = self.sender.append(QUEUED, queued);

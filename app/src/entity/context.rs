@@ -10,6 +10,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{Stored, cbor};
 use treewarden_persistence::outbox::{Outgoing, plumbing};
+use treewarden_resilience::IdempotencyKey;
 
 use super::{Call, Draft, DurableEntity, EntityRef, IntoKey, Outboxes, Transients};
 use crate::node::{AnyEntity, Shared};
@@ -219,14 +220,14 @@ impl<E: DurableEntity> Context<E> {
     /// The message commits with this command's events, and is delivered at least once, in any
     /// order. It can have up to 4 MiB.
     pub fn deliver<T: Stored + 'static>(&mut self, message: T) {
-        self.queue(Outgoing::new(message));
+        self.queue(message, None);
     }
 
     /// Like [`deliver`](Self::deliver), but after the earlier messages that this entity has queued
     /// in order in the same outbox. They are delivered one at a time. If one becomes a dead letter,
     /// the later ones continue.
     pub fn deliver_in_order<T: Stored + 'static>(&mut self, message: T) {
-        self.queue(Outgoing::new(message).in_order(self.identity.address()));
+        self.queue(message, Some(self.identity.address()));
     }
 
     /// Returns the client of another entity.
@@ -280,7 +281,7 @@ impl<E: DurableEntity> Context<E> {
             .own_command(what, name, own_key, call.into_stored())
     }
 
-    fn queue<T: Stored + 'static>(&mut self, outgoing: Outgoing<T>) {
+    fn queue<T: Stored + 'static>(&mut self, message: T, order: Option<String>) {
         let outboxes = self.identity.shared.get::<Outboxes>();
         let Some(outbox) = outboxes.name_of::<T>().cloned() else {
             return self.draft.reject(format_args!(
@@ -288,6 +289,17 @@ impl<E: DurableEntity> Context<E> {
                 type_name::<T>()
             ));
         };
+        let id = self
+            .draft
+            .causes
+            .next(outbox.as_bytes(), message.format().0);
+        let mut outgoing = Outgoing::new(message);
+        if let Some(id) = id {
+            outgoing = outgoing.key(IdempotencyKey::new(id.key()));
+        }
+        if let Some(order) = order {
+            outgoing = outgoing.in_order(order);
+        }
         match plumbing::encode(outgoing) {
             Ok((_, queued)) => self.draft.effects.push(Effect::Deliver(outbox, queued)),
             Err(error) => self.draft.reject(error),

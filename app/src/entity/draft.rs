@@ -8,7 +8,8 @@ use treewarden_persistence::actor::CodecError;
 use super::Transients;
 use crate::protocol::broadcasts::Item;
 use crate::protocol::{
-    ADDRESS_BYTES_MAX, NO_REPLY, PAYLOAD_BYTES_MAX, Refusal, Response, TIMER_NAME_BYTES_MAX,
+    ADDRESS_BYTES_MAX, CauseId, Causes, NO_REPLY, PAYLOAD_BYTES_MAX, Refusal, Response,
+    TIMER_NAME_BYTES_MAX,
 };
 use crate::transaction::Effect;
 
@@ -27,6 +28,9 @@ pub(crate) struct Draft {
     pub(crate) rolls_back: bool,
     /// When the timer that has sent this command was due.
     pub(crate) due_ms: Option<u64>,
+    pub(crate) causes: Causes,
+    /// Whether the reply becomes a message.
+    pub(crate) is_answered: bool,
     /// Why the command is rejected.
     rejection: Option<String>,
 }
@@ -52,6 +56,13 @@ impl Draft {
             ));
         }
         self.effects.push(Effect::Send { receiver, command });
+    }
+
+    /// Returns the key of a new activity or request.
+    pub(super) fn next_key(&mut self, function: &str, name: &str) -> u128 {
+        let kind = ["activity/", function].concat();
+        let id = self.causes.next(kind.as_bytes(), name);
+        id.unwrap_or_else(CauseId::random).key()
     }
 
     /// Returns the command of a timer or an activity, or rejects the current command.

@@ -14,16 +14,15 @@ use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::Failure;
 
 use super::Blueprint;
-use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, undecodable};
+use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, read_origin, undecodable};
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
 use crate::protocol::{
-    DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, decode_origin,
-    split_activity,
+    Causes, DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, split_activity,
 };
 use crate::supervision::{Command, Running, Source};
 use crate::tables::publish;
-use crate::transaction::{Admission, Commit, Handled, Writes};
+use crate::transaction::{Admission, Commit, Concluded, Effect, Handled, Writes};
 
 struct Hosted<E: DurableEntity> {
     identity: Arc<Identity<E>>,
@@ -98,7 +97,7 @@ async fn dispatch<E: DurableEntity>(
                 Some(decoded) => state.handle(decoded, cx).await?,
                 None => cx.delete(),
             }
-            if !cx.draft.effects.is_empty() {
+            if !cx.draft.effects.is_empty() || cx.draft.is_answered {
                 trace = Trace::of_handler(origin);
             }
             Ok(())
@@ -142,7 +141,7 @@ impl<E: DurableEntity> Hosted<E> {
         let (entity, steps, command) = (&*self.identity, &mut self.incarnation, &request.command);
         let caller = split_activity(&request.headers);
         let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
-        let origin = decode_origin(headers).map_err(|it| undecodable(E::NAME, &it))?;
+        let mut origin = read_origin(E::NAME, headers)?;
         if let Some(origin) = &origin {
             let admitting =
                 steps.admit(entity, &|| store_of(effects), origin, command, recode::<E>);
@@ -159,13 +158,17 @@ impl<E: DurableEntity> Hosted<E> {
             let checking = steps.check_caller(entity, &|| store_of(effects), activity);
             checking.await?;
         }
-        let bypassing = steps.bypass(entity, &|| store_of(effects), command, &mut asker);
+        let concluding = steps.conclude(entity, &|| store_of(effects), command, &mut origin);
+        let concluded = OptionFuture::from(concluding).await.transpose()?.flatten();
+        let to_run = concluded.as_ref().map_or(command, |ended| &ended.command);
+        let bypassing = steps.bypass(entity, &|| store_of(effects), to_run, &mut asker);
         if let Some(effect) = OptionFuture::from(bypassing).await.transpose()?.flatten() {
             let handled = Handled {
                 command,
                 names: &[],
                 reply: &NO_REPLY,
                 trace: None,
+                causes: Causes::default(),
             };
             let recording =
                 steps.record(entity, &|| store_of(effects), origin, handled, vec![effect]);
@@ -173,14 +176,15 @@ impl<E: DurableEntity> Hosted<E> {
             return Ok(NO_REPLY);
         }
         steps.check_failure(&request)?;
-        let (decoded, names) = decode::<E>(command, origin.as_ref())?;
+        let (decoded, names) = decode::<E>(to_run, origin.as_ref())?;
         let mut cx = Context::new(self.identity.clone());
-        steps.prepare(&mut cx.draft, origin.as_ref());
+        cx.draft.is_answered = asker.is_some();
+        steps.prepare(entity, &mut cx.draft, origin.as_ref(), to_run);
         let handling = dispatch(
             &self.identity,
             state,
             decoded,
-            command,
+            to_run,
             origin.as_ref(),
             &mut cx,
         );
@@ -192,7 +196,14 @@ impl<E: DurableEntity> Hosted<E> {
         };
         let writes =
             origin.as_ref().is_some_and(Origin::is_always_recorded) || !cx.events.is_empty();
-        let reply = steps.finish(entity, &mut cx.draft, writes)?;
+        let reply = match steps.finish(entity, &mut cx.draft, writes) {
+            Ok(reply) => reply,
+            Err(refusal) => return Err(steps.fail(request, origin.is_some(), refusal)),
+        };
+        if let Some(Concluded { timer, .. }) = concluded {
+            // It precedes the handler's effects, so that `cancel_activity` no longer finds it.
+            cx.draft.effects.insert(0, Effect::Timer(timer, None));
+        }
         let answer = asker.map(|it| it.answer(&reply, cx.draft.rolls_back).into());
         cx.draft.effects.extend(answer);
         if (writes && origin.is_some()) || !cx.draft.effects.is_empty() {
@@ -201,6 +212,7 @@ impl<E: DurableEntity> Hosted<E> {
                 names: &names,
                 reply: &reply,
                 trace,
+                causes: std::mem::take(&mut cx.draft.causes),
             };
             let wanted = std::mem::take(&mut cx.draft.effects);
             let recording = steps.record(entity, &|| store_of(effects), origin, handled, wanted);

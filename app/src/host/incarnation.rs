@@ -7,15 +7,17 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Failure, Severity, SystemEvent};
 
 use crate::entity::{Draft, Transients};
 use crate::node::AnyEntity;
 use crate::protocol::{
-    Answer, Answered, DELETE, Origin, Part, Recode, Refusal, ReturnAddress, identity,
+    Answer, Answered, Causes, DELETE, Lineage, Origin, Part, Recode, Refusal, ReturnAddress,
+    decode_origin, identity,
 };
 use crate::supervision::{Supervision, UNREADABLE_FOR};
-use crate::transaction::{Admission, Effect, Handled, Recorder, Writes};
+use crate::transaction::{Admission, Concluded, Effect, Handled, Recorder, Writes};
 
 /// A request without its reply.
 pub(super) struct Incoming {
@@ -41,6 +43,16 @@ pub(super) fn undecodable(entity_type: &str, error: &CodecError) -> Refusal {
     Refusal::unknown_command(format!(
         "failed to decode a command of {entity_type}: {error}"
     ))
+}
+
+/// Returns the origin of a request, or refuses a call whose deadline has passed.
+pub(super) fn read_origin(entity_type: &str, headers: &[u8]) -> Result<Option<Origin>, Refusal> {
+    let mut origin = decode_origin(headers).map_err(|error| undecodable(entity_type, &error))?;
+    let deadline_ms = origin.as_mut().and_then(Origin::take_deadline_ms);
+    if deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms()) {
+        return Err(Refusal::late());
+    }
+    Ok(origin.filter(|origin| !matches!(origin, Origin::Attempt(attempt) if attempt.is_single)))
 }
 
 fn abort(recorder: &Recorder, refusal: Refusal) -> Abort {
@@ -102,8 +114,34 @@ impl Incarnation {
         })
     }
 
-    /// Returns the only effect of a message that needs no handler: an answer, or the command of a bulk
-    /// operation for an entity that no longer exists.
+    /// Returns the outcome of a request, if the message is its last answer. The origin then becomes
+    /// that of the outcome, which starts a new lineage like the outcome of an activity.
+    pub(super) fn conclude<'a>(
+        &'a mut self,
+        entity: &dyn AnyEntity,
+        store: &dyn Fn() -> Store,
+        command: &[u8],
+        origin: &'a mut Option<Origin>,
+    ) -> Option<BoxFuture<'a, Result<Option<Concluded>, Abort>>> {
+        let Some(Origin::Message(sent) | Origin::Pipelined(sent, _)) = origin else {
+            return None;
+        };
+        let answer = Answer::of_command(command)?;
+        if matches!(answer.to.part, Part::Bulk(_)) {
+            return None;
+        }
+        let recorder = self.recorder(entity, store);
+        Some(Box::pin(async move {
+            let concluded = recorder.conclude_request(*answer).await;
+            let concluded = concluded.map_err(|refusal| abort(recorder, refusal))?;
+            sent.cause = concluded.as_ref().map(|concluded| concluded.cause);
+            sent.lineage = Lineage::default();
+            Ok(concluded)
+        }))
+    }
+
+    /// Returns the only effect of a message that needs no handler: any other answer, or the command of
+    /// a bulk operation for an entity that no longer exists.
     pub(super) fn bypass<'a>(
         &self,
         entity: &dyn AnyEntity,
@@ -143,7 +181,17 @@ impl Incarnation {
         Ok(())
     }
 
-    pub(super) fn prepare(&mut self, draft: &mut Draft, origin: Option<&Origin>) {
+    pub(super) fn prepare(
+        &mut self,
+        entity: &dyn AnyEntity,
+        draft: &mut Draft,
+        origin: Option<&Origin>,
+        command: &Bytes,
+    ) {
+        if let Some(origin) = origin {
+            let names = [&entity.shared().name, entity.entity_type(), entity.key()];
+            draft.causes = Causes::of(origin, names, command);
+        }
         draft.transients = self.transients.take();
         draft.due_ms = origin.and_then(Origin::due_ms);
     }
@@ -157,8 +205,8 @@ impl Incarnation {
             .filter(|_| has_returned || !draft.has_used_transients);
     }
 
-    /// Notes that a handler has not returned. It cannot have changed the state, so the entity
-    /// continues without a recovery.
+    /// Notes that a handler has not returned, or was rejected. It cannot have changed the state, so
+    /// the entity continues without a recovery.
     pub(super) fn fail(&mut self, request: Incoming, has_origin: bool, refusal: Refusal) -> Abort {
         if has_origin && self.failure.is_none() {
             let (headers, refusal) = (request.headers, refusal.clone());
@@ -211,7 +259,8 @@ impl Incarnation {
 pub(super) enum LastFailure {
     /// The recovery has failed, so the state is not the stored one. Only a deletion may run.
     Unreadable { cause: String, since: Instant },
-    /// The last handler has failed or was cancelled. The attempts that have joined it do not run.
+    /// The last handler has failed, or was cancelled or rejected. The attempts that have joined it do
+    /// not run.
     Failed { headers: Bytes, refusal: Refusal },
 }
 

@@ -1,7 +1,6 @@
 //! Calls to the owner of a range, and the services that handle them.
 
 use std::collections::BTreeMap;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -73,6 +72,12 @@ fn encode(value: &impl Serialize) -> Result<Bytes, Failure> {
     Ok(bytes.into())
 }
 
+fn decode<R: DeserializeOwned>(range: Range, reply: &[u8]) -> Result<R, Failure> {
+    cbor::decode(reply).map_err(|error| RangeError::undecodable(range, error).into())
+}
+
+type Calling<'a> = BoxFuture<'a, Result<Bytes, Failure>>;
+
 pub(crate) type RangeCalls = Entities<String, RangeCall>;
 
 pub(crate) struct RangeServer {
@@ -98,19 +103,20 @@ impl Entity for RangeServer {
         // The handler waits for the store, so that none is opened after its range has left.
         match (self.store_of)(ShardId::of(cx.key()), cx.token()).await {
             Ok(store) => {
-                let serving = service(Range::of(cx.key()), store, call.request);
+                let serving = service(Range::of(cx.key()), store.clone(), call.request);
                 tokio::spawn(async move {
                     let served = serving.await;
-                    call.reply
-                        .send(served.map_err(|error| format!("{error:#}")));
+                    let failed = |error| RangeError::failed(&error, store.is_closed());
+                    call.reply.send(served.map_err(failed));
                 });
             }
-            Err(error) => call.reply.send(Err(format!("{error:#}"))),
+            Err(error) => call.reply.send(Err(RangeError::failed(&error, false))),
         }
         Ok(())
     }
 }
 
+/// The generic methods only encode and decode, so that the calls are compiled once.
 impl Shared {
     /// Calls a service on the owner of a range, once. After an error, it may or may not have run.
     pub(crate) async fn call_range<R: DeserializeOwned>(
@@ -131,18 +137,8 @@ impl Shared {
         request: &impl Serialize,
         timeout: Duration,
     ) -> Result<R, Failure> {
-        let calls = self.range_calls()?;
-        let (service, request) = (service.to_owned(), encode(request)?);
-        let call = |reply| RangeCall {
-            service,
-            request,
-            reply,
-        };
-        let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
-        let failed = |cause: String| Failure::from(RangeError::new(range, cause));
-        let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
-        let reply = reply.map_err(|error| RangeError::unanswered(range, error))?;
-        cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
+        let calling = self.call_encoded(range, service, encode(request)?, timeout);
+        decode(range, &calling.await?)
     }
 
     /// Calls a service that only reads, and repeats that if the range moves or loses its owner,
@@ -153,27 +149,8 @@ impl Shared {
         service: &str,
         request: &impl Serialize,
     ) -> Result<R, Failure> {
-        let deadline = deadline(self.call_timeout);
-        let may_pass = |error: &Failure| {
-            let kinds = [RangeErrorKind::Interrupted, RangeErrorKind::StoreClosed];
-            let is_in_time = Instant::now() + QUERY_PAUSE < deadline;
-            self.profile.repeats_calls && is_in_time && kinds.iter().any(|it| it.matches(error))
-        };
-        loop {
-            let failover = self.agreement.failover(range);
-            let left = deadline.saturating_duration_since(Instant::now());
-            match select(
-                pin!(self.call_range_within(range, service, request, left)),
-                failover,
-            )
-            .await
-            {
-                Either::Left((Err(error), _)) if may_pass(&error) => {}
-                Either::Left((result, _)) => return result,
-                Either::Right(_) => continue,
-            }
-            sleep(QUERY_PAUSE).await;
-        }
+        let querying = self.query_encoded(range, service, encode(request)?);
+        decode(range, &querying.await?)
     }
 
     /// Calls an idempotent service, and retries across a move or a failover.
@@ -183,19 +160,70 @@ impl Shared {
         service: &str,
         request: &impl Serialize,
     ) -> Result<(), Failure> {
-        let (started, mut failures) = (Instant::now(), 0);
-        loop {
-            match self
-                .call_range_within(range, service, request, NOTIFY_TIMEOUT.0)
-                .await
-            {
-                Err(error)
-                    if !RangeErrorKind::UnknownService.matches(&error)
-                        && started.elapsed() < NOTIFY_TIMEOUT.1 => {}
-                result => return result,
+        let notifying = self.notify_encoded(range, service, encode(request)?);
+        notifying.await.map(drop)
+    }
+
+    fn call_encoded<'a>(
+        &'a self,
+        range: Range,
+        service: &'a str,
+        request: Bytes,
+        timeout: Duration,
+    ) -> Calling<'a> {
+        Box::pin(async move {
+            let calls = self.range_calls()?;
+            let call = |reply| RangeCall {
+                service: service.to_owned(),
+                request,
+                reply,
+            };
+            let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
+            let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
+            let reply = reply.map_err(|error| RangeError::unanswered(range, error))?;
+            Ok(reply.map_err(|error| RangeError::new(range, error))?)
+        })
+    }
+
+    fn query_encoded<'a>(&'a self, range: Range, service: &'a str, request: Bytes) -> Calling<'a> {
+        Box::pin(async move {
+            let deadline = deadline(self.call_timeout);
+            let may_pass = |error: &Failure| {
+                let kinds = [RangeErrorKind::Interrupted, RangeErrorKind::StoreClosed];
+                let is_in_time = Instant::now() + QUERY_PAUSE < deadline;
+                self.profile.repeats_calls
+                    && is_in_time
+                    && kinds.iter().any(|kind| kind.matches(error))
+            };
+            loop {
+                let failover = self.agreement.failover(range);
+                let left = deadline.saturating_duration_since(Instant::now());
+                let calling = self.call_encoded(range, service, request.clone(), left);
+                match select(calling, failover).await {
+                    Either::Left((Err(error), _)) if may_pass(&error) => {}
+                    Either::Left((result, _)) => return result,
+                    Either::Right(_) => continue,
+                }
+                sleep(QUERY_PAUSE).await;
             }
-            failures += 1;
-            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
-        }
+        })
+    }
+
+    fn notify_encoded<'a>(&'a self, range: Range, service: &'a str, request: Bytes) -> Calling<'a> {
+        Box::pin(async move {
+            let started = Instant::now();
+            let mut failures = 0;
+            loop {
+                let calling = self.call_encoded(range, service, request.clone(), NOTIFY_TIMEOUT.0);
+                match calling.await {
+                    Err(error)
+                        if !RangeErrorKind::UnknownService.matches(&error)
+                            && started.elapsed() < NOTIFY_TIMEOUT.1 => {}
+                    result => return result,
+                }
+                failures += 1;
+                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            }
+        })
     }
 }

@@ -115,6 +115,15 @@ impl<'a> ActivityTimer<'a> {
         is_internal(self.name)
     }
 
+    /// Returns the outcome that this timer delivers. `is_result` is that of its origin.
+    pub(crate) fn outcome(&self, is_result: bool) -> ActivityStage {
+        match self.stage {
+            ActivityStage::Running if is_result => ActivityStage::Done,
+            ActivityStage::Running => ActivityStage::TimedOut,
+            stage => stage,
+        }
+    }
+
     pub(crate) fn shown_name(&self) -> &'a str {
         text_of(self.name).unwrap_or(self.name)
     }
@@ -156,6 +165,9 @@ pub(crate) struct Awaited {
     /// The start and the end of the outcome within the timer's command.
     outcome: (usize, usize),
     pub(crate) progress: Option<Saved>,
+    /// The range of each call's receiver, if this is a request with a timeout.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) repliers: Vec<u16>,
 }
 
 /// The progress of an activity. A delayed report cannot replace one with a higher step.
@@ -176,6 +188,7 @@ impl Awaited {
         starts.next().is_none().then_some(Self {
             outcome: (start, start + outcome.len()),
             progress: None,
+            repliers: Vec::new(),
         })
     }
 }

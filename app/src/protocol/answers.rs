@@ -1,8 +1,9 @@
 //! Messages that are answered: requests, and the commands of a bulk operation.
 //!
 //! The sender waits with the timer of an activity, and wraps its command with a [`ReturnAddress`].
-//! The receiver commits an [`Answer`] as a message, which changes that timer. Earlier releases cannot
-//! decode either command, so both wait for an upgrade.
+//! The receiver commits an [`Answer`] as a message. The last answer to a request runs the command of
+//! that timer, and any other answer changes the timer. Earlier releases cannot decode either
+//! command, so both wait for an upgrade.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -21,7 +22,7 @@ pub(crate) const REQUEST: &str = "$request";
 pub(crate) const BULK_WINDOW: usize = 128;
 
 /// The CBOR of `{"$answer": ANSWER}`, up to the answer.
-const ANSWERING: &[u8] = b"\xa1\x67$answer";
+pub(crate) const ANSWERING: &[u8] = b"\xa1\x67$answer";
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ReturnAddress {
@@ -84,15 +85,11 @@ impl ReturnAddress {
 
     /// Returns the answer of a handler that has returned.
     pub(crate) fn answer(self, reply: &Bytes, has_rolled_back: bool) -> Answer {
-        let limited = |bytes_max| match reply.len() <= bytes_max {
-            true => Answered::Replied(reply.clone()),
-            false => Answered::TooLarge(bytes_max),
-        };
         let result = match self.part {
-            Part::Whole => limited(PAYLOAD_BYTES_MAX),
-            Part::Item { count, .. } => limited(PAYLOAD_BYTES_MAX / count),
             Part::Bulk(_) if has_rolled_back => Answered::Declined,
             Part::Bulk(_) => Answered::Replied(Bytes::new()),
+            _ if reply.len() > PAYLOAD_BYTES_MAX => Answered::TooLarge(PAYLOAD_BYTES_MAX),
+            _ => Answered::Replied(reply.clone()),
         };
         Answer { to: self, result }
     }

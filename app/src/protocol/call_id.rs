@@ -44,17 +44,31 @@ pub(crate) struct CallAttempt {
     /// Whether an earlier attempt could still arrive and write. The reply is then stored even if
     /// this attempt changes nothing, so that a declined command cannot take effect later.
     pub(crate) supersedes: bool,
+    /// Whether the call is never repeated once it may have started, so that it needs no record.
+    pub(crate) is_single: bool,
+    /// The deadline on the caller's wall clock.
+    pub(crate) deadline_ms: Option<u64>,
 }
 
 impl CallAttempt {
     pub(crate) fn headers(self) -> Bytes {
-        let parts = [HEADERS, &self.id.to_bytes(), &[self.supersedes.into()]];
-        parts.concat().into()
+        let flags = [self.supersedes.into(), self.is_single.into()];
+        let deadline = self.deadline_ms.map(u64::to_be_bytes);
+        let deadline = deadline.as_slice().as_flattened();
+        [HEADERS, &self.id.to_bytes(), &flags, deadline]
+            .concat()
+            .into()
     }
 
     pub(crate) fn of_headers(headers: &[u8]) -> Option<Self> {
         let (id, rest) = CallId::split(headers.strip_prefix(HEADERS)?)?;
-        let supersedes = *rest.first()? != 0;
-        Some(Self { id, supersedes })
+        // Earlier releases write and read only the first flag.
+        let deadline = rest.get(2..).and_then(<[u8]>::first_chunk);
+        Some(Self {
+            id,
+            supersedes: *rest.first()? != 0,
+            is_single: rest.get(1) == Some(&1),
+            deadline_ms: deadline.copied().map(u64::from_be_bytes),
+        })
     }
 }

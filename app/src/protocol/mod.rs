@@ -10,7 +10,7 @@
 //! | [`Origin::Pipelined`] is a variant, not a field | Release 0.1.2 must refuse it, not ignore it. |
 //! | A [`CallAttempt`] looks like a malformed call | Release 0.1.3 must refuse it, not ignore its ID. |
 //! | [`Refusal::interrupted`] is a failure with a fixed text | Earlier releases retry only known codes. |
-//! | [`RangeError`] finds its kind in the text of the reply | Releases up to 0.1.3 send only text. |
+//! | A [`RangeError`] has a code and a fixed text | Earlier releases send and expect only that text. |
 //! | [`QueueKind`] is a prefix of a journal's name | Journals, pauses and suspects store that name. |
 //! | A [`Note`] is a `tried` event of the ID 0 | Earlier releases refuse unknown events. |
 //! | A dead letter has its [`Sender`] in its reason | The event has no spare field. |
@@ -21,6 +21,7 @@ mod activity;
 mod answers;
 pub(crate) mod broadcasts;
 mod call_id;
+mod causes;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
 mod encoding;
@@ -59,7 +60,7 @@ pub use self::{
     activity::*, answers::*, idempotency_key::*, position::*, selection::*, view::*, write_token::*,
 };
 pub(crate) use self::{
-    call_id::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*, outline::*,
-    progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*, service::*,
-    suspect::*, timer::*, timer_names::*, trace::*,
+    call_id::*, causes::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*,
+    outline::*, progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*,
+    service::*, suspect::*, timer::*, timer_names::*, trace::*,
 };

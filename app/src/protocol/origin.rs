@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallAttempt, Cron, Lineage, Progress, Trace};
+use super::{CallAttempt, CauseId, Cron, Lineage, Progress, Trace};
 
 /// Why a command must take effect only once. It travels with the request as CBOR. A later version
 /// can add fields, and a node refuses a variant that it does not know.
@@ -11,6 +11,14 @@ pub(crate) enum Origin {
     /// A call with an idempotency key.
     Call {
         key: String,
+        /// Tells apart the uses of a key before and after its expiry: see [`key_window`].
+        ///
+        /// [`key_window`]: super::key_window
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        window: Option<u64>,
+        /// The deadline on the caller's wall clock. It must remain the last field.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        deadline_ms: Option<u64>,
     },
     Message(Sent),
     /// A message that may run only after the one with this ID. Release 0.1.2 refuses this variant,
@@ -29,6 +37,8 @@ pub(crate) enum Origin {
         timeline: Option<u64>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trace: Option<Trace>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        cause: Option<CauseId>,
     },
     Tick(Box<Tick>),
     /// The request to set the timer of a schedule that the app declares.
@@ -57,6 +67,8 @@ pub(crate) struct Sent {
     pub(crate) lineage: Lineage,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<CauseId>,
 }
 
 /// A run of the schedule whose timer has this name and ID.
@@ -70,6 +82,8 @@ pub(crate) struct Tick {
     pub(crate) valid_from_ms: u64,
     pub(crate) timeline: Option<u64>,
     pub(crate) trace: Option<Trace>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<CauseId>,
 }
 
 impl Origin {
@@ -86,6 +100,16 @@ impl Origin {
             Self::Tick(tick) => tick.trace,
             Self::Message(sent) | Self::Pipelined(sent, _) => sent.trace,
             Self::Timer { trace, .. } => *trace,
+        }
+    }
+
+    /// Removes the deadline of a call, and returns it.
+    pub(crate) fn take_deadline_ms(&mut self) -> Option<u64> {
+        match self {
+            Self::Call { deadline_ms, .. } | Self::Attempt(CallAttempt { deadline_ms, .. }) => {
+                deadline_ms.take()
+            }
+            _ => None,
         }
     }
 

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{Awaited, Progress, Record, Recurring, Trace};
+use super::{Awaited, CauseId, Progress, Record, Recurring, Trace};
 
 pub(crate) const RECEIPTS: &str = "received";
 pub(crate) const IDEMPOTENCY: &str = "idempotency";
@@ -24,6 +24,8 @@ pub(crate) struct Message {
     pub(crate) command: Bytes,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<CauseId>,
 }
 
 impl Record for Message {
@@ -53,6 +55,8 @@ pub(crate) struct TimerSet {
     /// Whether the entity had a timer of this name, which may be on disk.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) replaces: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<CauseId>,
 }
 
 impl TimerSet {

@@ -18,7 +18,7 @@ pub(crate) struct Refusal {
     pub(crate) cause: String,
 }
 
-/// This cause is part of the wire format.
+/// Earlier releases send and expect exactly this cause. No cause of a handler's own failure equals it.
 const INTERRUPTED: &str = "a stop has interrupted the handler";
 const REJECTED: u16 = 0;
 const UNKNOWN_COMMAND: u16 = 1;
@@ -27,6 +27,7 @@ const OVERLOAD: u16 = 3;
 const FAILED: u16 = 4;
 const CANCELLED: u16 = 5;
 const UNREADABLE: u16 = 6;
+const LATE: u16 = 7;
 /// The codes of refusals that only a message or a timer gets. Earlier releases retry them too.
 const PAUSED: u16 = 100;
 const WAITING: u16 = 101;
@@ -89,6 +90,15 @@ impl Refusal {
         Self::new(UNREADABLE, cause)
     }
 
+    /// The deadline of a call has passed on the owner's wall clock.
+    pub(crate) fn late() -> Self {
+        Self::new(LATE, String::new())
+    }
+
+    pub(crate) fn is_late(&self) -> bool {
+        self.code == LATE
+    }
+
     pub(crate) fn paused() -> Self {
         Self::new(
             PAUSED,
@@ -127,6 +137,7 @@ impl From<Refusal> for CallError {
             OVERLOAD => Self::Busy(cause),
             CANCELLED => Self::Cancelled(cause),
             UNREADABLE => Self::Unreadable(cause),
+            LATE => Self::Ask(AskError::Expired),
             FAILED => Self::Ask(AskError::CrashedWhileHandling),
             _ => Self::Rejected(cause),
         }

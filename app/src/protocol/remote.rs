@@ -1,10 +1,12 @@
 //! The messages between nodes, other than the [`Request`](super::Request) to an entity.
 
+use std::error::Error;
 use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::AppendError;
+use treewarden_persistence::actor::CodecError;
 use treewarden_runtime::{AskError, Failure, Reply};
 
 use crate::base::Range;
@@ -31,7 +33,13 @@ impl RemoteMessage for RangeCall {
     const VERSION: u32 = 1;
 }
 
-const UNKNOWN_SERVICE: &str = "the owner's version does not have";
+/// The codes with which the error in a reply starts. An unknown code counts as [`OTHER`].
+const OTHER: &str = "#0 ";
+const UNKNOWN_SERVICE: &str = "#1 ";
+const STORE_CLOSED: &str = "#2 ";
+/// Earlier releases have no codes. They send and expect these texts, which therefore cannot change.
+const UNKNOWN_SERVICE_TEXT: &str = "the owner's version does not have";
+const STORE_CLOSED_TEXT: &str = "the store is closed; nothing was written";
 
 /// The failure of a [`RangeCall`].
 #[derive(Debug, thiserror::Error)]
@@ -54,14 +62,30 @@ pub(crate) enum RangeErrorKind {
 }
 
 impl RangeError {
-    /// Reads the error in a reply. It travels as text, so these two texts are part of the protocol.
-    pub(crate) fn new(range: Range, cause: String) -> Self {
-        let kind = match &cause {
-            it if it.contains(UNKNOWN_SERVICE) => RangeErrorKind::UnknownService,
-            it if it.contains(&AppendError::Closed.to_string()) => RangeErrorKind::StoreClosed,
-            _ => RangeErrorKind::Other,
+    /// Reads the error in a reply.
+    pub(crate) fn new(range: Range, reply: String) -> Self {
+        let coded = reply.split_at_checked(OTHER.len());
+        let (kind, cause) = match coded.filter(|(code, _)| code.starts_with('#')) {
+            Some((UNKNOWN_SERVICE, cause)) => (RangeErrorKind::UnknownService, cause),
+            Some((STORE_CLOSED, cause)) => (RangeErrorKind::StoreClosed, cause),
+            Some((_, cause)) => (RangeErrorKind::Other, cause),
+            None if reply.starts_with(UNKNOWN_SERVICE_TEXT) => {
+                (RangeErrorKind::UnknownService, &*reply)
+            }
+            None if reply.contains(STORE_CLOSED_TEXT) => (RangeErrorKind::StoreClosed, &*reply),
+            None => (RangeErrorKind::Other, &*reply),
         };
+        let cause = cause.to_owned();
         Self { range, cause, kind }
+    }
+
+    /// Describes a reply that does not decode.
+    pub(crate) fn undecodable(range: Range, error: CodecError) -> Self {
+        Self {
+            range,
+            cause: error.to_string(),
+            kind: RangeErrorKind::Other,
+        }
     }
 
     /// Describes a call without a reply.
@@ -78,7 +102,21 @@ impl RangeError {
 
     /// Returns the reply to a call of a service that this release does not have.
     pub(crate) fn unknown_service(service: &str) -> String {
-        format!("{UNKNOWN_SERVICE} {service:?}")
+        format!("{UNKNOWN_SERVICE}{UNKNOWN_SERVICE_TEXT} {service:?}")
+    }
+
+    /// Returns the reply to a call that has failed.
+    pub(crate) fn failed(error: &Failure, is_store_closed: bool) -> String {
+        let is_closed = |cause: &(dyn Error + 'static)| {
+            matches!(cause.downcast_ref(), Some(AppendError::Closed))
+        };
+        if error.chain().any(is_closed) {
+            format!("{STORE_CLOSED}{STORE_CLOSED_TEXT}")
+        } else if is_store_closed {
+            format!("{STORE_CLOSED}{STORE_CLOSED_TEXT} ({error:#})")
+        } else {
+            format!("{OTHER}{error:#}")
+        }
     }
 }
 

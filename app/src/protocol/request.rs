@@ -79,10 +79,13 @@ impl Request {
 /// Returns the part of the headers that is equal in all attempts of a request.
 pub(crate) fn identity(headers: &[u8]) -> &[u8] {
     const PROGRESS: &[u8] = b"\x68progress";
+    const DEADLINE: &[u8] = b"\x6bdeadline_ms\x1b";
     let fields = headers.get(1..).unwrap_or_default();
     let message = fields.strip_prefix(MESSAGE);
     let Some(fields) = message.or_else(|| fields.strip_prefix(PIPELINED)) else {
-        return fields;
+        let before_value = fields.split_last_chunk::<8>().map(|(rest, _)| rest);
+        let before_deadline = before_value.and_then(|rest| rest.strip_suffix(DEADLINE));
+        return before_deadline.unwrap_or(fields);
     };
     let end = fields.windows(PROGRESS.len()).position(|it| it == PROGRESS);
     &fields[..end.unwrap_or(fields.len())]
@@ -100,6 +103,9 @@ pub(super) struct Headers<O> {
 }
 
 pub(crate) fn encode_headers(origin: &Origin) -> Bytes {
+    if let Origin::Attempt(attempt) = origin {
+        return attempt.headers();
+    }
     let (origin, mut bytes) = (Some(origin), Vec::with_capacity(96));
     cbor::encode(&Headers { origin }, &mut bytes).expect("plain data can be encoded");
     bytes.into()

@@ -15,6 +15,9 @@ use super::{Trace, hash};
 /// A longer name is abbreviated, so that a dead letter's reason has space for the error.
 const NAME_BYTES_MAX: usize = 128;
 
+/// Precedes the error of a dead letter without a sender, if that error could be taken for one.
+const NO_SENDER: &str = "{} ";
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Sender {
     /// The [name](name_of) of the entity.
@@ -42,12 +45,19 @@ impl Sender {
     }
 
     /// Returns the reason to store with a dead letter.
-    pub(crate) fn reason(&self, error: &str) -> String {
-        format!("{} {error}", serde_json::json!(self))
+    pub(crate) fn reason(sender: Option<&Self>, error: &str) -> String {
+        match sender {
+            Some(sender) => format!("{} {error}", serde_json::json!(sender)),
+            None if error.starts_with('{') => [NO_SENDER, error].concat(),
+            None => error.into(),
+        }
     }
 
     /// Splits the reason of a dead letter into its sender and its error.
     pub(crate) fn of_reason(reason: &str) -> (Option<Self>, &str) {
+        if let Some(error) = reason.strip_prefix(NO_SENDER) {
+            return (None, error);
+        }
         let mut values = serde_json::Deserializer::from_str(reason).into_iter();
         let sender = values.next().and_then(Result::ok);
         let rest = reason.get(values.byte_offset()..);
@@ -58,7 +68,7 @@ impl Sender {
     }
 }
 
-/// Senders, each with the tags of its records. A tag is the lower half of a record's random key.
+/// Senders, each with the tags of its records. A tag is the lower half of a record's key.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Note(pub(crate) Vec<(Sender, Vec<u64>)>);
 

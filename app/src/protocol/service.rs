@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) const TRIAL: &str = "deliveries/trial";
 pub(crate) const REPORT: &str = "deliveries/report";
 pub(crate) const VERDICT: &str = "deliveries/verdict";
+pub(crate) const REPLIES: &str = "deliveries/replies";
 pub(crate) const RENEW: &str = "activities/renew";
 pub(crate) const IS_PENDING: &str = "activities/pending";
 pub(crate) const SLOTS: &str = "activities/slots";

@@ -1,16 +1,19 @@
 //! The formats and their quirks, as earlier releases read and write them.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::json;
+use treewarden_persistence::AppendError;
 use treewarden_persistence::actor::cbor;
-use treewarden_runtime::Reply;
+use treewarden_runtime::{Failure, Reply};
 
 use super::{
-    CallAttempt, CallId, Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note, Origin,
-    QueueKind, RangeError, RangeErrorKind, Received, Record, Refusal, Replied, Request, Sender,
-    Sent, Timer, TimerEnded, TimerSet, dead_letters, declared_name, declared_timer, encode_headers,
-    envelope, fingerprint, name_of, names_in,
+    CallAttempt, CallId, CauseId, Causes, Cron, DELETE, DISTANCE_MAX, Headers, Held, Message, Note,
+    Origin, QueueKind, RangeError, RangeErrorKind, Received, Record, Refusal, Replied, Request,
+    Sender, Sent, Timer, TimerEnded, TimerSet, dead_letters, declared_name, declared_timer,
+    encode_headers, envelope, fingerprint, key_window, name_of, names_in,
 };
 use crate::base::Range;
 
@@ -26,7 +29,15 @@ fn terms(origin: Option<Origin>) -> (bool, Option<u64>) {
 
 #[test]
 fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
-    let call = |key: &str| terms(Some(Origin::Call { key: key.into() }));
+    let call_until = |key: &str, deadline_ms: u64| {
+        terms(Some(Origin::Call {
+            key: key.into(),
+            window: Some(1),
+            deadline_ms: Some(deadline_ms << 40),
+        }))
+    };
+    let call = |key| call_until(key, 1);
+    assert_eq!(call("a"), call_until("a", 2));
     let sent = |id, timeline| Sent {
         id,
         timeline: Some(timeline),
@@ -49,7 +60,12 @@ fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
         },
         true,
     );
-    let attempt = CallAttempt { id, supersedes };
+    let attempt = CallAttempt {
+        id,
+        supersedes,
+        is_single: true,
+        deadline_ms: Some(1 << 40),
+    };
     let request = Request {
         command: DELETE,
         headers: attempt.headers(),
@@ -59,6 +75,53 @@ fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
     assert_eq!(CallAttempt::of_headers(&request.headers), Some(attempt));
     assert!(!request.is_delivery());
     assert!(cbor::decode::<Headers<Origin>>(&request.headers).is_err());
+}
+
+#[test]
+fn earlier_releases_exchange_calls_without_their_deadlines() {
+    #[derive(Debug, PartialEq, Deserialize)]
+    enum Released {
+        Call { key: String },
+    }
+    let keyed = encode_headers(&Origin::Call {
+        key: "k".into(),
+        window: Some(1),
+        deadline_ms: Some(1 << 40),
+    });
+    let read = cbor::decode::<Headers<Released>>(&keyed).unwrap();
+    assert_eq!(read.origin, Some(Released::Call { key: "k".into() }));
+
+    let released = [b"\xa1\x66origin\xa1\x64Call\x51", &[7; 16][..], &[1]].concat();
+    let mut attempt = CallAttempt::of_headers(&released).unwrap();
+    assert!(attempt.supersedes && !attempt.is_single && attempt.deadline_ms.is_none());
+    attempt.deadline_ms = Some(1 << 40);
+    assert!(attempt.headers().starts_with(&released));
+}
+
+#[test]
+fn derived_keys_are_fixed_and_ignore_other_targets() {
+    let keys = |targets: &[&str]| -> Vec<u128> {
+        let mut causes = Causes::new(Some(CauseId::of_key(1)));
+        let next = |target: &&str| causes.next(b"outbox/mail", target).unwrap().key();
+        targets.iter().map(next).collect()
+    };
+    assert_eq!(
+        keys(&["a", "a"]),
+        [
+            0x3598a8d674eab6151b8e1f279fc40607,
+            0x6261530c95b9056650a75bb5673f4ba0
+        ]
+    );
+    assert_eq!(keys(&["b", "a", "a"])[1..], keys(&["a", "a"]));
+    assert_eq!(Causes::default().next(b"outbox/mail", "a"), None);
+}
+
+#[test]
+fn expired_key_is_never_in_the_window_of_its_first_use() {
+    let window = |now_ms| key_window("k", Duration::from_secs(1), now_ms);
+    assert!((0..1000).all(|now_ms| window(now_ms) != window(now_ms + 1000)));
+    let changes = (0..1000).filter(|&now_ms| window(now_ms) != window(now_ms + 1));
+    assert_eq!(changes.count(), 1);
 }
 
 #[test]
@@ -108,12 +171,16 @@ fn reason_keeps_any_sender_apart_from_any_error() {
             trace,
             tenant: None,
         };
-        assert!(sender.reason("").len() < 900);
+        assert!(Sender::reason(Some(&sender), "").len() < 900);
         for error in ["", "é", "400 Bad", r#"{"from":"x"}"#, r#"["x"] y"#] {
-            let reason = sender.reason(error);
+            let reason = Sender::reason(Some(&sender), error);
             assert_eq!(Sender::of_reason(&reason), (Some(sender.clone()), error));
             assert_eq!(Sender::of_reason(error), (None, error));
         }
+    }
+    for error in ["", "400 Bad", r#"{"from":"x"} y"#, "{} y"] {
+        let reason = Sender::reason(None, error);
+        assert_eq!(Sender::of_reason(&reason), (None, error));
     }
     assert_ne!(name_of(&"a".repeat(200)), name_of(&"a".repeat(201)));
 }
@@ -157,6 +224,7 @@ fn refusals_keep_their_codes() {
         Refusal::failed(text()),
         Refusal::cancelled(text()),
         Refusal::unreadable(text()),
+        Refusal::late(),
         Refusal::paused(),
         Refusal::held(&held(false)),
         Refusal::held(&held(true)),
@@ -165,7 +233,10 @@ fn refusals_keep_their_codes() {
         Refusal::blocked(DISTANCE_MAX, text()),
     ];
     let codes = refusals.map(|it| json!(it)["code"].as_u64().unwrap());
-    assert_eq!(codes, [0, 1, 2, 3, 4, 5, 6, 100, 101, 102, 103, 104, 116]);
+    assert_eq!(
+        codes,
+        [0, 1, 2, 3, 4, 5, 6, 7, 100, 101, 102, 103, 104, 116]
+    );
     let interrupted = json!({ "code": 4, "cause": "a stop has interrupted the handler" });
     assert_eq!(json!(Refusal::interrupted()), interrupted);
 }
@@ -173,7 +244,7 @@ fn refusals_keep_their_codes() {
 #[test]
 fn range_errors_of_release_0_1_3_have_their_kinds() {
     let unknown = r#"the owner's version does not have "x""#;
-    assert_eq!(RangeError::unknown_service("x"), unknown);
+    assert!(RangeError::unknown_service("x").ends_with(unknown));
     for (text, kind) in [
         (unknown, RangeErrorKind::UnknownService),
         (
@@ -184,6 +255,25 @@ fn range_errors_of_release_0_1_3_have_their_kinds() {
     ] {
         assert!(kind.matches(&RangeError::new(Range(7), text.into()).into()));
     }
+}
+
+#[test]
+fn kind_of_a_range_error_does_not_depend_on_its_text() {
+    let closed = "the store is closed; nothing was written";
+    let read = |reply| Failure::from(RangeError::new(Range(7), reply));
+    for text in [closed, "the owner's version does not have", "#1 x"] {
+        let error = read(RangeError::failed(&Failure::msg(text), false));
+        assert!(RangeErrorKind::Other.matches(&error));
+        assert_eq!(error.to_string(), format!("range 7: {text}"));
+    }
+    for reply in [
+        RangeError::failed(&AppendError::Closed.into(), false),
+        RangeError::failed(&Failure::msg("other"), true),
+    ] {
+        assert!(reply.contains(closed), "earlier releases need this text");
+        assert!(RangeErrorKind::StoreClosed.matches(&read(reply)));
+    }
+    assert!(RangeErrorKind::UnknownService.matches(&read(RangeError::unknown_service("x"))));
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{Awaited, Record, Refusal, TimerSet, Trace};
+use super::{Awaited, CauseId, Record, Refusal, TimerSet, Trace};
 use crate::base::DELAY_MAX;
 
 /// A clock that goes back by more than this was wrong, and schedules start again from its new time.
@@ -30,6 +30,7 @@ pub(crate) struct Timer {
     pub(crate) command: Bytes,
     pub(crate) trace: Option<Trace>,
     pub(crate) activity: Option<Awaited>,
+    pub(crate) cause: Option<CauseId>,
 }
 
 impl Timer {
@@ -68,6 +69,8 @@ impl Timer {
             trace: self.trace,
             activity: self.activity,
             replaces,
+            // A round time and a sequence number can be the same in two apps.
+            cause: self.cause.or_else(|| self.at_ms.map(|_| CauseId::random())),
         };
         set.queued("", self.at_ms.unwrap_or(now_ms + delay_ms))
     }

@@ -31,6 +31,8 @@ pub(crate) struct Messaging {
     pub(crate) keys: Arc<AtomicUsize>,
     pub(crate) keys_max: usize,
     pub(crate) retention: Duration,
+    /// When each range last failed to list its replies for a request that times out.
+    pub(crate) silent_at: Mutex<Vec<Option<Instant>>>,
     /// The time to which a simulation is about to skip.
     #[cfg(feature = "testkit")]
     skipping_to: Mutex<Instant>,
@@ -74,6 +76,7 @@ impl Messaging {
             keys: Arc::default(),
             keys_max: settings.idempotency_keys_max,
             retention: settings.idempotency_retention,
+            silent_at: Mutex::new(Range::all().map(|_| None).collect()),
             #[cfg(feature = "testkit")]
             skipping_to: Mutex::new(Instant::now()),
             ranges: Range::all().map(|_| Mutex::default()).collect(),
@@ -96,11 +99,7 @@ impl Messaging {
     /// Returns the counter of an activity's outcome, if the timer that has fired is an activity's.
     pub(crate) fn outcome_count(&self, timer: &str, is_result: bool) -> Option<&Arc<AtomicU64>> {
         let timer = ActivityTimer::parse(timer)?;
-        let outcome = match timer.stage {
-            ActivityStage::Running if is_result => ActivityStage::Done,
-            ActivityStage::Running => ActivityStage::TimedOut,
-            stage => stage,
-        };
+        let outcome = timer.outcome(is_result);
         Some(&self.declared.outcomes.get(&timer.queue())?[outcome as usize])
     }
 

@@ -132,5 +132,6 @@ pub(crate) fn decode_timer(queued: &[u8]) -> Result<Timer, Failure> {
         cron: set.schedule.map(|it| Box::new(it.cron)),
         trace: set.trace,
         activity: set.activity,
+        cause: set.cause,
     })
 }

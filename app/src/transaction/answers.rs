@@ -1,13 +1,15 @@
 //! The side of an entity that waits for answers: its requests and its bulk operations.
 
+use bytes::Bytes;
 use treewarden_persistence::actor::cbor;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::timers::{TimerChanges, conclude};
 use super::{Admission, Effect, Handled, Recorder};
 use crate::protocol::{
-    ActivityStage, ActivityTimer, Answer, Answered, Batch, BulkProgress, Gathered, NO_REPLY,
-    Outcome, Part, Record, Refusal, ReturnAddress, Saved, Timer, done, internal, text_of,
+    ActivityStage, ActivityTimer, Answer, Answered, Batch, BulkProgress, CauseId, Causes, Gathered,
+    NO_REPLY, Outcome, PAYLOAD_BYTES_MAX, Part, Record, Refusal, ReturnAddress, Saved, Timer, done,
+    internal, text_of,
 };
 use crate::tables::Messaging;
 
@@ -37,7 +39,90 @@ fn with_progress(mut timer: Timer, progress: &impl Record) -> Option<Timer> {
     Some(timer)
 }
 
+/// What an answer does to the timer that waits for it.
+enum Taken {
+    Progress(Option<Timer>),
+    Outcome(Timer, ActivityStage, Vec<u8>),
+}
+
+fn take(timer: Timer, part: Part, result: Answered) -> Result<Taken, Refusal> {
+    let failed = |error| {
+        (
+            ActivityStage::Failed,
+            Outcome::Failed(error).encoded().into(),
+        )
+    };
+    let (stage, outcome) = match (part, result) {
+        (Part::Bulk(number), result) => {
+            let mut progress: BulkProgress = progress_of(&timer)?;
+            let count = match result {
+                Answered::Replied(_) | Answered::TooLarge(_) => &mut progress.counts.handled,
+                Answered::Declined => &mut progress.counts.declined,
+                Answered::Skipped => &mut progress.counts.skipped,
+                Answered::Discarded => &mut progress.counts.discarded,
+            };
+            *count += u64::from(progress.unanswered.remove(&number));
+            return Ok(Taken::Progress(with_progress(timer, &progress)));
+        }
+        (Part::Whole, Answered::Replied(reply)) => (ActivityStage::Done, done(&reply)),
+        (Part::Item { index, count }, Answered::Replied(reply)) => {
+            let mut gathered: Gathered = progress_of(&timer)?;
+            gathered.0.resize(count, None);
+            gathered.0[index] = Some(reply);
+            let bytes: usize = gathered.0.iter().flatten().map(Bytes::len).sum();
+            if bytes > PAYLOAD_BYTES_MAX {
+                failed(format!(
+                    "the commands take effect, but their replies exceed {PAYLOAD_BYTES_MAX} bytes"
+                ))
+            } else if let Some(outcome) = gathered.outcome() {
+                (ActivityStage::Done, outcome)
+            } else {
+                return Ok(Taken::Progress(with_progress(timer, &gathered)));
+            }
+        }
+        (_, Answered::TooLarge(limit)) => failed(format!(
+            "the command has taken effect, but its reply exceeds {limit} bytes"
+        )),
+        _ => (
+            ActivityStage::Cancelled,
+            Outcome::Cancelled.encoded().into(),
+        ),
+    };
+    Ok(Taken::Outcome(timer, stage, outcome))
+}
+
+/// A request that has its last answer.
+pub(crate) struct Concluded {
+    /// The command with the outcome.
+    pub(crate) command: Bytes,
+    pub(crate) cause: CauseId,
+    /// The name of the timer, which must end with that command.
+    pub(crate) timer: String,
+}
+
 impl Recorder {
+    /// Returns the command to run in place of an answer, if that answer ends a request.
+    ///
+    /// As a timer, the command could be overtaken by the messages that follow the answer.
+    pub(crate) async fn conclude_request(
+        &mut self,
+        Answer { to, result }: Answer,
+    ) -> Result<Option<Concluded>, Refusal> {
+        let name = internal(&to.timer);
+        let key = ActivityTimer::parse(&name).map(|parsed| parsed.key);
+        let Some((key, timer)) = key.zip(self.timer(&to.entity, &name).await?) else {
+            return Ok(None);
+        };
+        Ok(match take(timer, to.part, result)? {
+            Taken::Progress(_) => None,
+            Taken::Outcome(timer, stage, outcome) => Some(Concluded {
+                command: timer.with_outcome(&outcome).command,
+                cause: CauseId::of_outcome(key, stage),
+                timer: name,
+            }),
+        })
+    }
+
     /// Adds an answer to the timer that waits for it, unless that has ended.
     pub(super) async fn take_answer(
         &mut self,
@@ -50,44 +135,12 @@ impl Recorder {
         else {
             return Ok(());
         };
-        let (stage, outcome) = match (to.part, result) {
-            (Part::Bulk(number), result) => {
-                let mut progress: BulkProgress = progress_of(&timer)?;
-                let count = match result {
-                    Answered::Replied(_) | Answered::TooLarge(_) => &mut progress.counts.handled,
-                    Answered::Declined => &mut progress.counts.declined,
-                    Answered::Skipped => &mut progress.counts.skipped,
-                    Answered::Discarded => &mut progress.counts.discarded,
-                };
-                *count += u64::from(progress.unanswered.remove(&number));
-                changes.insert(name, with_progress(timer, &progress));
-                return Ok(());
+        match take(timer, to.part, result)? {
+            Taken::Progress(timer) => drop(changes.insert(name, timer)),
+            Taken::Outcome(timer, stage, outcome) => {
+                conclude(changes, parsed, timer, stage, &outcome)
             }
-            (Part::Whole, Answered::Replied(reply)) => (ActivityStage::Done, done(&reply)),
-            (Part::Item { index, count }, Answered::Replied(reply)) => {
-                let mut gathered: Gathered = progress_of(&timer)?;
-                gathered.0.resize(count, None);
-                gathered.0[index] = Some(reply);
-                let Some(outcome) = gathered.outcome() else {
-                    changes.insert(name, with_progress(timer, &gathered));
-                    return Ok(());
-                };
-                (ActivityStage::Done, outcome)
-            }
-            (_, Answered::TooLarge(limit)) => {
-                let error =
-                    format!("the command has taken effect, but its reply exceeds {limit} bytes");
-                (
-                    ActivityStage::Failed,
-                    Outcome::Failed(error).encoded().into(),
-                )
-            }
-            _ => (
-                ActivityStage::Cancelled,
-                Outcome::Cancelled.encoded().into(),
-            ),
-        };
-        conclude(changes, parsed, timer, stage, &outcome);
+        }
         Ok(())
     }
 
@@ -129,6 +182,8 @@ impl Recorder {
             names: &[],
             reply: &NO_REPLY,
             trace: None,
+            // The operation sends at most one command to each entity, in whichever batch.
+            causes: Causes::new(Some(CauseId::of_key(activity.key))),
         };
         let writes = self
             .record(messaging, entity, None, handled, effects)

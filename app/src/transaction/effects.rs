@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use treewarden_persistence::Journal;
 
-use crate::protocol::{Answer, Lineage, Origin, Refusal, Timer, Trace, flow};
+use crate::protocol::{Answer, Causes, Lineage, Origin, Refusal, Timer, Trace, flow};
 use crate::scheduler::Sending;
 use crate::tables::{Followed, Messaging, Table, Writing};
 
@@ -38,6 +38,7 @@ pub(crate) struct Handled<'a> {
     pub(crate) names: &'a [&'static str],
     pub(crate) reply: &'a Bytes,
     pub(crate) trace: Option<Trace>,
+    pub(crate) causes: Causes,
 }
 
 /// The records of one command.

@@ -8,4 +8,4 @@ mod recorder;
 mod schedules;
 mod timers;
 
-pub(crate) use self::{commit::*, effects::*, recorder::*};
+pub(crate) use self::{answers::Concluded, commit::*, effects::*, recorder::*};

@@ -91,7 +91,7 @@ impl Recorder {
             return Err(Refusal::overload(cause.into()));
         }
         let is_new = match origin {
-            Origin::Call { key } => {
+            Origin::Call { key, .. } => {
                 return self
                     .admit_call(messaging, entity, key, command, recode)
                     .await;
@@ -218,6 +218,7 @@ impl Recorder {
             names,
             reply,
             trace,
+            mut causes,
         }: Handled<'_>,
         effects: Vec<Effect>,
     ) -> Result<Writes, Refusal> {
@@ -248,7 +249,7 @@ impl Recorder {
                     reply.len()
                 )));
             }
-            Some(Origin::Call { key }) => {
+            Some(Origin::Call { key, .. }) => {
                 let replied = Replied {
                     entity: entity.into(),
                     outline: outline(command, names, &key),
@@ -294,13 +295,14 @@ impl Recorder {
         for effect in with_cleanups(effects) {
             match effect {
                 Effect::Send { receiver, command } => {
-                    let (from, key) = (entity.into(), lineage.key(flow(&receiver, &command)));
+                    let flow = flow(&receiver, &command);
                     let queued = Message {
-                        from,
+                        from: entity.into(),
                         command,
                         trace,
+                        cause: causes.next(&flow.to_be_bytes(), &receiver),
                     }
-                    .queued_with(key, &receiver, now_ms);
+                    .queued_with(lineage.key(flow), &receiver, now_ms);
                     writes.add(&state.messages, writer, None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, queued) => {
@@ -313,6 +315,9 @@ impl Recorder {
                 Effect::Timer(name, mut timer) => {
                     if let Some(schedule) = timer.as_mut().filter(|it| it.cron.is_some()) {
                         Box::pin(self.keep_due_run(entity, &name, schedule, &timers)).await?;
+                    } else if let Some(timer) = timer.as_mut().filter(|set| set.activity.is_none())
+                    {
+                        timer.cause = causes.next(b"timer", &name);
                     }
                     drop(timers.insert(name, timer.map(|it| Timer { trace, ..it })))
                 }

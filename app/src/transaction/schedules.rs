@@ -89,8 +89,11 @@ impl Recorder {
             Some(changed) => changed.clone(),
             None => self.any_timer(entity, name).await?,
         };
-        if let Some(before) = before.filter(|it| it.cron == schedule.cron) {
-            schedule.at_ms = schedule.at_ms.min(before.at_ms);
+        if let Some(before) = before.filter(|it| it.cron == schedule.cron)
+            && before.at_ms <= schedule.at_ms
+        {
+            schedule.at_ms = before.at_ms;
+            schedule.cause = before.cause;
         }
         Ok(())
     }
@@ -140,6 +143,7 @@ impl Recorder {
             && (stored.cron == timer.cron || stored.at_ms <= Some(now_ms()))
         {
             timer.at_ms = stored.at_ms;
+            timer.cause = stored.cause;
         }
         self.set_timer(messaging, entity, name, Some(timer), Writes::default())
             .await

@@ -13,7 +13,7 @@ use crate::delivery::attempt::{Attempt, EntityRequest};
 use crate::node::Shared;
 use crate::protocol::inspection::Listed;
 use crate::protocol::{
-    Answer, Answered, Cause, Envelope, Lineage, Message, Origin, Progress, Record, Report,
+    Answer, Answered, Cause, CauseId, Envelope, Lineage, Message, Origin, Progress, Record, Report,
     ReturnAddress, Sent, Tag, command_name, envelope, failure, internal,
 };
 use crate::scheduler::{Pending, Policy, Round, Terms};
@@ -81,13 +81,16 @@ fn last_answer(queued: &[u8]) -> Option<Answer> {
 fn request(attempt: &mut Attempt) -> Result<EntityRequest, CodecError> {
     let record = envelope(&attempt.queued)?;
     let message = Message::of_envelope(&record)?;
+    let range = attempt.holds.range;
+    let of_record = CauseId::of_message(range, attempt.begin.id, record.queued_ms);
     let sent = Sent {
-        from: attempt.holds.range.0,
+        from: range.0,
         id: attempt.begin.id,
         progress: std::mem::take(&mut attempt.progress),
         timeline: attempt.timeline,
         lineage: Lineage::of_key(record.key),
         trace: message.trace,
+        cause: message.cause.or(Some(of_record)),
     };
     Ok(EntityRequest {
         entity: record.order.to_owned(),

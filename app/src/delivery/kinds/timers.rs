@@ -5,10 +5,11 @@ use treewarden_persistence::actor::CodecError;
 use super::{Attempting, Described, Work};
 use crate::delivery::attempt::{Attempt, EntityRequest};
 use crate::delivery::endings::may_fire;
+use crate::delivery::replies::has_stored_replies;
 use crate::node::Shared;
 use crate::protocol::inspection::Listed;
 use crate::protocol::{
-    ActivityTimer, Attempted, Cause, Envelope, Origin, REQUEST, Record, Tick, TimerSet,
+    ActivityTimer, Attempted, Cause, CauseId, Envelope, Origin, REQUEST, Record, Tick, TimerSet,
     command_name, declared_name, envelope, failure,
 };
 use crate::scheduler::{Policy, Timers};
@@ -45,6 +46,12 @@ impl Work for TimerWork {
                     Err(error) => return failure(Cause::Transient, error),
                 }
             }
+            if activity_of(&request).is_some_and(|timer| timer.function == REQUEST)
+                && Box::pin(has_stored_replies(&attempt.shared, &attempt.queued)).await
+            {
+                let cause = "the request has its replies, which wait for their delivery";
+                return failure(Cause::Waiting, cause);
+            }
             attempt.send(request).await
         })
     }
@@ -75,6 +82,8 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
     );
     let (timer, due_ms) = (TimerSet::of_envelope(&record)?, record.queued_ms);
     let (command, name, trace) = (timer.command(), timer.name, timer.trace);
+    let of_record = CauseId::of_timer(attempt.holds.range, id, due_ms);
+    let cause = timer.cause.or((!timer.is_absolute).then_some(of_record));
     let origin = match timer.schedule {
         Some(schedule) => Origin::Tick(Box::new(Tick {
             name,
@@ -84,6 +93,7 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
             cron: schedule.cron,
             timeline,
             trace,
+            cause,
         })),
         None => Origin::Timer {
             name,
@@ -93,6 +103,7 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
             is_result: false,
             timeline,
             trace,
+            cause,
         },
     };
     Ok(EntityRequest {

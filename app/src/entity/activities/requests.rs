@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::start::{awaiting, placeholder};
+use crate::base::Range;
 use crate::entity::{Call, Context, Draft, DurableEntity, StoredCall};
 use crate::node::AnyEntity;
 use crate::protocol::{
@@ -22,12 +23,13 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// The call has the guarantees and the order of [`send`](Self::send). This entity then handles
     /// exactly one [`Outcome`], unless it is deleted first. `then` selects the command for it, as for
-    /// an [activity](Self::activity).
+    /// an [activity](Self::activity). The reply is a message of the receiver, so it keeps its order
+    /// among that entity's other replies and messages to this one.
     ///
     /// | Outcome | Cause |
     /// |---|---|
     /// | `Done` | The receiver has replied. |
-    /// | `TimedOut` | The call has a [timeout](Call::timeout), which has passed. By default it has none. |
+    /// | `TimedOut` | The call has a [timeout](Call::timeout), which has passed without a stored reply. By default it has none. |
     /// | `Cancelled` | This entity has passed the name of the called command to [`cancel_activity`](Self::cancel_activity), or an operator has discarded the message. |
     /// | `Failed` | The reply has more than 1 MiB. |
     ///
@@ -44,8 +46,8 @@ impl<E: DurableEntity> Context<E> {
     /// Like [`request`](Self::request), for up to 100 calls. The outcome has their replies in the
     /// order of the calls.
     ///
-    /// The shortest timeout applies to all, and the first call names the request. The replies share
-    /// the limit of 1 MiB equally. For more entities, use a [bulk operation](Self::bulk).
+    /// The shortest timeout applies to all, and the first call names the request. The replies can
+    /// have 1 MiB together. For more entities, use a [bulk operation](Self::bulk).
     pub fn request_all<T: DurableEntity, R>(
         &mut self,
         calls: impl IntoIterator<Item = Call<T, R>>,
@@ -60,8 +62,8 @@ impl<E: DurableEntity> Context<E> {
         gathers: bool,
         then: impl FnOnce(&E::Client, Outcome<O>) -> Call<E, ()>,
     ) {
-        let (key, outcome) = placeholder();
-        let call = then(&self.myself(), outcome);
+        let key = self.draft.next_key(REQUEST, T::NAME);
+        let call = then(&self.myself(), placeholder(key));
         let Some(command) = self.own_command("request to", T::NAME, call) else {
             return;
         };
@@ -109,6 +111,9 @@ impl Request {
             .collect::<Result<_, _>>()?;
         let name = calls.first().map_or("", |it| command_name(&it.1));
         let mut timer = awaiting(name, key, timeout.unwrap_or(Duration::MAX), self.command)?;
+        if let Some(awaited) = timer.activity.as_mut().filter(|_| timeout.is_some()) {
+            awaited.repliers = calls.iter().map(|(key, _)| Range::of(key).0).collect();
+        }
         if calls.is_empty() {
             timer = timer.with_outcome(&done(b"\x80"));
             timer.delay = Duration::ZERO;

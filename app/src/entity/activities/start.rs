@@ -7,7 +7,6 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use treewarden_persistence::outbox::plumbing::now_ms;
-use treewarden_resilience::Dice;
 
 use super::{ActivityFn, Functions, encode};
 use crate::entity::{Call, Context, DurableEntity};
@@ -54,8 +53,10 @@ impl<E: DurableEntity> Context<E> {
         input: Result<Bytes, String>,
         then: impl FnOnce(&E::Client, Outcome<T>) -> Call<E, ()>,
     ) {
-        let (key, outcome) = placeholder();
-        let call = then(&self.myself(), outcome);
+        let key = self
+            .draft
+            .next_key(function.name(&self.identity.shared), &name);
+        let call = then(&self.myself(), placeholder(key));
         let Some(command) = self.own_command("activity", &name, call) else {
             return;
         };
@@ -95,14 +96,8 @@ impl<E: DurableEntity> Context<E> {
     }
 }
 
-/// Returns the key of a new activity, and an outcome that can be found in an encoded command.
-pub(super) fn placeholder<T>() -> (u128, Outcome<T>) {
-    let [high, low] = [(); 2].map(|()| u128::from(Dice::unseeded().roll()));
-    let key = (high << 64) | low;
-    (key, placeholder_of(key))
-}
-
-fn placeholder_of<T>(key: u128) -> Outcome<T> {
+/// Returns an outcome that can be found in an encoded command.
+pub(super) fn placeholder<T>(key: u128) -> Outcome<T> {
     Outcome::Failed(format!("the placeholder for the outcome of {key:032x}"))
 }
 
@@ -113,7 +108,7 @@ pub(super) fn awaiting(
     timeout: Duration,
     command: Bytes,
 ) -> Result<Timer, String> {
-    let Some(awaited) = Awaited::find(&command, &placeholder_of(key).encoded()) else {
+    let Some(awaited) = Awaited::find(&command, &placeholder(key).encoded()) else {
         return Err(format!(
             "the command for the activity {name:?} must get the outcome once and unchanged; \
              inspect the outcome in that command's handler"
@@ -132,6 +127,17 @@ pub(super) enum Named {
     Function(TypeId, &'static str),
     /// By the name of the activity.
     Bulk,
+}
+
+impl Named {
+    /// Returns the registered name of a function, which is the same in every release.
+    fn name<'a>(&self, shared: &'a Shared) -> &'a str {
+        let Self::Function(type_id, _) = self else {
+            return "";
+        };
+        let function = shared.get::<Functions>().of_type(*type_id);
+        function.map_or("", |function| function.name())
+    }
 }
 
 /// An activity that a handler starts.

@@ -2,11 +2,15 @@
 
 mod availability;
 mod faults;
+mod late_calls;
 mod ledger;
 mod majority;
 mod recovery;
+mod repeated_keys;
 mod replay;
 mod replicas;
+mod reply_order;
+mod reply_versions;
 mod rollback;
 mod saga;
 mod time;

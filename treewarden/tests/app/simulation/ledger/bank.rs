@@ -42,6 +42,7 @@ pub(super) enum Entry {
     Screened(i64, Outcome<i64>),
     Matured(i64),
     Confirmed(Outcome<i64>),
+    FollowedUp(i64),
     Billed(i64),
     BillingEnded(i64, Outcome<BulkCounts>),
     Touched,
@@ -59,6 +60,8 @@ pub(super) struct Account {
     pub(super) screened: Vec<(i64, Outcome<i64>)>,
     /// The outcomes of the transfers' requests.
     pub(super) confirmed: Vec<Outcome<i64>>,
+    /// The requests whose replies were overtaken by a later message of their receiver.
+    pub(super) overtaken: Vec<i64>,
     /// The transfers of any account whose bulk operations have visited this one.
     pub(super) bills: Vec<i64>,
     /// The outcomes of this account's bulk operations.
@@ -89,6 +92,7 @@ impl Account {
         if needs_confirmation(amount) {
             let echo = cx.of::<Self>(to as u32).echo(amount);
             cx.request(echo, AccountClient::confirmed);
+            cx.send(cx.of::<Self>(to as u32).follow_up(*cx.key(), amount));
         }
         if starts_billing(amount) {
             cx.bulk(
@@ -108,6 +112,14 @@ impl Account {
 
     pub fn confirmed(&self, outcome: Outcome<i64>, cx: &mut Context<Self>) {
         cx.persist(Entry::Confirmed(outcome));
+    }
+
+    pub fn follow_up(&self, from: u32, amount: i64, cx: &mut Context<Self>) {
+        cx.send(cx.of::<Self>(from).followed_up(amount));
+    }
+
+    pub fn followed_up(&self, amount: i64, cx: &mut Context<Self>) {
+        cx.persist(Entry::FollowedUp(amount));
     }
 
     pub fn bill(&self, amount: i64, cx: &mut Context<Self>) {
@@ -172,6 +184,11 @@ impl Account {
             Entry::Screened(amount, ref outcome) => self.screened.push((amount, outcome.clone())),
             Entry::Matured(amount) => self.matured.push(amount),
             Entry::Confirmed(ref outcome) => self.confirmed.push(outcome.clone()),
+            Entry::FollowedUp(amount) => {
+                if !self.confirmed.contains(&Outcome::Done(amount)) {
+                    self.overtaken.push(amount);
+                }
+            }
             Entry::Billed(amount) => self.bills.push(amount),
             Entry::BillingEnded(amount, ref outcome) => {
                 self.billings.push((amount, outcome.clone()))

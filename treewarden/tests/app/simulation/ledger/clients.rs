@@ -99,7 +99,9 @@ impl Clients {
                 }
                 3..5 => match self.attempt(|bank| account(bank).transfer(transfer)).await {
                     Some(Ok(reply)) => self.acknowledge(transfer, seen, reply),
-                    Some(Err(error)) if error.is_safe_to_retry() => {
+                    Some(Err(error))
+                        if error.is_safe_to_retry() || matches!(error, CallError::Rejected(_)) =>
+                    {
                         self.history.borrow_mut().refused.push(transfer)
                     }
                     _ => {}
@@ -148,8 +150,12 @@ impl Clients {
     pub(super) async fn transfer_unreplicated(&self) {
         let transfer = self.next_transfer();
         self.history.borrow_mut().unreplicated.push(transfer);
-        self.attempt(|bank| bank.accounts.of(transfer.from as u32).transfer(transfer))
-            .await;
+        let key = (transfer.amount % 2 == 0).then(|| transfer.amount.to_string());
+        self.attempt(|bank| {
+            let call = bank.accounts.of(transfer.from as u32).transfer(transfer);
+            call.idempotency_key(key.clone())
+        })
+        .await;
     }
 
     pub(super) async fn transfer_durably(&self) {

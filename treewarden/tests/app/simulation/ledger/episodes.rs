@@ -47,6 +47,24 @@ pub(super) async fn lose_commits(cluster: &mut TestCluster<Bank>, clients: &Clie
     cluster.ready().await;
 }
 
+/// Pauses a node for longer than the timeout of a call. That call must not start afterward.
+pub(super) async fn outlast_a_deadline(cluster: &mut TestCluster<Bank>) {
+    const KEY: u32 = u32::MAX - 1;
+    let Some(owner) = cluster.owner(KEY).filter(|_| cluster.running().len() > 1) else {
+        return;
+    };
+    let caller = cluster.running().into_iter().find(|&node| node != owner);
+    let tally = cluster.node(caller.unwrap()).tallies.of(KEY);
+    cluster.inject(owner, NodeFault::Pause);
+    let result = tally.audit().timeout(SECOND).await;
+    sleep(SECOND * Simulation::random(2..20) as u32).await;
+    cluster.repair(owner).await.unwrap();
+    sleep(SECOND).await;
+    cluster.ready().await;
+    let audits = eventually("the tally is served", async || Ok(tally.audits().await?)).await;
+    assert_eq!(audits, i64::from(result.is_ok()), "a call has started late");
+}
+
 fn pausable() -> [Deliveries; 4] {
     [
         Deliveries::to_activity("screen"),

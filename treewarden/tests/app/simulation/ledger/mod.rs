@@ -3,6 +3,7 @@
 //! - Safety: accounts are linearizable, each effect happens once and in order, and the view and a
 //!   restored backup have exact totals. Subscribers get each event once and in order.
 //!   Requests and bulk operations take effect once, and a deleted entity does not return.
+//!   A reply precedes the later messages of its sender, and no call starts after its deadline.
 //! - Half of the runs upgrade their formats during the faults, and an operator pauses work in half.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
@@ -157,6 +158,7 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
             _ => cluster.random_faults(faults()).await,
         }
         episodes::lose_commits(&mut cluster, &clients).await;
+        episodes::outlast_a_deadline(&mut cluster).await;
         if Simulation::random(0..4) == 0 {
             episodes::overload(&mut cluster).await;
         }
@@ -191,9 +193,9 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         let total = eventually("a tally is served", async || Ok(tally.audits().await?)).await;
         assert_eq!(total, 0, "the deleted tally {key} has returned");
     }
-    let is_kept = |it: &Transfer| accounts[it.from].sent.contains(it);
-    let (kept, lost): (Vec<_>, Vec<_>) = history.unreplicated.into_iter().partition(is_kept);
-    check_deliveries(&accounts, &deliveries, &kept, &lost).await;
+    let mut lost = history.unreplicated;
+    lost.retain(|transfer| !accounts[transfer.from].sent.contains(transfer));
+    check_deliveries(&accounts, &deliveries, &lost).await;
     for node in cluster.running() {
         let problems = async || same(problems(cluster.system(node)), vec![]);
         eventually(&format!("node {node} is healthy"), problems).await;
@@ -279,6 +281,7 @@ async fn settled(bank: &Bank) -> Vec<Account> {
                 same(screened(sender), sent.clone())?;
                 check_requests_and_billings(sender, &sent, &accounts)?;
                 same(cleared, sent)?;
+                same(&sender.overtaken, &Vec::new())?;
             }
             Ok(accounts)
         },
@@ -396,19 +399,11 @@ fn check_replies(accounts: &[Account], history: &History) {
 
 /// A receiver that ignores repeated keys must get each account's transfers once, in order.
 ///
-/// The transfers in `kept` and `lost` were made while the standby was behind. If the failover loses a
-/// delivered commit while its call is pending, the call commits again, with a new key for the outbox.
-async fn check_deliveries(
-    accounts: &[Account],
-    deliveries: &Deliveries,
-    kept: &[Transfer],
-    lost: &[Transfer],
-) {
+/// A command that runs again after a lost commit must therefore repeat its key.
+async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries, lost: &[Transfer]) {
     eventually("the outbox delivers each transfer in order", async || {
         let (mut first, mut keys) = (deliveries.lock().unwrap().clone(), BTreeSet::new());
         first.retain(|(key, transfer)| keys.insert(key.clone()) && !lost.contains(transfer));
-        let mut seen = BTreeSet::new();
-        first.retain(|(_, transfer)| !kept.contains(transfer) || seen.insert(transfer.amount));
         accounts.iter().enumerate().try_for_each(|(from, account)| {
             let delivered = first.iter().map(|it| &it.1).filter(|it| it.from == from);
             same(amounts(delivered), amounts(&account.sent))

@@ -1,0 +1,138 @@
+//! [`Causes`]: gives each run of one command the same keys for its deliveries and activities.
+//!
+//! A database can lose a commit whose deliveries were already made. The command then runs again.
+//! Each command has a [`CauseId`] that outlasts such a loss, and each effect gets a hash of that ID.
+//! A message or a timer stores its hash as the ID of its own command, so a whole chain of lost
+//! commands repeats its keys. Sequence numbers alone would not do, because a loss reuses them.
+//!
+//! Two releases must derive the same keys, so the hashed parts cannot change.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use treewarden_resilience::Dice;
+
+use super::{ActivityStage, ActivityTimer, Origin, digest, fingerprint, hash};
+use crate::base::Range;
+
+/// The identity of a command, which all its runs share.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CauseId(u64, u64);
+
+impl CauseId {
+    pub(crate) fn random() -> Self {
+        Self(Dice::unseeded().roll(), Dice::unseeded().roll())
+    }
+
+    pub(crate) fn of_key(key: u128) -> Self {
+        Self((key >> 64) as u64, key as u64)
+    }
+
+    pub(crate) fn key(self) -> u128 {
+        (u128::from(self.0) << 64) | u128::from(self.1)
+    }
+
+    /// Identifies a message that stores no ID. Its sender never runs again, or is an earlier release.
+    pub(crate) fn of_message(range: Range, id: u64, queued_ms: u64) -> Self {
+        Self((u64::from(range.0) << 48) ^ queued_ms, id)
+    }
+
+    /// Identifies a timer that stores no ID.
+    pub(crate) fn of_timer(range: Range, id: u64, due_ms: u64) -> Self {
+        Self::of_message(range, !id, due_ms)
+    }
+
+    /// Identifies the command for this outcome of an activity or a request.
+    pub(crate) fn of_outcome(key: u128, outcome: ActivityStage) -> Self {
+        Self::of_key(key).with(b"outcome", outcome.name().as_bytes())
+    }
+
+    fn with(self, kind: &[u8], target: &[u8]) -> Self {
+        Self::of_parts(&[&self.key().to_be_bytes(), kind, target])
+    }
+
+    fn of_parts(parts: &[&[u8]]) -> Self {
+        Self::of_key(u128::from_be_bytes(digest(parts)))
+    }
+}
+
+/// Returns the start of the window in which an idempotency key is used, as a Unix time.
+///
+/// A key that has expired starts a new command, which must not repeat the keys of the first one. A
+/// window is as long as the retention, so those two never share one. Each key has its own windows.
+pub(crate) fn key_window(key: &str, retention: Duration, now_ms: u64) -> u64 {
+    let length = u64::try_from(retention.as_millis()).unwrap_or(u64::MAX);
+    let shifted = now_ms + u64::from(hash("window", key));
+    shifted - shifted % length.max(1)
+}
+
+/// The source of the IDs for the effects of one command.
+#[derive(Default)]
+pub(crate) struct Causes {
+    /// `None` if the command cannot run again.
+    own: Option<CauseId>,
+    /// A command with an idempotency key. It becomes part of `own` at the first effect.
+    command: Option<Bytes>,
+    /// The number of effects for each target, by the lower half of the first one's ID.
+    counts: BTreeMap<u64, u64>,
+}
+
+impl Causes {
+    pub(crate) fn new(own: Option<CauseId>) -> Self {
+        Self {
+            own,
+            ..Self::default()
+        }
+    }
+
+    /// `entity` has the names of the app and of the entity type, and the entity's key.
+    pub(crate) fn of(origin: &Origin, entity: [&str; 3], command: &Bytes) -> Self {
+        Self::new(match origin {
+            Origin::Call {
+                key,
+                window: Some(window),
+                ..
+            } => {
+                let [app, entity_type, entity_key] = entity.map(str::as_bytes);
+                let window = window.to_be_bytes();
+                let parts = [app, entity_type, entity_key, key.as_bytes(), &window];
+                return Self {
+                    command: Some(command.clone()),
+                    ..Self::new(Some(CauseId::of_parts(&parts)))
+                };
+            }
+            Origin::Attempt(attempt) => Some(CauseId(attempt.id.caller, attempt.id.number)),
+            Origin::Message(sent) | Origin::Pipelined(sent, _) => sent.cause,
+            Origin::Tick(tick) => tick.cause,
+            Origin::Timer {
+                name,
+                is_result,
+                cause,
+                ..
+            } => ActivityTimer::parse(name).map_or(*cause, |timer| {
+                Some(CauseId::of_outcome(timer.key, timer.outcome(*is_result)))
+            }),
+            Origin::Call { .. } | Origin::Report { .. } | Origin::Declared { .. } => None,
+        })
+    }
+
+    /// Returns the ID of the next effect of this kind and target.
+    ///
+    /// It does not depend on the effect's content, which can have a time or a random number, nor on
+    /// the effects for other targets, which another run may add or omit.
+    pub(crate) fn next(&mut self, kind: &[u8], target: &str) -> Option<CauseId> {
+        let own = self.own.as_mut()?;
+        if let Some(command) = self.command.take() {
+            *own = own.with(b"command", &fingerprint(&command));
+        }
+        let first = own.with(kind, target.as_bytes());
+        let count = self.counts.entry(first.1).or_default();
+        *count += 1;
+        Some(match *count {
+            1 => first,
+            count => first.with(b"next", &count.to_be_bytes()),
+        })
+    }
+}
