@@ -16,7 +16,7 @@ use treewarden_tests::samples::{app, cluster, dump, jobs, regions, store};
 /// The releases that have samples of the formats without `App`.
 const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
 /// The releases that have the samples of [`jobs`].
-const JOBS_RELEASES: [&str; 1] = ["13857481"];
+const JOBS_RELEASES: [&str; 2] = ["13857481", "8eaa4cfb"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
@@ -176,7 +176,9 @@ fn released_service_backups_restore() {
 /// Opens the data of a deployment, and then restores its backup.
 fn verify_jobs(deployment: Deployment) {
     let name = jobs::name(deployment);
-    for dir in unpack_of(&JOBS_RELEASES, &[&name]) {
+    // The first of these releases has no replicas.
+    let first = usize::from(deployment == Deployment::Replicas);
+    for dir in unpack_of(&JOBS_RELEASES[first..], &[&name]) {
         let sample = dir.path().join(&name);
         if deployment.has_database() && server::programs().is_none() {
             treewarden_test_support::skip("PostgreSQL");
@@ -205,4 +207,9 @@ fn released_jobs_complete_on_a_cluster_and_after_a_restore() {
 #[test]
 fn released_jobs_complete_on_a_cluster_with_postgresql_and_after_a_restore() {
     verify_jobs(Deployment::ClusterOnPostgres);
+}
+
+#[test]
+fn released_jobs_complete_on_replicas_and_after_a_restore() {
+    verify_jobs(Deployment::Replicas);
 }

@@ -39,7 +39,7 @@ async fn main() -> Result<(), Failure> {
     regions::write(&dir.join("regions")).await?;
 
     let node = std::env::current_exe()?.with_file_name("test_node");
-    for deployment in Deployment::APPS {
+    for deployment in Deployment::APPS.into_iter().chain([Deployment::Replicas]) {
         jobs::write(
             &dir.join(jobs::name(deployment)),
             deployment,

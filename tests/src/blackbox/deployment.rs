@@ -21,7 +21,7 @@ pub enum Deployment {
 }
 
 impl Deployment {
-    /// The deployments of an app whose released data is kept as samples.
+    /// The deployments that every release with `App` has.
     pub const APPS: [Self; 4] = [
         Self::Directory,
         Self::Postgres,

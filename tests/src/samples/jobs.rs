@@ -45,7 +45,7 @@ pub fn write(dir: &Path, deployment: Deployment, program: &str) -> io::Result<()
         assert!(entries.parse().is_ok_and(|count: u64| count > COUNT));
         dump::write(server, "lab", dir)?;
     }
-    move_data(&driver, &driver.dir(), dir)
+    move_data(&driver, deployment, &driver.dir(), dir)
 }
 
 fn write_contents(driver: &mut Driver) -> io::Result<()> {
@@ -113,7 +113,7 @@ pub fn verify(dir: &Path, deployment: Deployment, program: &str) -> io::Result<(
     if let Some(server) = &driver.database {
         dump::load(server, dir)?;
     }
-    move_data(&driver, dir, &driver.dir())?;
+    move_data(&driver, deployment, dir, &driver.dir())?;
     run(&mut driver, |driver| {
         verify_contents(driver)?;
         match deployment {
@@ -219,7 +219,11 @@ fn expect_file(driver: &mut Driver, name: &str, expected: &str) -> io::Result<()
     })
 }
 
-fn move_data(driver: &Driver, from: &Path, to: &Path) -> io::Result<()> {
+fn move_data(driver: &Driver, deployment: Deployment, from: &Path, to: &Path) -> io::Result<()> {
+    // Replicas keep all their data in the database.
+    if deployment == Deployment::Replicas {
+        return Ok(());
+    }
     let mut names = driver.nodes().into_iter().map(node_name);
     names.try_for_each(|name| fs::rename(from.join(&name), to.join(&name)))
 }

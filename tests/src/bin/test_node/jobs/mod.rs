@@ -48,12 +48,14 @@ impl crate::blackbox::Service for Service {
         let mut config = config.index_cache_kib(INDEX_CACHE_KIB);
         if std::env::var_os(ALONE).is_none() {
             // The clocks of the writer are set back, so no certificate would be valid yet.
-            let node = NodeConfig::new("lab", &settings.name)
+            let mut node = NodeConfig::new("lab", &settings.name)
                 .listen(settings.listen)
                 .seeds(settings.seeds.iter().copied())
                 .key(Key::from_file(settings.dir.join("gossip.key"))?)
-                .plaintext_links_on_loopback()
-                .consensus(ConsensusSettings::new(VOTERS, dir.join("consensus"))?);
+                .plaintext_links_on_loopback();
+            if std::env::var_os("TREEWARDEN__CLUSTER").is_none() {
+                node = node.consensus(ConsensusSettings::new(VOTERS, dir.join("consensus"))?);
+            }
             config = config.node(node).session(SESSION);
         }
         let mut app = App::open(&system, config).await?;
