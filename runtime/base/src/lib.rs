@@ -10,6 +10,8 @@
 //! | `net`, `task` | Sockets and blocking tasks that a simulation can replace |
 //! | `simulation` | Lets a simulator replace the environment of its own thread |
 //! | `config` | The reader of all TOML formats |
+//! | `join` | Waiting for many futures |
+//! | `serde` | Serialization of the sorted maps and sets |
 //! | `tls` | TLS for connections to external servers |
 //! | `postgres` | The same as `tls`; PostgreSQL connections are in `treewarden-postgres` |
 
@@ -28,6 +30,9 @@ pub mod drivers;
 pub mod duration;
 #[doc(hidden)]
 pub mod env;
+#[cfg(feature = "join")]
+#[doc(hidden)]
+pub mod join;
 pub mod lease;
 #[doc(hidden)]
 pub mod local;
@@ -37,6 +42,8 @@ pub mod random;
 pub mod seeds;
 #[doc(hidden)]
 pub mod sort;
+#[doc(hidden)]
+pub mod sorted;
 #[doc(hidden)]
 pub mod sync;
 #[cfg(feature = "task")]
