@@ -64,7 +64,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
     }
 
     fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound> {
-        let receiver = Receiver::Actor(self.0.clone());
+        let receiver = Receiver::Actor(Box::new(self.0.clone()));
         Box::new(Channel::<W, M>::new(channel, receiver, answering))
     }
 
@@ -75,7 +75,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
 
 impl Exposures {
     /// Exposes `target` as `name`. A name is free again once its actor is gone.
-    pub(crate) fn insert<M: RemoteMessage>(
+    pub(crate) fn insert<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,
         name: &str,
         target: &ActorRef<M>,
@@ -83,7 +83,7 @@ impl Exposures {
         if !(1..=TARGET_BYTES_MAX).contains(&name.len()) {
             return Err(ExposeError::NameLength { bytes: name.len() });
         }
-        let target = Arc::new(Target::<M, M>(target.clone(), PhantomData));
+        let target = Arc::new(Target::<W, M>(target.clone(), PhantomData));
         let mut names = self.actors.locked();
         match names.entry(name.into()) {
             Entry::Occupied(mut entry) => {

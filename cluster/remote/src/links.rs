@@ -188,6 +188,22 @@ impl Links {
         self.shared.expose(name, target)
     }
 
+    /// Like [`expose`](Self::expose), for an actor that accepts only messages of type `W`.
+    ///
+    /// # Errors
+    ///
+    /// See [`ExposeError`].
+    #[doc(hidden)]
+    pub fn expose_as<W: RemoteMessage, M: From<W> + Send + 'static>(
+        &self,
+        name: &str,
+        target: &ActorRef<M>,
+    ) -> Result<(), ExposeError> {
+        self.shared.exposures.insert::<W, M>(name, target)?;
+        self.shared.withdraw_when_gone(name, target);
+        Ok(())
+    }
+
     /// Lets the actor that is [exposed](Self::expose) as `name` also accept messages of type `W`,
     /// which are converted with `From`.
     ///
@@ -455,8 +471,13 @@ impl Shared {
         name: &str,
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
-        self.exposures.insert(name, target)?;
-        // One parked task removes the name when the address is gone.
+        self.exposures.insert::<M, M>(name, target)?;
+        self.withdraw_when_gone(name, target);
+        Ok(())
+    }
+
+    /// Starts a task that removes the name when the address is gone.
+    fn withdraw_when_gone<M: Send + 'static>(self: &Arc<Self>, name: &str, target: &ActorRef<M>) {
         let (links, target, name) = (Arc::downgrade(self), target.clone(), Arc::<str>::from(name));
         let mut stop = self.stop.subscribe();
         self.spawn(async move {
@@ -468,7 +489,6 @@ impl Shared {
                 links.exposures.remove(&name, Some(target.id()));
             }
         });
-        Ok(())
     }
 
     /// Returns the name and boot of this node.

@@ -17,12 +17,11 @@ use std::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
     },
-    task::{Context, Poll},
 };
 
 use bytes::Bytes;
 use treewarden_base::env::thread::spawn_blocking;
-use treewarden_runtime::{AskError, MessageContext, Tell, TellError, wire};
+use treewarden_runtime::{AskError, MessageContext, wire};
 
 use super::mailbox::{Mailbox, Receiver, drop_refused};
 use crate::{
@@ -154,22 +153,17 @@ impl<M: Send + 'static> Forwarder<M> {
                     message
                 }
             };
-            let telling = match (&self.mailbox.target, waiting.context) {
-                (Receiver::Actor(actor), None) => actor.tell(message),
-                (Receiver::Actor(actor), Some(context)) => actor.tell_with(message, context),
-                (Receiver::Endpoint(endpoint), context) => {
-                    self.offer(&**endpoint, message, context, waiting.sequence)
-                        .await;
-                    self.forwarded(waiting.bytes);
-                    continue;
+            match &self.mailbox.target {
+                Receiver::Actor(actor) => {
+                    let telling = actor.tell(message, waiting.context, &self.mailbox.answering);
+                    if let Err(error) = telling.await {
+                        self.mailbox.not_told(error, waiting.sequence);
+                    }
                 }
-            };
-            let telling = Telling {
-                telling: Some(telling),
-                answering: &self.mailbox.answering,
-            };
-            if let Err(error) = telling.await {
-                self.mailbox.not_told(error, waiting.sequence);
+                Receiver::Endpoint(endpoint) => {
+                    self.offer(&**endpoint, message, waiting.context, waiting.sequence)
+                        .await;
+                }
             }
             self.forwarded(waiting.bytes);
         }
@@ -241,40 +235,6 @@ impl<M: Send + 'static> Forwarder<M> {
         granted.bytes = granted.bytes.saturating_add(grant.bytes);
         drop(state);
         self.mailbox.grant(grant);
-    }
-}
-
-/// A pending tell. If it is dropped with its link, it withdraws the message, fails its asks with
-/// `Disconnected`, and counts it as discarded.
-struct Telling<'a, M: Send + 'static> {
-    telling: Option<Tell<'a, M>>,
-    answering: &'a Answering,
-}
-
-impl<M: Send + 'static> Future for Telling<'_, M> {
-    type Output = Result<(), TellError<M>>;
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let telling = self
-            .telling
-            .as_mut()
-            .expect("a tell is not polled after it has ended");
-        let polled = Pin::new(telling).poll(cx);
-        if polled.is_ready() {
-            self.telling = None;
-        }
-        polled
-    }
-}
-
-impl<M: Send + 'static> Drop for Telling<'_, M> {
-    fn drop(&mut self) {
-        if let Some(message) = self.telling.take().and_then(Tell::cancel) {
-            drop_refused(message, AskError::Disconnected);
-            self.answering
-                .counters()
-                .add(LinkCount::MessagesDiscarded, 1);
-        }
     }
 }
 

@@ -9,8 +9,9 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-use treewarden_runtime::{ActorRef, AskError, MessageContext, TellError};
+use treewarden_runtime::{AskError, MessageContext, TellError};
 
+use super::inlet::Inlet;
 use crate::{
     counters::LinkCount,
     credit::Window,
@@ -20,7 +21,7 @@ use crate::{
 };
 
 pub(crate) enum Receiver<M> {
-    Actor(ActorRef<M>),
+    Actor(Box<dyn Inlet<M>>),
     Endpoint(Arc<dyn Endpoint<M>>),
 }
 
@@ -39,12 +40,9 @@ impl<M: Send + 'static> Mailbox<M> {
         context: Option<&MessageContext>,
         sequence: u64,
     ) -> Option<M> {
-        let told = match (&self.target, context) {
-            (Receiver::Actor(actor), None) => actor.try_tell(message),
-            (Receiver::Actor(actor), Some(context)) => {
-                actor.try_tell_with(message, context.once_more())
-            }
-            (Receiver::Endpoint(endpoint), _) => match endpoint.offer(message, context) {
+        let told = match &self.target {
+            Receiver::Actor(actor) => actor.try_tell(message, context),
+            Receiver::Endpoint(endpoint) => match endpoint.offer(message, context) {
                 Offered::Taken => return None,
                 Offered::Congested => {
                     self.answering.is_congested.store(true, Ordering::Relaxed);

@@ -13,8 +13,10 @@
 //! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
 //! | `forwarder` | Messages that have to wait or are slow to decode |
 //! | `mailbox` | Mailbox access for both, and the frames sent back |
+//! | `inlet` | The address of the actor, behind a trait |
 
 mod forwarder;
+mod inlet;
 mod mailbox;
 
 use std::{
@@ -27,7 +29,7 @@ use std::{
 
 use bytes::Bytes;
 use tokio::time::Instant;
-use treewarden_runtime::{ActorRef, MessageContext, TellError, wire};
+use treewarden_runtime::{MessageContext, TellError, wire};
 
 use super::{
     credit::{Overrun, ReceiveCredit, Returns},
@@ -37,6 +39,7 @@ use super::{
     shared_bytes::decoding,
 };
 use forwarder::{Forwarder, Message, Waiting};
+use inlet::Inlet;
 use mailbox::Mailbox;
 
 pub(crate) use forwarder::Forwarding;
@@ -166,7 +169,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     }
 
     /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
-    fn hand_in(&self, actor: &ActorRef<M>, decoded: &mut VecDeque<M>) {
+    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>) {
         // Only this reader starts a forwarder. A running one holds earlier messages.
         if self.forwarder.is_at_work() {
             return;
@@ -231,7 +234,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             left -= count;
             self.received += count as u64;
             if let Receiver::Actor(actor) = &self.mailbox().target {
-                self.hand_in(actor, &mut decoded);
+                self.hand_in(&**actor, &mut decoded);
             }
             let taken = count - decoded.len();
             self.taken(taken as u32, lengths.by_ref().take(taken).sum());

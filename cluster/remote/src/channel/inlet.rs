@@ -1,0 +1,102 @@
+//! [`Inlet`]: the address of an exposed actor, behind a trait.
+//!
+//! A channel delivers to an actor or to an endpoint. Through this trait, the message type of an
+//! endpoint does not compile a mailbox that it never uses.
+
+use std::{
+    collections::VecDeque,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll},
+};
+
+use treewarden_runtime::{ActorRef, AskError, MessageContext, Tell, TellError};
+
+use super::mailbox::drop_refused;
+use crate::{counters::LinkCount, inbound::Answering};
+
+type Told<M> = Result<(), TellError<M>>;
+
+/// The methods of [`ActorRef`] that a channel uses.
+pub(crate) trait Inlet<M>: Send + Sync {
+    fn path(&self) -> Arc<str>;
+
+    fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M>;
+
+    fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Told<M>;
+
+    /// Waits for capacity. A message whose link ends first is counted in `answering`.
+    fn tell<'a>(
+        &'a self,
+        message: M,
+        context: Option<MessageContext>,
+        answering: &'a Answering,
+    ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>>;
+}
+
+impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
+    fn path(&self) -> Arc<str> {
+        Self::path(self)
+    }
+
+    fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M> {
+        match context {
+            None => Self::try_tell(self, message),
+            Some(context) => self.try_tell_with(message, context.once_more()),
+        }
+    }
+
+    fn try_tell_all(&self, messages: &mut VecDeque<M>) -> Told<M> {
+        Self::try_tell_all(self, messages)
+    }
+
+    fn tell<'a>(
+        &'a self,
+        message: M,
+        context: Option<MessageContext>,
+        answering: &'a Answering,
+    ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>> {
+        let telling = match context {
+            None => Self::tell(self, message),
+            Some(context) => self.tell_with(message, context),
+        };
+        Box::pin(Telling {
+            telling: Some(telling),
+            answering,
+        })
+    }
+}
+
+/// A pending tell. If it is dropped with its link, it withdraws the message, fails its asks with
+/// `Disconnected`, and counts it as discarded.
+struct Telling<'a, M: Send + 'static> {
+    telling: Option<Tell<'a, M>>,
+    answering: &'a Answering,
+}
+
+impl<M: Send + 'static> Future for Telling<'_, M> {
+    type Output = Result<(), TellError<M>>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        let telling = self
+            .telling
+            .as_mut()
+            .expect("a tell is not polled after it has ended");
+        let polled = Pin::new(telling).poll(cx);
+        if polled.is_ready() {
+            self.telling = None;
+        }
+        polled
+    }
+}
+
+impl<M: Send + 'static> Drop for Telling<'_, M> {
+    fn drop(&mut self) {
+        if let Some(message) = self.telling.take().and_then(Tell::cancel) {
+            drop_refused(message, AskError::Disconnected);
+            self.answering
+                .counters()
+                .add(LinkCount::MessagesDiscarded, 1);
+        }
+    }
+}
