@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
+pub use crate::server::{Server, Serving};
+
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.
 ///
 /// `name` starts with the component, as in `sharding/shop/control`. The dashboard groups the actors

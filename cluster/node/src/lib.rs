@@ -31,6 +31,7 @@ pub mod groups;
 #[doc(hidden)]
 pub mod internal;
 pub mod node;
+mod server;
 pub mod singleton;
 
 #[cfg(feature = "fuzzing")]

@@ -11,6 +11,7 @@ use std::{
 };
 
 use tokio::sync::{Notify, broadcast, broadcast::error::RecvError};
+use treewarden_base::task;
 use treewarden_runtime::{ActorRef, MonitorEvent};
 
 use super::{
@@ -299,7 +300,7 @@ impl ClusterGroups {
         let (directory, target) = (Arc::downgrade(&self.directory), target.to_owned());
         // The task holds only the monitor, so that it does not keep the address alive.
         let mut monitor = actor.monitor();
-        links.runtime().spawn(async move {
+        task::spawn_on(links.runtime(), async move {
             while let Some(event) = monitor.next().await {
                 if !matches!(event, MonitorEvent::Gone { .. }) {
                     continue;

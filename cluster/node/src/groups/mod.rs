@@ -52,4 +52,4 @@ pub use route_error::{GroupAskError, GroupRouteError};
 pub use router::{
     GroupAsk, GroupGather, GroupGathered, GroupRouter, GroupRouterBuilder, GroupTooFew, MemberLoad,
 };
-pub(crate) use task::{DirectoryActor, Look, SYNC_INTERVAL, TARGET, run};
+pub(crate) use task::{Look, SYNC_INTERVAL, TARGET, run, server};

@@ -1,16 +1,17 @@
 //! The driver of the directory. It exchanges messages with other replicas over links, and passes
 //! membership changes to the local replica.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use tokio::time::{Instant, sleep_until};
-use treewarden_runtime::{Actor, ActorRef, Context};
+use treewarden_runtime::ActorRef;
 
 use super::{entry::Standing, gossip::Gossip, handle::Directory};
 use crate::{
     agent::Events,
     membership::{MemberInfo, Metadata, NodeId},
     remote::Lane,
+    server::{Request, Server},
 };
 
 /// The name under which a node exposes its directory actor.
@@ -19,18 +20,12 @@ pub(crate) const TARGET: &str = "~groups";
 /// The average interval between two anti-entropy exchanges of a replica.
 pub(crate) const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Receives the directory messages of other nodes.
-pub(crate) struct DirectoryActor(pub(crate) Arc<Directory>);
-
-impl Actor for DirectoryActor {
-    type Msg = Gossip;
-    type Error = Infallible;
-
-    async fn handle(&mut self, gossip: Gossip, _: &mut Context<Self>) -> Result<(), Infallible> {
-        self.0.with(|state| state.replica.receive(gossip));
-        self.0.wake.notify_one();
-        Ok(())
-    }
+/// Returns the server that receives the directory messages of other nodes.
+pub(crate) fn server(directory: Arc<Directory>) -> Server<Gossip> {
+    Server::new(move |gossip| {
+        directory.with(|state| state.replica.receive(gossip));
+        directory.wake.notify_one();
+    })
 }
 
 /// A source of the current membership view. It returns `None` after the node has stopped.
@@ -42,7 +37,7 @@ pub(crate) trait Look: Send + 'static {
 /// Runs until the node ends.
 pub(crate) async fn run(
     directory: Arc<Directory>,
-    actor: ActorRef<Gossip>,
+    actor: ActorRef<Request>,
     mut events: Events,
     members: impl Look,
 ) {

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::sort;
 
 use super::entry::{ENTRIES_MAX, Entry, Key, TOPIC_BYTES_MAX};
 use crate::membership::NodeId;
@@ -161,7 +162,7 @@ impl VersionedEntries {
             .chain(removed)
             .filter(|(sequence, ..)| *sequence > from)
             .collect();
-        changes.sort_by_key(|(sequence, ..)| *sequence);
+        sort::by_key(&mut changes, |(sequence, ..)| *sequence);
         let mut portions = changes.chunks(CHANGES_PER_DELTA).peekable();
         while let Some(portion) = portions.next() {
             let last = portion.last().map_or(from, |(sequence, ..)| *sequence);
@@ -234,7 +235,7 @@ impl VersionedEntries {
             }
         }
         self.version = delta.version;
-        changed.sort();
+        sort::ascending(&mut changed);
         changed.dedup();
         Applied::Changed(changed)
     }

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use treewarden_base::task;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::{Inner, state_kind};
@@ -43,7 +44,7 @@ where
 {
     let node = node.upgrade();
     let node = node.ok_or_else(|| Failure::msg("the node has stopped"))?;
-    tokio::spawn(act(node)).await?
+    task::spawn(act(node)).await?
 }
 
 fn service(weak: &Weak<Inner>, node: &Inner) -> Action {

@@ -11,6 +11,8 @@
 
 use std::{net::SocketAddr, sync::Weak};
 
+use treewarden_base::task;
+
 use super::Inner;
 use crate::{
     NEIGHBORS,
@@ -111,7 +113,7 @@ pub(super) async fn look_at_suspects(node: Weak<Inner>, mut events: Events) {
         };
         if let Event::MemberSuspected { id, .. } = event {
             let agent = node.agent.clone();
-            tokio::spawn(async move { agent.look_whether_gone(id).await });
+            task::spawn(async move { agent.look_whether_gone(id).await });
         }
     }
 }

@@ -33,13 +33,14 @@ use tokio::{
 };
 use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
+use treewarden_base::task;
 use treewarden_runtime::{ActorRef, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot};
 
 use self::bridge::{Members, look_at_suspects, tell_links};
 use crate::{
     agent::{Agent, AgentHandle, CallError, Events, Incoming, SharedPort, check_runtime},
     datagram::Keyring,
-    groups::{self, ClusterGroups, Directory, DirectoryActor, Replica},
+    groups::{self, ClusterGroups, Directory, Replica},
     membership::{MemberInfo, Metadata, NodeId, State, canonical},
     remote::{
         ExposeError, LinkConfig, LinkCounters, LinkIdentity, LinkKeys, Links, LinksError,
@@ -225,11 +226,9 @@ impl Node {
         };
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed());
         let directory = Directory::new(replica, links.weak());
-        let directory_actor =
-            crate::internal::spawn(system, "node/directory", DirectoryActor(directory.clone()));
-        if let Err(error) = links.expose(groups::TARGET, &directory_actor) {
-            unreachable!("nothing is exposed yet: {error}");
-        }
+        let directory_actor = groups::server(directory.clone())
+            .start(system, &links, "node/directory", groups::TARGET)
+            .expect("nothing is exposed yet");
         let inner = Arc::new(Inner {
             system: system.clone(),
             cluster,
@@ -249,24 +248,24 @@ impl Node {
             file,
         });
         if inner.consensus.is_some() {
-            tokio::spawn(consensus::hint(Arc::downgrade(&inner)));
+            task::spawn(consensus::hint(Arc::downgrade(&inner)));
         }
         let look = Membership(Arc::downgrade(&inner));
-        tokio::spawn(groups::run(
+        task::spawn(groups::run(
             directory,
             directory_actor,
             inner.agent.subscribe(),
             look,
         ));
-        tokio::spawn(tell_links(Arc::downgrade(&inner), events));
+        task::spawn(tell_links(Arc::downgrade(&inner), events));
         observe::show_figures(Arc::downgrade(&inner));
         observe::check_health(&inner);
         actions::offer(&inner);
         secrets::watch(&inner, key_file, keyring);
         let told = inner.agent.subscribe();
-        tokio::spawn(observe::tell_events(Arc::downgrade(&inner), told));
+        task::spawn(observe::tell_events(Arc::downgrade(&inner), told));
         let suspicions = inner.agent.subscribe();
-        tokio::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
+        task::spawn(look_at_suspects(Arc::downgrade(&inner), suspicions));
         let root: Weak<dyn Root> = Arc::downgrade(&inner) as Weak<dyn Root>;
         Ok(Self {
             _attachment: system.attach_root(root),

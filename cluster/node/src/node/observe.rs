@@ -7,6 +7,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::{HealthProblem, MetricFamily, Severity, SystemEvent};
 
 use super::{Inner, state_kind};
@@ -58,7 +59,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         families.extend(gossip(&stats.locked()));
         // The counters are fetched in a task, so each scrape reports those from the previous one.
         let (agent, stats) = (node.agent.clone(), stats.clone());
-        runtime.spawn(async move {
+        task::spawn_on(&runtime, async move {
             if let Ok(Ok(now)) = tokio::time::timeout(ANSWER_TIME_MAX, agent.stats()).await {
                 *stats.locked() = now;
             }

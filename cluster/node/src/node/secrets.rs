@@ -8,6 +8,7 @@ use std::{
 };
 
 use tokio::{task::spawn_blocking, time::sleep};
+use treewarden_base::task;
 use treewarden_base::{clock::wall_clock, sync::MutexExt, text};
 use treewarden_runtime::{Failure, HealthProblem, Severity, SystemEvent};
 
@@ -44,7 +45,7 @@ pub(super) fn renewed_until(metadata: &Metadata) -> Option<Duration> {
 pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyring) {
     if let Some(path) = key_file {
         let mut status = Status::new(node, "gossip keys");
-        tokio::spawn(async move {
+        task::spawn(async move {
             while status.next_check().await {
                 let result = reload_keys(&status.node, &path, &mut keys).await;
                 status.record(result.map_err(|error| format!("{}: {error}", path.display())));
@@ -70,7 +71,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
     });
     if credentials.has_files() {
         let mut status = Status::new(node, "certificates");
-        tokio::spawn(async move {
+        task::spawn(async move {
             while status.next_check().await {
                 let result = reload_certificates(&status.node, &credentials).await;
                 status.record(result.map_err(|error| error.to_string()));

@@ -16,6 +16,7 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use treewarden_base::lease::Token;
+use treewarden_base::task;
 use treewarden_leases::hold::{Held, hold};
 
 use super::election::ActiveWork;
@@ -82,7 +83,7 @@ impl Claim {
         let (lease, name, owner) = (self.right.lease.clone(), self.name.clone(), self.owner(me));
         let ttl = self.right.ttl;
         let mut asking = JoinSet::new();
-        asking.spawn(async move {
+        asking.spawn(task::erased(async move {
             // An earlier request out of turn may have acquired the lease.
             if let State::Asks(mut tried) = before
                 && let Some(Ok(Some(held))) = tried.join_next().await
@@ -90,7 +91,7 @@ impl Claim {
                 return Some(held);
             }
             Some(hold(lease, name, owner, ttl).await)
-        });
+        }));
         self.state = State::Asks(asking);
     }
 
@@ -110,7 +111,7 @@ impl Claim {
         let (lease, name) = (self.right.lease.clone(), self.name.clone());
         let (owner, ttl, agent) = (self.owner(&agent.id()), self.right.ttl, agent.clone());
         let mut asking = JoinSet::new();
-        asking.spawn(async move {
+        asking.spawn(task::erased(async move {
             // A member that is cut off from the majority must not stand in.
             let mut looks = 0..LOOKS;
             while !agent.is_in_touch(contact).await {
@@ -124,7 +125,7 @@ impl Claim {
                 "the oldest member is not running this singleton, so this node stands in"
             );
             Some(hold(lease, name, owner, ttl).await)
-        });
+        }));
         self.state = State::Asks(asking);
     }
 
@@ -234,7 +235,7 @@ impl Claim {
         active_work.set(number, true);
         // A separate task completes the release even if the caller is cancelled. A failure is
         // logged.
-        tokio::spawn(async move {
+        task::spawn(async move {
             let _ = held.release().await;
             active_work.set(number, false);
         });

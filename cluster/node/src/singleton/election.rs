@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
+use treewarden_base::sort;
+use treewarden_base::task;
 
 use super::claim::Claim;
 use super::machine::{Machine, SingletonCommand, Term, Voter, age};
@@ -170,7 +172,7 @@ impl SingletonElection {
             in_line.take(2).map(|member| member.id.clone()).collect()
         });
         line.extend(mine);
-        line.sort_by(|a, b| age(a).cmp(&age(b)));
+        sort::by(&mut line, |a, b| age(a).cmp(&age(b)));
         let mut line = line.into_iter();
         [line.next(), line.next()]
     }
@@ -335,7 +337,7 @@ impl SingletonElection {
         if let (None, Some(SingletonCommand::Begin(Term { epoch }))) = (&self.claim, command) {
             // Use a task, because an await here would lose the command on cancellation.
             let agent = self.agent.clone();
-            tokio::spawn(async move { agent.note_epoch(epoch).await });
+            task::spawn(async move { agent.note_epoch(epoch).await });
         }
         command
     }

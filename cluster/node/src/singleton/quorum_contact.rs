@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::task;
 
 use crate::agent::{AgentHandle, Moment};
 use crate::membership::NodeId;
@@ -51,7 +52,7 @@ impl QuorumContact {
     pub(super) fn new(agent: AgentHandle, contact: Duration) -> Self {
         let (part, parts) = watch::channel(Part::Bystander);
         let (seeing, seen) = watch::channel(Seen::default());
-        tokio::spawn(watch_over(agent, contact.max(CONTACT_LEAST), parts, seeing));
+        task::spawn(watch_over(agent, contact.max(CONTACT_LEAST), parts, seeing));
         Self {
             part,
             seen,
