@@ -5,12 +5,15 @@
 //! count, so a key with a large share is never missed. Counts are halved periodically, so they
 //! describe recent traffic.
 
+use crate::contain::{HeldKey, is_same_key};
+use crate::key::Key;
+
 /// The number of keys that are counted.
 const KEYS_MAX: usize = 16;
 /// All counts are halved after this many messages.
 const HALVED_AFTER: u64 = 1 << 22;
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Busiest<K> {
     /// The counted keys.
     counted: Vec<Counted<K>>,
@@ -18,10 +21,10 @@ pub(crate) struct Busiest<K> {
     messages: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 struct Counted<K> {
     hash: u64,
-    key: K,
+    key: HeldKey<K>,
     count: u64,
     /// The inherited count, which is the largest possible error.
     error: u64,
@@ -36,12 +39,13 @@ impl<K> Default for Busiest<K> {
     }
 }
 
-impl<K: Clone + Eq> Busiest<K> {
+impl<K: Key> Busiest<K> {
     /// Counts a sampled message, which represents `weight` messages.
     pub(crate) fn note(&mut self, hash: u64, key: &K, weight: u32) {
         let weight = u64::from(weight);
         self.messages += weight;
-        let is_it = |counted: &&mut Counted<K>| counted.hash == hash && counted.key == *key;
+        let is_it =
+            |counted: &&mut Counted<K>| counted.hash == hash && is_same_key(&*counted.key, key);
         if let Some(counted) = self.counted.iter_mut().find(is_it) {
             counted.count += weight;
         } else {
@@ -54,7 +58,7 @@ impl<K: Clone + Eq> Busiest<K> {
             }
             self.counted.push(Counted {
                 hash,
-                key: key.clone(),
+                key: HeldKey::new(key.clone()),
                 count: error + weight,
                 error,
             });
@@ -72,7 +76,7 @@ impl<K: Clone + Eq> Busiest<K> {
     pub(crate) fn counts(&self) -> (u64, Vec<(K, u64)>) {
         let surely = |counted: &Counted<K>| counted.count - counted.error;
         let counts = self.counted.iter();
-        let counts = counts.map(|counted| (counted.key.clone(), surely(counted)));
+        let counts = counts.map(|counted| (K::clone(&counted.key), surely(counted)));
         (self.messages, counts.collect())
     }
 }

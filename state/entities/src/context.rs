@@ -13,6 +13,7 @@ use treewarden_base::lease::Token;
 use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{MessageContext, StashFull, System};
 
+use crate::contain::{self, PathOf};
 use crate::entity::Entity;
 use crate::handle::Entities;
 
@@ -64,6 +65,19 @@ impl<M> Default for Requests<M> {
             cancelled: Vec::new(),
             stashed: Vec::new(),
             unstash: None,
+        }
+    }
+}
+
+impl<M> Requests<M> {
+    /// Drops requests that will not be applied, because their entity has ended.
+    #[cold]
+    pub(crate) fn abandon(self, path: PathOf<'_>) {
+        for new in self.timers {
+            contain::drop_value(path, new);
+        }
+        for (message, _travelling) in self.stashed {
+            contain::drop_value(path, message);
         }
     }
 }
@@ -130,7 +144,8 @@ impl<E: Entity> EntityContext<E> {
     /// Sends a message to this entity every `period`, until the timer is cancelled.
     ///
     /// The first tick comes after one period. `message` creates each message and must not block. A
-    /// tick is skipped if the previous one is still in the host's mailbox.
+    /// tick is skipped if the previous one is still in the host's mailbox. If `message` panics, the
+    /// entity fails as if a handler had returned an error.
     ///
     /// # Panics
     ///

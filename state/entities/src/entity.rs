@@ -14,6 +14,9 @@ use crate::key::Key;
 /// An entity is activated by its first message, and dropped when it has been idle for a while.
 /// State that it has not stored is then lost, as after a crash.
 ///
+/// A panic in the destructor of an entity, or of its key, messages or errors, is logged and affects
+/// no other entity.
+///
 /// # Examples
 ///
 /// ```
@@ -105,6 +108,7 @@ pub trait Entity: Sized + Send + 'static {
     ///
     /// The result counts in the metrics and for [`Kind::memory_max`](crate::Kind::memory_max). This
     /// runs after each message, so it must be fast. Override it if the entity has much heap memory.
+    /// A panic is logged, and the previous result stays in effect.
     fn memory(&self) -> usize {
         size_of::<Self>()
     }

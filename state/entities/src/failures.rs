@@ -18,9 +18,15 @@ const OUTAGE_RETRIES: u32 = 5;
 pub(crate) fn is_outage(reason: &ExitReason) -> bool {
     match reason {
         #[cfg(feature = "persistence")]
-        ExitReason::Failed(failure) if !failure.is_permanent() => failure
-            .chain()
-            .any(treewarden_persistence::Store::is_outage),
+        ExitReason::Failed(failure) if !failure.is_permanent() => {
+            // `Error::source` is code of the user. Its entity's failure is reported in any case.
+            let is_outage = || {
+                failure
+                    .chain()
+                    .any(treewarden_persistence::Store::is_outage)
+            };
+            crate::contain::attempt(is_outage).unwrap_or(false)
+        }
         _ => false,
     }
 }

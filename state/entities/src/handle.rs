@@ -14,6 +14,7 @@ use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
 use crate::config::Config;
+use crate::contain;
 use crate::context::EntityTimer;
 use crate::cycle::{self, WaitScope};
 use crate::gate::{Closed, Gates};
@@ -544,7 +545,11 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             .map(ActorRef::path);
         let parent = host.as_deref().and_then(|path| path.rsplit_once('/'));
         let parent = parent.map_or(&*self.kind, |(parent, _)| parent);
-        format!("{parent}/{}", key::abbreviated(&key.text())).into()
+        let text = contain::attempt(|| key.text()).unwrap_or_else(|panic| {
+            contain::report_key(std::any::type_name::<K>(), "text", &panic);
+            format!("#{:016x}", key::hash(key)).into()
+        });
+        format!("{parent}/{}", key::abbreviated(&text)).into()
     }
 }
 

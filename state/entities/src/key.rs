@@ -49,7 +49,8 @@ fn shard_count() -> usize {
 /// The key of an entity: a string, an integer, a byte array or your own type.
 ///
 /// Each message carries a clone of its key, so a key should be cheap to clone. For long strings,
-/// use `Arc<str>`.
+/// use `Arc<str>`. Senders and hosts both clone and hash keys, so `clone` and
+/// [`with_bytes`](Self::with_bytes) must not panic for a key that was sent.
 ///
 /// # Examples
 ///

@@ -44,6 +44,7 @@ pub mod admin;
 mod ask;
 mod busiest;
 mod config;
+mod contain;
 mod context;
 mod cycle;
 #[cfg(feature = "persistence")]

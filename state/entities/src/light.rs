@@ -10,7 +10,6 @@
 
 use std::future::{Future, poll_fn};
 use std::mem;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::task::Poll;
@@ -18,10 +17,11 @@ use std::task::Poll;
 use futures_util::future::BoxFuture;
 use treewarden_runtime::plumbing::guest::{self, DetachedAddress, Guest, Travelling};
 use treewarden_runtime::{
-    Actor, ActorId, Context, DeadLetterReason, ExitReason, Failure, FailureHandle, Panic,
+    Actor, ActorId, Context, DeadLetterReason, ExitReason, Failure, FailureHandle,
 };
 
 use crate::actors::{Recipe, Stage, WholeActor};
+use crate::contain;
 use crate::context::{Background, EntityContext};
 use crate::cycle::as_entity;
 use crate::failures::{Failures, Recovery, is_outage};
@@ -269,10 +269,7 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             self.recipe.driver().stop(&mut actor).await;
         }
         let path = cx.path();
-        if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(actor))) {
-            let panic = Panic::from_payload(payload);
-            tracing::error!(%path, %panic, "the destructor of an entity panicked");
-        }
+        contain::drop_value(&|| path.clone(), actor);
         if is_of_storage && address.is_none() {
             tracing::debug!(%path, %reason, "passivating an entity after a storage error");
             return cx.stop();

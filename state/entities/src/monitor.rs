@@ -3,54 +3,111 @@
 use std::borrow::Cow;
 use std::sync::{Arc, Weak};
 
+use futures_util::future::BoxFuture;
 use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
 
 use crate::handle::{Entities, Inner};
 use crate::key::{Key, SHARDS, ShardId, abbreviated};
+use crate::latency::Latency;
+use crate::locate::{BusyKey, Location};
 use crate::metrics::HostMetrics;
+
+/// An entity type without its key and message types, so that this module is compiled once.
+trait Monitored: Send + Sync {
+    fn kind(&self) -> &str;
+    /// Returns the sum of a metric of all hosts.
+    fn sum(&self, of: &dyn Fn(&HostMetrics) -> u64) -> u64;
+    fn has_shard(&self, shard: ShardId) -> bool;
+    fn latency(&self) -> &Latency;
+    /// Returns the texts of the busiest keys.
+    fn busiest(self: Arc<Self>) -> BoxFuture<'static, Vec<BusyKey<String>>>;
+    /// Returns `None` if the text is not a key.
+    fn locate(self: Arc<Self>, key: &str) -> BoxFuture<'_, Option<Location>>;
+}
+
+impl<K: Key, M: Send + 'static> Monitored for Inner<K, M> {
+    fn kind(&self) -> &str {
+        &self.kind
+    }
+
+    fn sum(&self, of: &dyn Fn(&HostMetrics) -> u64) -> u64 {
+        let mut sum = 0;
+        for shared_host in &self.shared_hosts {
+            sum += of(&shared_host.metrics);
+        }
+        sum
+    }
+
+    fn has_shard(&self, shard: ShardId) -> bool {
+        self.token_here(shard).is_some()
+    }
+
+    fn latency(&self) -> &Latency {
+        &self.latency
+    }
+
+    fn busiest(self: Arc<Self>) -> BoxFuture<'static, Vec<BusyKey<String>>> {
+        Box::pin(async move {
+            let entities = Entities { inner: self };
+            let mut texts = Vec::new();
+            for busy in &entities.busiest().await {
+                texts.push(BusyKey {
+                    key: busy.key.text().into_owned(),
+                    share: busy.share,
+                });
+            }
+            texts
+        })
+    }
+
+    fn locate(self: Arc<Self>, key: &str) -> BoxFuture<'_, Option<Location>> {
+        Box::pin(async move {
+            let entities = Entities { inner: self };
+            let key = entities.parse_key(key)?;
+            Some(entities.locate(&key).await)
+        })
+    }
+}
 
 /// Registers the metrics and actions. They exist as long as a handle to the entities does.
 pub(crate) fn register<K: Key, M: Send + 'static>(entities: &Entities<K, M>, system: &System) {
     let weak = Arc::downgrade(&entities.inner);
-    system.metrics().add(move || {
-        let inner = weak.upgrade()?;
-        Some(read(&inner))
-    });
-    let weak = Arc::downgrade(&entities.inner);
-    let actions = system.actions();
-    actions.add(move || {
-        let inner = weak.upgrade()?;
-        Some(list_actions(&inner))
-    });
+    register_erased(weak, system);
 }
 
-fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
-    let kind = || ("kind", Cow::from(inner.kind.to_string()));
-    let sum = |of: fn(&HostMetrics) -> u64| {
-        let metrics = inner
-            .shared_hosts
-            .iter()
-            .map(|shared_host| of(&shared_host.metrics));
-        metrics.sum::<u64>() as f64
-    };
+fn register_erased(weak: Weak<dyn Monitored>, system: &System) {
+    let measured = weak.clone();
+    system
+        .metrics()
+        .add(move || Some(read(&*measured.upgrade()?)));
+    system
+        .actions()
+        .add(move || Some(list_actions(&weak.upgrade()?)));
+}
+
+fn shards_here(inner: &dyn Monitored) -> usize {
+    ShardId::all()
+        .filter(|shard| inner.has_shard(*shard))
+        .count()
+}
+
+fn read(inner: &dyn Monitored) -> Vec<MetricFamily> {
+    let kind = || ("kind", Cow::from(inner.kind().to_string()));
+    let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of) as f64;
     let gauge = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::gauge(name, help).sample([kind()], sum(of))
     };
     let counter = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::counter(name, help).sample([kind()], sum(of))
     };
-    let shards = ShardId::all().filter(|shard| inner.token_here(*shard).is_some());
     let mut ended =
         MetricFamily::counter("entities_ended_total", "Entities that stopped, by reason.");
     for (at, reason) in HostMetrics::REASONS.into_iter().enumerate() {
-        let shared_hosts = inner.shared_hosts.iter();
-        let count: u64 = shared_hosts
-            .map(|shared_host| shared_host.metrics.ended(at))
-            .sum();
+        let count = inner.sum(&|metrics| metrics.ended(at));
         ended.push([kind(), ("reason", reason.into())], count as f64);
     }
     let latency = |name: &'static str, help, quantile| {
-        let seconds = inner.latency.quantile(quantile).as_secs_f64();
+        let seconds = inner.latency().quantile(quantile).as_secs_f64();
         MetricFamily::gauge(name, help).sample([kind()], seconds)
     };
     vec![
@@ -76,7 +133,7 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
             |f| f.memory_bytes.get(),
         ),
         MetricFamily::gauge("entities_shards", "Shards in this process.")
-            .sample([kind()], shards.count() as f64),
+            .sample([kind()], shards_here(inner) as f64),
         counter(
             "entities_handled_total",
             "Messages that entities have handled.",
@@ -108,9 +165,9 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
 }
 
 /// Returns the read-only actions that summarize the entity type and locate a key.
-fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
-    let path = format!("entities/{}", inner.kind);
-    let weak: Weak<Inner<K, M>> = Arc::downgrade(inner);
+fn list_actions(inner: &Arc<dyn Monitored>) -> Vec<Action> {
+    let path = format!("entities/{}", inner.kind());
+    let weak = Arc::downgrade(inner);
     let known = move || {
         let inner = weak.upgrade();
         inner.ok_or_else(|| Failure::msg("the entity type no longer exists"))
@@ -120,12 +177,12 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
         let inner = weak();
         async move {
             let inner = inner?;
-            let mut text = summary(&inner);
-            let busiest = Entities { inner }.busiest().await;
+            let mut text = summary(&*inner);
+            let busiest = inner.busiest().await;
             for (at, busy) in busiest.iter().take(5).enumerate() {
                 let before = if at == 0 { "; busiest: " } else { ", " };
                 let percent = (100.0 * busy.share).round();
-                text += &format!("{before}{} ({percent} %)", abbreviated(&busy.key.text()));
+                text += &format!("{before}{} ({percent} %)", abbreviated(&busy.key));
             }
             Ok(text)
         }
@@ -135,10 +192,10 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
     let overview = move |_| {
         let inner = weak();
         async move {
-            let busiest = Entities { inner: inner? }.busiest().await;
+            let busiest = inner?.busiest().await;
             let lines = busiest.iter().take(5).map(|busy| {
                 let percent = (100.0 * busy.share).round();
-                format!("{percent}\t{}\n", abbreviated(&busy.key.text()))
+                format!("{percent}\t{}\n", abbreviated(&busy.key))
             });
             Ok(lines.collect())
         }
@@ -146,12 +203,13 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
     let find = move |order: ActionOrder| {
         let inner = known();
         async move {
-            let entities = Entities { inner: inner? };
-            let key = entities.parse_key(&order.value).ok_or_else(|| {
+            let inner = inner?;
+            let location = inner.clone().locate(&order.value).await;
+            let location = location.ok_or_else(|| {
                 let text = abbreviated(&order.value);
-                Failure::msg(format!("{text:?} is no key of {}", entities.kind()))
+                Failure::msg(format!("{text:?} is no key of {}", inner.kind()))
             })?;
-            Ok(entities.locate(&key).await.to_string())
+            Ok(location.to_string())
         }
     };
     let shows = "Shows the number and state of the active entities. Changes nothing.";
@@ -163,15 +221,8 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
     ]
 }
 
-fn summary<K, M>(inner: &Inner<K, M>) -> String {
-    let sum = |of: fn(&HostMetrics) -> u64| {
-        let metrics = inner
-            .shared_hosts
-            .iter()
-            .map(|shared_host| of(&shared_host.metrics));
-        metrics.sum::<u64>()
-    };
-    let shards = ShardId::all().filter(|shard| inner.token_here(*shard).is_some());
+fn summary(inner: &dyn Monitored) -> String {
+    let sum = |of: fn(&HostMetrics) -> u64| inner.sum(&of);
     format!(
         "{} awake, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} down after failures; {} of {SHARDS} shards are here",
         sum(|metrics| metrics.awake.get()),
@@ -181,6 +232,6 @@ fn summary<K, M>(inner: &Inner<K, M>) -> String {
         sum(|metrics| metrics.handled.get()),
         sum(|metrics| metrics.failed.get()),
         sum(|metrics| metrics.down.get()),
-        shards.count(),
+        shards_here(inner),
     )
 }

@@ -13,6 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::plumbing::host::{HostHandle, Life, Observer};
 use treewarden_runtime::{AddressState, ExitReason, System};
 
@@ -181,12 +182,15 @@ impl Restarter {
             Recovery::RetryAfter(pause) => {
                 host.mark(AddressState::Restarting);
                 let (host, mut phase) = (host.clone(), self.phase.subscribe());
-                self.system.spawn_task(&Handle::current(), async move {
-                    let over = phase.wait_for(|phase| matches!(phase, Phase::Over(_)));
-                    if timeout(pause, over).await.is_err() {
-                        host.start();
-                    }
-                });
+                self.system.spawn_task(
+                    &Handle::current(),
+                    erased(async move {
+                        let over = phase.wait_for(|phase| matches!(phase, Phase::Over(_)));
+                        if timeout(pause, over).await.is_err() {
+                            host.start();
+                        }
+                    }),
+                );
             }
             Recovery::Down(_) => self.give_up(host, reason),
         }

@@ -15,6 +15,7 @@ mod light;
 mod messages;
 #[cfg(feature = "persistence")]
 mod outages;
+mod panics;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod seen;

@@ -1,12 +1,15 @@
 //! Applies the failure policy to an entity, and reports its failures.
 
+use std::sync::Arc;
+
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_runtime::{DeadLetterReason, ExitReason, Severity, SystemEvent};
+use treewarden_runtime::{DeadLetterReason, ExitReason, Severity, System, SystemEvent};
 
 use super::handlers::{Done, Task, Work};
 use super::lifecycle::{Deferred, Lifecycle};
 use super::resident::{Resident, Stage};
+use crate::contain::{self, HeldKey};
 use crate::context::EntityContext;
 use crate::entity::Entity;
 use crate::failures::{Recovery, is_outage};
@@ -23,7 +26,9 @@ where
         let limit = self.config.failures;
         let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
         let (now, was_starting) = (Instant::now(), work == Work::Starting);
-        let (extra, is_outage) = (resident.extra(), is_outage(&reason));
+        let path = self.entities().path_of(&resident.key);
+        let is_outage = is_outage(&reason);
+        let extra = resident.extra();
         let verdict = match work {
             _ if is_outage => extra.failures.note_outage(was_starting),
             // A reminder has its own limit, and must not make the entity unavailable.
@@ -48,8 +53,9 @@ where
                 time
             }
         };
-        self.report_failure(&resident.key, work, &reason, verdict);
-        let rest_timer = Deferred::RestFor(rest, resident.hash, resident.key.clone());
+        report_failure(&self.system, path, work, reason, verdict);
+        let key = HeldKey::new(resident.key.clone());
+        let rest_timer = Deferred::RestFor(rest, resident.hash, key);
         self.deferred.push(rest_timer);
     }
 
@@ -76,7 +82,9 @@ where
             }
             Stage::Passivated | Stage::Retrying => {}
         }
-        (resident.stage, resident.extra) = (Stage::Passivated, None);
+        resident.stage = Stage::Passivated;
+        let path = || self.entities().path_of(&resident.key);
+        contain::drop_value(&path, resident.extra.take());
     }
 
     /// Ends the pause or the downtime of a failed entity, if it is over.
@@ -100,32 +108,42 @@ where
         }
         self.serve(resident, token, None);
     }
+}
 
-    fn report_failure(&self, key: &E::Key, work: Work, reason: &ExitReason, verdict: Recovery) {
-        let path = self.entities().path_of(key);
-        let (while_, label) = match work {
-            Work::Starting => ("while it started", None),
-            Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
-            Work::Ending => ("while it stopped", None),
-        };
-        let follows = match verdict {
-            Recovery::Restart => "its next message restarts it".into(),
-            Recovery::RetryAfter(pause) => format!("it is retried in {pause:?}"),
-            Recovery::Down(time) if is_outage(reason) => {
-                format!("its storage is unavailable, and it rejects messages for {time:?}")
-            }
-            Recovery::Down(time) => {
-                format!("it failed too often and rejects messages for {time:?}")
-            }
-        };
-        tracing::warn!(%path, %reason, handling = label, "an entity failed {while_}; {follows}");
-        self.system.emit_event(|| {
-            let text = format!("{reason}; {follows}");
-            let mut occurrence = SystemEvent::new(path, "entity.failed", text)
-                .severity(Severity::Warn)
-                .reason(reason.kind());
-            occurrence.handling = label;
-            occurrence
-        });
-    }
+fn report_failure(
+    system: &System,
+    path: Arc<str>,
+    work: Work,
+    reason: ExitReason,
+    verdict: Recovery,
+) {
+    let (while_, label) = match work {
+        Work::Starting => ("while it started", None),
+        Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
+        Work::Ending => ("while it stopped", None),
+    };
+    let follows = match verdict {
+        Recovery::Restart => "its next message restarts it".into(),
+        Recovery::RetryAfter(pause) => format!("it is retried in {pause:?}"),
+        Recovery::Down(time) if is_outage(&reason) => {
+            format!("its storage is unavailable, and it rejects messages for {time:?}")
+        }
+        Recovery::Down(time) => {
+            format!("it failed too often and rejects messages for {time:?}")
+        }
+    };
+    let kind = reason.kind();
+    // The error is a value of the user, whose `Display` and destructor may panic.
+    let described = contain::attempt(|| reason.to_string());
+    contain::drop_value(&|| path.clone(), reason);
+    let reason = described.unwrap_or_else(|panic| format!("its error's text panicked: {panic}"));
+    tracing::warn!(%path, %reason, handling = label, "an entity failed {while_}; {follows}");
+    system.emit_event(|| {
+        let text = format!("{reason}; {follows}");
+        let mut occurrence = SystemEvent::new(path, "entity.failed", text)
+            .severity(Severity::Warn)
+            .reason(kind);
+        occurrence.handling = label;
+        occurrence
+    });
 }

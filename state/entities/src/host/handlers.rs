@@ -4,6 +4,7 @@
 //! allocation. A handler that waits keeps its box and is polled when it is woken, and the next
 //! handler gets another box. The future owns the entity, and returns it when it completes.
 
+use std::any::type_name;
 use std::future::{Future, poll_fn};
 use std::mem;
 use std::pin::Pin;
@@ -19,6 +20,7 @@ use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
 use super::background::BackgroundWork;
 use super::message::{Control, HostMessage};
+use crate::contain::{self, HeldKey};
 use crate::context::{Background, EntityContext};
 use crate::entity::{EndReason, Entity};
 use crate::key::{Key, ShardId};
@@ -38,11 +40,19 @@ pub(crate) enum Task<M> {
 }
 
 impl<M> Task<M> {
-    pub(super) fn work<E: Entity<Msg = M>>(&self) -> Work {
+    #[inline]
+    pub(super) fn work<E: Entity<Msg = M>>(&self, cx: &EntityContext<E>) -> Work {
+        let label = |message| match contain::attempt(|| E::label(message)) {
+            Ok(label) => label,
+            Err(panic) => {
+                contain::report(&cx.path(), "`Entity::label`", &panic);
+                type_name::<M>()
+            }
+        };
         match self {
             Self::Start => Work::Starting,
-            Self::Handle(message) => Work::Handling(E::label(message)),
-            Self::Remind(message) => Work::Reminding(E::label(message)),
+            Self::Handle(message) => Work::Handling(label(message)),
+            Self::Remind(message) => Work::Reminding(label(message)),
             Self::Repair(_) => Work::Handling("restart"),
             Self::End(_) => Work::Ending,
         }
@@ -73,29 +83,82 @@ pub(super) enum DoneTask {
     Ended(EndReason),
 }
 
+/// The values that a task borrows. If the task panics or is cancelled, they are dropped one at a
+/// time, so that a panic in a destructor cannot abort the process.
+struct Lent<E: Entity> {
+    parts: Option<(E, EntityContext<E>)>,
+}
+
+impl<E: Entity> Drop for Lent<E> {
+    #[inline]
+    fn drop(&mut self) {
+        if self.parts.is_some() {
+            self.abandon();
+        }
+    }
+}
+
+impl<E: Entity> Lent<E> {
+    #[cold]
+    fn abandon(&mut self) {
+        let Some((entity, cx)) = self.parts.take() else {
+            return;
+        };
+        let path = || cx.entities.path_of(&cx.key);
+        contain::drop_value(&path, entity);
+        if let Some(requests) = cx.requests {
+            requests.abandon(&path);
+        }
+        contain::drop_key(cx.key);
+    }
+}
+
+/// The reason of a stop, which may hold an error of the user. It is dropped like [`Lent`].
+struct Ending {
+    reason: Option<EndReason>,
+    path: Option<Arc<str>>,
+}
+
+impl Drop for Ending {
+    fn drop(&mut self) {
+        if let Some(path) = &self.path {
+            contain::drop_value(&|| path.clone(), self.reason.take());
+        }
+    }
+}
+
 /// Returns the future of one task. An `async fn` would store its arguments twice.
-#[expect(clippy::manual_async_fn, reason = "the future would be larger")]
 pub(crate) fn run<E: Entity>(
-    mut entity: E,
-    mut cx: EntityContext<E>,
+    entity: E,
+    cx: EntityContext<E>,
     task: Task<E::Msg>,
 ) -> impl Future<Output = Done<E>> + Send + 'static {
+    const LENT: &str = "the task takes its values only when it ends";
+    let mut lent = Lent {
+        parts: Some((entity, cx)),
+    };
     async move {
+        let (entity, cx) = lent.parts.as_mut().expect(LENT);
         let task = match task {
             Task::Handle(message) | Task::Remind(message) => {
-                let handled = entity.handle(message, &mut cx).await;
+                let handled = entity.handle(message, cx).await;
                 DoneTask::Handled(handled.map_err(Into::into))
             }
-            Task::Start => DoneTask::Started(entity.started(&mut cx).await.map_err(Into::into)),
+            Task::Start => DoneTask::Started(entity.started(cx).await.map_err(Into::into)),
             Task::Repair(failure) => {
-                entity.repair(failure, &mut cx).await;
+                entity.repair(failure, cx).await;
                 DoneTask::Repaired
             }
             Task::End(reason) => {
-                entity.stopped(&reason, &mut cx).await;
-                DoneTask::Ended(reason)
+                let mut ending = Ending {
+                    path: matches!(reason, EndReason::Failed(_)).then(|| cx.path()),
+                    reason: None,
+                };
+                entity.stopped(ending.reason.insert(reason), cx).await;
+                DoneTask::Ended(ending.reason.take().expect(LENT))
             }
         };
+        let (entity, cx) = lent.parts.take().expect(LENT);
         Done { entity, cx, task }
     }
 }
@@ -120,7 +183,7 @@ pub(super) struct Handlers<E: Entity, F, R> {
 #[derive(Debug)]
 pub(super) struct HandlerId<K> {
     pub(super) hash: u64,
-    pub(super) key: K,
+    pub(super) key: HeldKey<K>,
     pub(super) work: Work,
 }
 
@@ -185,13 +248,12 @@ where
     #[inline]
     pub(super) fn begin(
         &mut self,
-        (hash, key): (u64, &E::Key),
+        (hash, key, work): (u64, &E::Key, Work),
         guest: Guest,
         entity: E,
         cx: EntityContext<E>,
         task: Task<E::Msg>,
     ) -> Option<Result<Done<E>, Panic>> {
-        let work = task.work::<E>();
         self.place.set(Some((self.run)(entity, cx, task)));
         // A suspended handler is polled again at once, with a waker that notifies the host.
         let mut once = Context::from_waker(Waker::noop());
@@ -200,7 +262,7 @@ where
             Poll::Pending => {
                 let handler = HandlerId {
                     hash,
-                    key: key.clone(),
+                    key: HeldKey::new(key.clone()),
                     work,
                 };
                 self.set_aside(guest, handler);
@@ -317,7 +379,7 @@ impl<E: Entity, F, R> Drop for Handlers<E, F, R> {
         if !self.background.is_empty() {
             let Alarm { host, runtime, .. } = &*self.alarm;
             let finishing = mem::take(&mut self.background).for_each(|_| async {});
-            host.system().spawn_task(runtime, finishing);
+            host.system().spawn_task(runtime, erased(finishing));
         }
     }
 }
@@ -394,7 +456,7 @@ impl<K: Key, M: Send + 'static> Alarm<K, M> {
             // full mailbox may have expired.
             let host = self.host.clone();
             self.runtime
-                .spawn(erased(async move { host.tell(woken).await.is_ok() }));
+                .spawn(erased(async move { drop(host.tell(woken).await) }));
         }
     }
 }

@@ -104,7 +104,7 @@ where
             self.lifecycle.forget_failures(resident);
         }
         let entities = shard.table.len();
-        shard.table.retain(|resident| !resident.is_gone());
+        shard.remove_all_gone();
         shard.closing = Some(Closing {
             deadline,
             reply,
@@ -140,7 +140,9 @@ where
                 self.lifecycle.forget_state(resident);
             }
         }
-        self.shards.get_mut(id).table.clear();
+        for resident in self.shards.get_mut(id).table.drain() {
+            self.lifecycle.abandon(resident);
+        }
         self.finish_closing(id);
     }
 

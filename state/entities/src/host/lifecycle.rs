@@ -15,7 +15,6 @@
 use std::collections::VecDeque;
 use std::future::Future;
 use std::mem;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -31,7 +30,8 @@ use super::pace::TURN_MAX;
 use super::requests::cancel;
 use super::resident::{Resident, Stage};
 use crate::config::Config;
-use crate::context::{EntityContext, NewTimer};
+use crate::contain::{self, HeldKey};
+use crate::context::{EntityContext, NewTimer, Requests};
 use crate::entity::{EndReason, Entity};
 use crate::gate::Gates;
 use crate::handle::{Entities, SharedHost};
@@ -69,7 +69,7 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     pub(super) without_data: VecDeque<u64>,
     pub(super) deferred: Vec<Deferred<E>>,
     /// The entities that have work and wait for their turn.
-    pub(super) run_queue: VecDeque<(u64, E::Key)>,
+    pub(super) run_queue: VecDeque<(u64, HeldKey<E::Key>)>,
     /// The hashes of the entities that were activated since the limits were last checked.
     pub(super) activated: Vec<u64>,
     has_limits: bool,
@@ -87,8 +87,8 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
 
 /// Work that needs the host's context.
 pub(super) enum Deferred<E: Entity> {
-    SetTimer(u64, E::Key, NewTimer<E::Msg>),
-    RestFor(Duration, u64, E::Key),
+    SetTimer(u64, HeldKey<E::Key>, NewTimer<E::Msg>),
+    RestFor(Duration, u64, HeldKey<E::Key>),
     /// Starts the periodic check for idle entities.
     Tick,
     /// Starts the periodic check of waiting requests.
@@ -99,9 +99,9 @@ impl<E: Entity, F, R> Lifecycle<E, F, R> {
     /// Calls the user's shard watcher.
     pub(super) fn report_shard(&self, change: ShardChange) {
         if let Some(watch) = &self.callbacks.watch_shards
-            && catch_unwind(AssertUnwindSafe(|| watch(change))).is_err()
+            && let Err(panic) = contain::attempt(|| watch(change))
         {
-            tracing::error!(kind = %self.entities.kind(), ?change, "the shard watcher panicked");
+            tracing::error!(kind = %self.entities.kind(), ?change, %panic, "the shard watcher panicked");
         }
     }
 
@@ -148,6 +148,27 @@ impl<E: Entity, F, R> Lifecycle<E, F, R> {
         } = envelope;
         let path = || self.entities.path_of(&key);
         guest::discard(&self.system, path, message, travelling, reason);
+        contain::drop_key(key);
+    }
+
+    /// Drops an entry that may still have a state and messages. They become dead letters.
+    #[cold]
+    pub(super) fn abandon(&self, mut resident: Resident<E>) {
+        let path = || self.entities.path_of(&resident.key);
+        if let Some(extra) = &mut resident.extra {
+            let stash = mem::take(&mut extra.stash);
+            for envelope in stash.into_iter().chain(extra.take_queue()) {
+                self.discard(envelope, DeadLetterReason::Stopped);
+            }
+            for (_, timer) in extra.timers.drain(..) {
+                cancel(&path, timer);
+            }
+            contain::drop_value(&path, extra.ends.take());
+        }
+        if let Stage::Idle(entity) = resident.stage {
+            contain::drop_value(&path, entity);
+        }
+        contain::drop_key(resident.key);
     }
 }
 
@@ -340,15 +361,14 @@ where
 
     #[cold]
     fn start(&mut self, resident: &mut Resident<E>, token: Token) -> bool {
-        match catch_unwind(AssertUnwindSafe(|| (self.callbacks.factory)(&resident.key))) {
+        match contain::attempt(|| (self.callbacks.factory)(&resident.key)) {
             Ok(entity) => {
                 resident.stage = Stage::Waiting;
                 let key = (resident.key.clone(), Travelling::default());
                 self.begin(resident, entity, token, key, Task::Start)
             }
-            Err(payload) => {
-                let reason = ExitReason::Panicked(Panic::from_payload(payload));
-                self.failed(resident, Work::Starting, reason);
+            Err(panic) => {
+                self.failed(resident, Work::Starting, ExitReason::Panicked(panic));
                 true
             }
         }
@@ -388,12 +408,18 @@ where
             }
             stage => {
                 if matches!(stage, Stage::Waiting) {
-                    resident.extra().ends = Some(reason);
+                    self.end_later(resident, reason);
                 }
                 resident.stage = stage;
                 false
             }
         }
+    }
+
+    /// Makes an entity stop before its next message.
+    pub(super) fn end_later(&self, resident: &mut Resident<E>, reason: EndReason) {
+        let replaced = resident.extra().ends.replace(reason);
+        contain::drop_value(&|| self.entities.path_of(&resident.key), replaced);
     }
 
     /// Starts a task, and returns `false` if it has to wait.
@@ -420,8 +446,8 @@ where
             requests: None,
             background: None,
         };
-        let work = task.work::<E>();
-        let handler = (resident.hash, &resident.key);
+        let work = task.work(&cx);
+        let handler = (resident.hash, &resident.key, work);
         match self.handlers.begin(handler, guest, entity, cx, task) {
             Some(done) => {
                 self.settle(resident, work, done);
@@ -456,12 +482,14 @@ where
             }
         };
         let EntityContext {
+            key,
             entities,
             travelling,
             requests,
             background,
             ..
         } = cx;
+        contain::drop_key(key);
         self.lent = Some(entities);
         if let Some(work) = background {
             self.handlers.add_background(resident.hash, work);
@@ -475,9 +503,8 @@ where
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Handled(Err(failure)) => {
-                let extra = resident.extra();
-                extra.ends = Some(EndReason::Failed(failure));
-                extra.failed_at = Some(work);
+                self.end_later(resident, EndReason::Failed(failure));
+                resident.extra().failed_at = Some(work);
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Ok(())) => {
@@ -489,7 +516,7 @@ where
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Err(failure)) => {
-                self.drop_state(entity);
+                self.drop_state(&resident.key, entity, requests);
                 return self.failed(resident, work, ExitReason::Failed(failure));
             }
             DoneTask::Repaired => {
@@ -497,7 +524,7 @@ where
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Ended(reason) => {
-                self.drop_state(entity);
+                self.drop_state(&resident.key, entity, requests);
                 self.forget_state(resident);
                 return match reason {
                     EndReason::Failed(failure) => {
@@ -542,7 +569,13 @@ where
                 self.has_grown = true;
             }
         }
-        let bytes = u32::try_from(entity.memory()).unwrap_or(u32::MAX);
+        let bytes = match contain::attempt(|| entity.memory()) {
+            Ok(bytes) => u32::try_from(bytes).unwrap_or(u32::MAX),
+            Err(panic) => {
+                let path = self.entities.path_of(&resident.key);
+                return contain::report(&path, "`Entity::memory`", &panic);
+            }
+        };
         if bytes != resident.memory_bytes {
             let before = mem::replace(&mut resident.memory_bytes, bytes);
             self.has_grown |=
@@ -564,18 +597,19 @@ where
         };
         extra.stopped_at_start = false;
         for (_, timer) in extra.timers.drain(..) {
-            cancel(timer);
+            cancel(&|| self.entities.path_of(&resident.key), timer);
         }
         for envelope in mem::take(&mut extra.stash) {
             self.discard(envelope, DeadLetterReason::Stashed);
         }
     }
 
-    /// Drops the user's state, whose destructor may panic.
-    fn drop_state(&self, entity: E) {
-        if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(entity))) {
-            let panic = Panic::from_payload(payload);
-            tracing::error!(kind = %self.entities.kind(), %panic, "the destructor of an entity panicked");
+    /// Drops the state of an entity, and the requests of its last task.
+    fn drop_state(&self, key: &E::Key, entity: E, requests: Option<Box<Requests<E::Msg>>>) {
+        let path = || self.entities.path_of(key);
+        contain::drop_value(&path, entity);
+        if let Some(requests) = requests {
+            requests.abandon(&path);
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
 use treewarden_runtime::plumbing::guest::Travelling;
-use treewarden_runtime::{MessageContext, Reply};
+use treewarden_runtime::{MessageContext, Panic, Reply};
 
 use crate::context::EntityTimer;
 use crate::internal::{Envelope, OpenShardError, ReplyGuard, ShardClosed};
@@ -66,6 +66,8 @@ pub enum Control<K, M> {
         /// The message to deliver.
         message: M,
     },
+    /// The function that creates the messages of an entity's timer has panicked.
+    TimerPanicked(u64, K, EntityTimer, Panic),
     /// Activates an entity if it is passivated.
     Wake(u64, K, Reply<()>),
     /// Passivates an entity if its actor has stopped itself.

@@ -12,7 +12,8 @@
 //!   can send to each other.
 //! - An accepted message is handled, handed off to the next owner of its shard, or counted as a
 //!   dead letter with a reason.
-//! - All user code runs as a [guest](treewarden_runtime::plumbing::guest), which catches panics.
+//! - All user code runs as a [guest](treewarden_runtime::plumbing::guest) or through [`contain`],
+//!   which both catch panics.
 
 mod background;
 mod failure;
@@ -29,6 +30,7 @@ mod resident;
 mod shards;
 mod suspension;
 
+use std::any::type_name;
 use std::future::Future;
 use std::mem;
 use std::sync::Arc;
@@ -50,6 +52,7 @@ use self::resident::Stage;
 use self::shards::Shards;
 use crate::busiest::Busiest;
 use crate::config::Config;
+use crate::contain::{self, HeldKey};
 use crate::context::{Due, EntityContext, EntityTimer, NewTimer};
 use crate::entity::{EndReason, Entity};
 use crate::eviction::Eviction;
@@ -225,7 +228,11 @@ where
             } => {
                 self.fire_timer(timer, is_last, hash, Envelope::new(key, message, None));
             }
+            Control::TimerPanicked(hash, key, timer, panic) => {
+                self.fail_timer(hash, &HeldKey::new(key), timer, &panic);
+            }
             Control::Wake(hash, key, reply) => {
+                let key = HeldKey::new(key);
                 if self.shards.of(hash).is_open() {
                     let (resident, token) = self.shards.resident(hash, &key);
                     self.lifecycle.wake(resident, token);
@@ -234,6 +241,7 @@ where
                 reply.send(());
             }
             Control::ActorStopped(hash, key) => {
+                let key = HeldKey::new(key);
                 if let Some((resident, token)) = self.shards.find(hash, &key)
                     && resident.is_at_rest()
                     && matches!(&resident.stage, Stage::Idle(entity) if entity.has_stopped())
@@ -243,6 +251,7 @@ where
                 }
             }
             Control::RestOver(hash, key) => {
+                let key = HeldKey::new(key);
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
                     self.lifecycle.end_rest(resident, token);
                     self.after(hash);
@@ -253,10 +262,14 @@ where
                 counted.locked().extend(counts);
                 reply.send(messages);
             }
-            Control::Inspect(hash, key, reply) => reply.send(self.inspect(hash, &key)),
-            Control::Suspend(hash, key, id, reply) => reply.send(self.suspend(hash, &key, id)),
+            Control::Inspect(hash, key, reply) => {
+                reply.send(self.inspect(hash, &HeldKey::new(key)))
+            }
+            Control::Suspend(hash, key, id, reply) => {
+                reply.send(self.suspend(hash, &HeldKey::new(key), id))
+            }
             Control::Resume(hash, key, id, reply) => {
-                let was_suspended = self.end_suspension(hash, &key, id);
+                let was_suspended = self.end_suspension(hash, &HeldKey::new(key), id);
                 if let Some(reply) = reply {
                     reply.send(was_suspended);
                 }
@@ -286,8 +299,9 @@ where
             return self.lifecycle.discard(envelope, DeadLetterReason::Stale);
         };
         let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
+        let path = || self.lifecycle.entities().path_of(&envelope.key);
         let is_set = timers.is_some_and(|timers| match is_last {
-            true => take_timer(timers, timer),
+            true => take_timer(&path, timers, timer),
             false => timers.iter().any(|(set, _)| *set == timer),
         });
         if !is_set {
@@ -295,6 +309,24 @@ where
         }
         self.lifecycle.serve(resident, token, Some(envelope));
         self.after(hash);
+    }
+
+    /// Fails an entity whose timer could not create its message.
+    fn fail_timer(&mut self, hash: u64, key: &E::Key, timer: EntityTimer, panic: &Panic) {
+        let path = || self.lifecycle.entities().path_of(key);
+        if let Some((resident, token)) = self.shards.find(hash, key)
+            && let Some(extra) = &mut resident.extra
+            && take_timer(&path, &mut extra.timers, timer)
+        {
+            extra.failed_at = Some(Work::Handling("timer"));
+            let failure = Failure::msg(format!("the function of a timer panicked: {panic}"));
+            self.lifecycle
+                .end_later(resident, EndReason::Failed(failure));
+            self.lifecycle.serve(resident, token, None);
+            self.after(hash);
+        } else {
+            contain::report(&path(), "the function of a cancelled timer", panic);
+        }
     }
 
     fn inspect(&mut self, hash: u64, key: &E::Key) -> EntityState {
@@ -459,10 +491,11 @@ where
     fn run_deferred(&mut self, cx: &mut Context<Self>) {
         for work in mem::take(&mut self.lifecycle.deferred) {
             match work {
-                Deferred::SetTimer(hash, key, new) => self.set_timer(hash, key, new, cx),
+                Deferred::SetTimer(hash, key, new) => self.set_timer(hash, &key, new, cx),
                 Deferred::RestFor(time, hash, key) => {
                     if let Some((resident, _)) = self.shards.find(hash, &key) {
-                        let rest_timer = HostMessage::control(Control::RestOver(hash, key));
+                        let rest_timer =
+                            HostMessage::control(Control::RestOver(hash, (*key).clone()));
                         resident
                             .extra()
                             .set_rest_timer(cx.send_after(time, rest_timer));
@@ -474,16 +507,20 @@ where
         }
     }
 
-    fn set_timer(&mut self, hash: u64, key: E::Key, new: NewTimer<E::Msg>, cx: &mut Context<Self>) {
-        let Some((resident, _)) = self.shards.find(hash, &key) else {
-            return;
-        };
+    fn set_timer(
+        &mut self,
+        hash: u64,
+        key: &E::Key,
+        new: NewTimer<E::Msg>,
+        cx: &mut Context<Self>,
+    ) {
         let wanted = new.timer;
-        let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
+        let found = self.shards.find(hash, key);
+        let extra = found.and_then(|(resident, _)| resident.extra.as_mut());
         // The entity may have stopped in the meantime.
-        let place = timers.and_then(|timers| timers.iter_mut().find(|(set, _)| *set == wanted));
+        let place = extra.and_then(|extra| extra.timers.iter_mut().find(|(set, _)| *set == wanted));
         let Some((_, place)) = place else {
-            return;
+            return contain::drop_value(&|| self.lifecycle.entities().path_of(key), new);
         };
         *place = Some(match new.due {
             Due::Once(at, message) => {
@@ -491,20 +528,27 @@ where
                     timer: wanted,
                     is_last: true,
                     hash,
-                    key,
+                    key: key.clone(),
                     message,
                 };
                 cx.send_at(at, HostMessage::control(due))
             }
-            Due::Every(period, mut make) => cx.send_every(period, MissedTicks::Skip, move || {
-                HostMessage::control(Control::Timer {
-                    timer: wanted,
-                    is_last: false,
-                    hash,
-                    key: key.clone(),
-                    message: make(),
+            Due::Every(period, mut make) => {
+                let held = HeldKey::new(key.clone());
+                cx.send_every(period, MissedTicks::Skip, move || {
+                    let key = (*held).clone();
+                    HostMessage::control(match contain::attempt(&mut make) {
+                        Ok(message) => Control::Timer {
+                            timer: wanted,
+                            is_last: false,
+                            hash,
+                            key,
+                            message,
+                        },
+                        Err(panic) => Control::TimerPanicked(hash, key, wanted, panic),
+                    })
                 })
-            }),
+            }
         });
     }
 
@@ -525,7 +569,7 @@ where
                         self.lifecycle.end(resident, token, EndReason::Shutdown);
                     }
                 }
-                shard.table.retain(|resident| !resident.is_gone());
+                shard.remove_all_gone();
                 // Lets other tasks run.
                 tokio::task::yield_now().await;
             }
@@ -582,13 +626,15 @@ where
     }
 
     fn label(command: &Self::Msg) -> &'static str {
-        match command {
-            HostMessage::Message { message, .. } => E::label(message),
+        let message = match command {
+            HostMessage::Message { message, .. } => message,
             HostMessage::Control(control) => match &**control {
-                Control::Guarded { message, .. } => E::label(message),
-                _ => "host command",
+                Control::Guarded { message, .. } => message,
+                _ => return "host command",
             },
-        }
+        };
+        // The panic is reported when the entity receives the message.
+        contain::attempt(|| E::label(message)).unwrap_or(type_name::<E::Msg>())
     }
 }
 
@@ -599,14 +645,13 @@ impl<E: Entity, F, R> Drop for Host<E, F, R> {
         shared_host.gates.open_all();
         shared_host.metrics.clear();
         for shard in self.shards.iter_mut() {
-            for resident in shard.table.iter_mut() {
-                let Some(mut extra) = resident.extra.take() else {
-                    continue;
-                };
-                let (stash, queue) = (mem::take(&mut extra.stash), extra.take_queue());
-                for envelope in stash.into_iter().chain(queue) {
-                    self.lifecycle.discard(envelope, DeadLetterReason::Stopped);
-                }
+            for resident in shard.table.drain() {
+                self.lifecycle.abandon(resident);
+            }
+        }
+        for work in mem::take(&mut self.lifecycle.deferred) {
+            if let Deferred::SetTimer(_, key, new) = work {
+                contain::drop_value(&|| self.lifecycle.entities().path_of(&key), new);
             }
         }
     }

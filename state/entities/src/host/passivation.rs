@@ -101,7 +101,7 @@ where
                 self.lifecycle.end(resident, token, EndReason::Idle);
             }
         }
-        shard.table.retain(|resident| !resident.is_gone());
+        shard.remove_all_gone();
         if shard.table.len() < count {
             self.shards.shrink(place);
             self.finish_closing(id);

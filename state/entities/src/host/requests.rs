@@ -8,6 +8,7 @@ use treewarden_runtime::Timer;
 use super::handlers::{Done, Task};
 use super::lifecycle::{Deferred, Lifecycle};
 use super::resident::Resident;
+use crate::contain::{self, HeldKey, PathOf};
 use crate::context::{EntityContext, EntityTimer, Requests};
 use crate::entity::{EndReason, Entity};
 use crate::internal::{Envelope, ReplyGuard};
@@ -25,18 +26,20 @@ where
         resident: &mut Resident<E>,
         requests: Requests<E::Msg>,
     ) {
-        let (hash, key) = (resident.hash, resident.key.clone());
-        let extra = resident.extra();
+        let hash = resident.hash;
+        let key = &resident.key;
+        let extra = resident.extra.get_or_insert_default();
         if requests.stops && extra.ends.is_none() {
             extra.ends = Some(EndReason::Stopped);
         }
         for cancelled in requests.cancelled {
-            take_timer(&mut extra.timers, cancelled);
+            let path = || self.entities().path_of(key);
+            take_timer(&path, &mut extra.timers, cancelled);
         }
         for new in requests.timers {
             extra.timers.push((new.timer, None));
             self.deferred
-                .push(Deferred::SetTimer(hash, key.clone(), new));
+                .push(Deferred::SetTimer(hash, HeldKey::new(key.clone()), new));
         }
         let stashed = requests.stashed.into_iter();
         let mut stashed: VecDeque<_> = stashed
@@ -64,6 +67,7 @@ where
 
 /// Removes and cancels a timer, and returns whether it existed.
 pub(super) fn take_timer(
+    path: PathOf<'_>,
     timers: &mut Vec<(EntityTimer, Option<Timer>)>,
     wanted: EntityTimer,
 ) -> bool {
@@ -71,12 +75,14 @@ pub(super) fn take_timer(
         return false;
     };
     let (_, timer) = timers.swap_remove(at);
-    cancel(timer);
+    cancel(path, timer);
     true
 }
 
-pub(super) fn cancel(timer: Option<Timer>) {
+/// Cancels a timer. Its message or its function is dropped with the handle.
+pub(super) fn cancel(path: PathOf<'_>, timer: Option<Timer>) {
     if let Some(timer) = timer {
         timer.cancel();
+        contain::drop_value(path, timer);
     }
 }

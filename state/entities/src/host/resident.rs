@@ -3,6 +3,7 @@
 //! An idle entity takes its key, its state and a few bytes. Rarely needed data, such as a queue, a
 //! stash, timers and failures, is in a box that exists only while it is needed.
 
+use std::any::type_name;
 use std::collections::VecDeque;
 
 use tokio::time::Instant;
@@ -10,6 +11,7 @@ use treewarden_runtime::Timer;
 
 use super::handlers::Work;
 use super::lifecycle::EnvelopeOf;
+use crate::contain;
 use crate::context::EntityTimer;
 use crate::entity::{EndReason, Entity};
 use crate::eviction::USES_MAX;
@@ -182,6 +184,10 @@ impl<E: Entity> Extra<E> {
     pub(super) fn cancel_rest_timer(&mut self) {
         if let Some(rest_timer) = self.rest_timer.take() {
             rest_timer.cancel();
+            // The timer's message holds a key.
+            if let Err(panic) = contain::attempt(|| drop(rest_timer)) {
+                contain::report_key(type_name::<E::Key>(), "destructor", &panic);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ use treewarden_base::random;
 
 use super::handoff::Closing;
 use super::resident::{Resident, Stage};
+use crate::contain::{drop_key, is_same_key};
 use crate::entity::Entity;
 use crate::eviction::{ActiveSet, Candidate};
 use crate::key::{SHARDS, ShardId};
@@ -25,6 +26,15 @@ pub(super) struct Shard<E: Entity> {
     pub(super) token: Option<Token>,
     pub(super) closing: Option<Closing>,
     pub(super) table: HashTable<Resident<E>>,
+}
+
+impl<E: Entity> Shard<E> {
+    /// Removes the entries that have no state left.
+    pub(super) fn remove_all_gone(&mut self) {
+        for gone in self.table.extract_if(|resident| resident.is_gone()) {
+            drop_key(gone.key);
+        }
+    }
 }
 
 impl<E: Entity> Shards<E> {
@@ -86,7 +96,7 @@ impl<E: Entity> Shards<E> {
         let token = shard.token.unwrap_or_default();
         let entry = shard.table.entry(
             place,
-            |resident| resident.hash == hash && resident.key == *key,
+            |resident| resident.hash == hash && is_same_key(&resident.key, key),
             |resident| random::mix(resident.hash ^ seed),
         );
         let resident = match entry {
@@ -101,7 +111,7 @@ impl<E: Entity> Shards<E> {
 
     /// Returns the entry for this key, if there is one.
     pub(super) fn find(&mut self, hash: u64, key: &E::Key) -> Option<(&mut Resident<E>, Token)> {
-        self.find_by(hash, |resident| resident.key == *key)
+        self.find_by(hash, |resident| is_same_key(&resident.key, key))
     }
 
     pub(super) fn find_by(
@@ -122,7 +132,7 @@ impl<E: Entity> Shards<E> {
         let shard = self.of(hash);
         let is_it = |resident: &Resident<E>| resident.hash == hash && resident.is_gone();
         if let Ok(gone) = shard.table.find_entry(place, is_it) {
-            gone.remove();
+            drop_key(gone.remove().0.key);
         }
     }
 

@@ -12,6 +12,7 @@ use std::sync::Mutex;
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::{Appending, Expected, Journal};
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{ActorRef, TellError};
 
 use super::journal;
@@ -69,7 +70,10 @@ impl Outcomes {
         drop(state);
         if is_first && let Err(TellError::Full(command)) = scheduler.try_tell(Command::Settle) {
             let system = scheduler.system().clone();
-            system.spawn_task(&runtime, async move { drop(scheduler.tell(command).await) });
+            system.spawn_task(
+                &runtime,
+                erased(async move { drop(scheduler.tell(command).await) }),
+            );
         }
     }
 

@@ -4,7 +4,6 @@
 //! dispatches the due reminders. It never waits for an entity, so handlers can call it.
 
 use std::marker::PhantomData;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -22,6 +21,7 @@ use super::monitor::Registration;
 use super::outcomes::Outcomes;
 use super::record::Record;
 use super::{Reminder, journal};
+use crate::contain;
 use crate::handle::Entities;
 use crate::internal::{Envelope, Undelivered};
 use crate::key::{Key, abbreviated};
@@ -206,7 +206,7 @@ where
             let context = MessageContext::new()
                 .with_attempt(record.failures)
                 .with_receipt(receipt.tagged(tag));
-            let decoded = catch_unwind(AssertUnwindSafe(|| decode::<K, M, R>(record)));
+            let decoded = contain::attempt(|| decode::<K, M, R>(record));
             match decoded.unwrap_or_else(|_| Err("the decoder panicked".into())) {
                 Ok((key, message)) => return Some(Envelope::new(key, message, Some(context))),
                 Err(error) => tracing::warn!(
