@@ -3,6 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use treewarden_base::task;
 use treewarden_consensus::removal::{self, Remaining, Removal};
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
@@ -141,7 +142,7 @@ fn drain(weak: &Weak<Shared>, path: &str) -> Action {
         async move {
             let shared = shared?;
             // A task, so that the drain continues if the caller disconnects.
-            let leaving = tokio::spawn(async move { service::leave(&shared, DRAIN_TIMEOUT).await });
+            let leaving = task::spawn(async move { service::leave(&shared, DRAIN_TIMEOUT).await });
             match leaving.await? {
                 0 => Ok("all ranges of this node have moved to other nodes".into()),
                 left => Err(Failure::msg(format!(

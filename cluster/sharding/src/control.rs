@@ -1,14 +1,13 @@
 //! The control messages between nodes: status requests and the assignment.
 
-use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use treewarden_cluster::Node;
+use treewarden_base::sorted::SortedSet;
+use treewarden_base::task;
 use treewarden_cluster::membership::{NodeId, NodeName};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
+use treewarden_runtime::Reply;
 
 use crate::allocator::Member;
 use crate::shared::Shared;
@@ -50,21 +49,21 @@ pub(crate) struct Status {
     pub(crate) version: u64,
     /// See [`Member::refused`].
     #[serde(deserialize_with = "if_present")]
-    pub(crate) refused: Option<BTreeSet<Range>>,
+    pub(crate) refused: Option<SortedSet<Range>>,
     #[serde(deserialize_with = "if_present")]
     pub(crate) progress: Option<Progress>,
     /// See [`Member::primary`].
     #[serde(deserialize_with = "if_present")]
-    pub(crate) primary: Option<BTreeSet<Range>>,
+    pub(crate) primary: Option<SortedSet<Range>>,
 }
 
 /// The other nodes that hold a node up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// The [peers](crate::peers) that it cannot reach.
-    pub(crate) unreachable: BTreeSet<NodeName>,
+    pub(crate) unreachable: SortedSet<NodeName>,
     /// See [`Member::awaited`].
-    pub(crate) awaited: BTreeSet<Range>,
+    pub(crate) awaited: SortedSet<Range>,
 }
 
 impl Status {
@@ -86,23 +85,10 @@ fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(bytes).unwrap_or(None))
 }
 
-/// An actor or endpoints that other nodes can reach. Dropping this withdraws and stops them.
+/// Endpoints that other nodes can reach. Dropping this withdraws and stops them.
 pub(crate) struct Exposed(Box<dyn Fn() + Send + Sync>);
 
 impl Exposed {
-    pub(crate) fn new<M: RemoteMessage>(
-        node: &Arc<Node>,
-        name: String,
-        actor: ActorRef<M>,
-    ) -> Result<Self, Failure> {
-        node.expose(&name, &actor).inspect_err(|_| actor.kill())?;
-        let node = node.clone();
-        Ok(Self::until(move || {
-            node.withdraw(&name);
-            actor.kill();
-        }))
-    }
-
     pub(crate) fn until(withdraw: impl Fn() + Send + Sync + 'static) -> Self {
         Self(Box::new(withdraw))
     }
@@ -114,42 +100,34 @@ impl Drop for Exposed {
     }
 }
 
-/// Handles the control messages of other nodes.
-pub(crate) struct Server(pub(crate) Arc<Shared>);
-
-impl Actor for Server {
-    type Msg = Control;
-    type Error = Infallible;
-
-    async fn handle(&mut self, message: Control, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let state = &self.0.state;
-        match message {
-            Control::Status { coordinator, reply } => {
-                state.set_coordinator(coordinator);
-                reply.send(self.0.status());
-            }
-            Control::Nudge => state.nudged.notify_one(),
-            Control::Table(bytes) => match Table::decode(&bytes) {
-                Ok(table) => self.0.adopt(table),
-                Err(error) => tracing::warn!(%error, "ignored the assignment of another node"),
-            },
-            Control::Newer { than, reply } => {
-                let table = state.table();
-                let newer = (table.version() > than).then(|| SharedBytes(table.encode().into()));
-                reply.send(newer);
-            }
-            Control::Farewell { node, reply } => {
-                let shared = self.0.clone();
-                // A task, so that this actor keeps responding.
-                tokio::spawn(async move {
-                    for kind in shared.kinds() {
-                        kind.flush_node(&node).await;
-                    }
-                    reply.send(());
-                });
-            }
+/// Handles a control message of another node.
+pub(crate) fn handle(shared: &Arc<Shared>, message: Control) {
+    let state = &shared.state;
+    match message {
+        Control::Status { coordinator, reply } => {
+            state.set_coordinator(coordinator);
+            reply.send(shared.status());
         }
-        Ok(())
+        Control::Nudge => state.nudged.notify_one(),
+        Control::Table(bytes) => match Table::decode(&bytes) {
+            Ok(table) => shared.adopt(table),
+            Err(error) => tracing::warn!(%error, "ignored the assignment of another node"),
+        },
+        Control::Newer { than, reply } => {
+            let table = state.table();
+            let newer = (table.version() > than).then(|| SharedBytes(table.encode().into()));
+            reply.send(newer);
+        }
+        Control::Farewell { node, reply } => {
+            let shared = shared.clone();
+            // A task, so that this actor keeps responding.
+            task::spawn(async move {
+                for kind in shared.kinds() {
+                    kind.flush_node(&node).await;
+                }
+                reply.send(());
+            });
+        }
     }
 }
 
@@ -172,12 +150,12 @@ mod tests {
         let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(status.version, 7);
         assert!(status.refused.is_none() && status.progress.is_none());
-        assert_eq!(status.primary.replace(BTreeSet::from([Range(5)])), None);
+        assert_eq!(status.primary.replace(SortedSet::from([Range(5)])), None);
 
-        status.refused = Some(BTreeSet::from([Range(3)]));
+        status.refused = Some(SortedSet::from([Range(3)]));
         status.progress = Some(Progress {
-            unreachable: BTreeSet::from([owner("b", 1).node.name]),
-            awaited: BTreeSet::from([Range(4)]),
+            unreachable: SortedSet::from([owner("b", 1).node.name]),
+            awaited: SortedSet::from([Range(4)]),
         });
         let bytes = postcard::to_allocvec(&status).unwrap();
         assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);

@@ -7,15 +7,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
-use tokio::task::JoinSet;
 use tokio::time::Instant;
+use treewarden_base::join::join_all;
 use treewarden_cluster::Node;
+use treewarden_cluster::internal::Server;
 use treewarden_cluster::remote::{Lane, RemoteMessage};
 use treewarden_entities::internal::{LongWait, WaitScope};
-use treewarden_runtime::{Actor, Context, Failure, Reply};
-use treewarden_supervisor::Child;
+use treewarden_runtime::{Failure, Reply};
+use treewarden_supervisor::{Child, TaskContext};
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// The most waits in one reply, which keeps the reply at about 40 KiB.
@@ -38,50 +38,32 @@ pub(crate) fn scope(node: &Node) -> WaitScope {
 /// Returns the child that reports and checks the waits of the sharding with this name.
 pub(crate) fn child(node: Arc<Node>, name: &str) -> Child {
     let target = format!("sharding/{name}/$waits");
-    Child::actor("$cycles", move |init| {
-        let (node, target) = (node.clone(), target.clone());
-        let exposed = node.expose(&target, &init.myself());
-        let detector = exposed.map(|()| Detector {
-            node,
-            target,
-            checks: JoinSet::new(),
-        });
-        async move { Ok(detector?) }
+    let name = format!("sharding/{name}/cycles");
+    Child::task("$cycles", move |cx| {
+        run(cx, node.clone(), name.clone(), target.clone())
     })
 }
 
-struct Detector {
+async fn run(
+    cx: TaskContext,
     node: Arc<Node>,
+    name: String,
     target: String,
-    /// The endless check. It is not a task of the actor, because a graceful stop waits for those.
-    checks: JoinSet<()>,
-}
-
-impl Actor for Detector {
-    type Msg = ListWaits;
-    type Error = Failure;
-
-    async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
-        let (node, target) = (self.node.clone(), self.target.clone());
-        let checking = async move {
-            loop {
-                tokio::time::sleep(CHECK_EVERY).await;
-                check(&node, &target).await;
-            }
-        };
-        self.checks.spawn(checking);
-        Ok(())
-    }
-
-    async fn handle(&mut self, request: ListWaits, _: &mut Context<Self>) -> Result<(), Failure> {
-        request.0.send(long_waits(&self.node));
-        Ok(())
-    }
-}
-
-impl Drop for Detector {
-    fn drop(&mut self) {
-        self.node.withdraw(&self.target);
+) -> Result<(), Failure> {
+    let served = node.clone();
+    let server = Server::new(move |ListWaits(reply)| reply.send(long_waits(&served)));
+    let _serving = server.expose(&node, &name, &target)?;
+    cx.ready();
+    let checking = async {
+        loop {
+            tokio::time::sleep(CHECK_EVERY).await;
+            check(&node, &target).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = cx.cancelled() => Ok(()),
+        never = checking => never,
     }
 }
 

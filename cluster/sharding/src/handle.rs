@@ -1,11 +1,11 @@
 //! [`Sharding`]: the public handle.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
@@ -207,7 +207,7 @@ impl Sharding {
         let mut tables = state.tables();
         let mut known = tables.borrow_and_update().clone();
         Box::pin(async move {
-            let mut holders = BTreeSet::new();
+            let mut holders = SortedSet::new();
             while tables.changed().await.is_ok() {
                 let older = std::mem::replace(&mut known, tables.borrow_and_update().clone());
                 let (old, new) = (older.place(range), known.place(range));
@@ -227,7 +227,11 @@ impl Sharding {
         let state = &self.shared.state;
         let (unreachable, owners) = (state.peers.unreachable(&state.node), state.table().nodes());
         let others = owners.iter().filter(|it| it.name != state.name);
-        let names = others.map(|it| unreachable.get(&it.name).map(ToString::to_string));
+        let names = others.map(|other| {
+            unreachable
+                .contains(&other.name)
+                .then(|| other.name.to_string())
+        });
         names.collect::<Option<_>>().unwrap_or_default()
     }
 

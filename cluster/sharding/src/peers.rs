@@ -4,12 +4,13 @@
 //! third nodes. Each node therefore reports its unreachable peers to the coordinator, which
 //! [moves ranges away](crate::allocator::BrokenLinks) from both ends of a broken link.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::join::join_all;
+use treewarden_base::sort;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, NodeName, State};
 use treewarden_cluster::remote::RemoteAskError;
@@ -27,11 +28,11 @@ const DISCONNECTED_AFTER: u32 = 8;
 
 /// The number of consecutive failed probes of each node whose latest probe has failed.
 #[derive(Default)]
-pub(crate) struct Peers(watch::Sender<BTreeMap<NodeId, u32>>);
+pub(crate) struct Peers(watch::Sender<SortedMap<NodeId, u32>>);
 
 impl Peers {
     /// Returns the nodes that do not respond to this node, although membership has not lost them.
-    pub(crate) fn unreachable(&self, node: &Node) -> BTreeSet<NodeName> {
+    pub(crate) fn unreachable(&self, node: &Node) -> SortedSet<NodeName> {
         let failures = self.0.borrow().clone();
         let is_unreachable = |(peer, count): &(NodeId, u32)| {
             *count >= UNREACHABLE_AFTER
@@ -46,13 +47,13 @@ impl Peers {
     /// Waits until `peer` has failed so many probes that no task should wait for it any longer.
     pub(crate) async fn until_disconnected(&self, peer: &NodeId) {
         let is_disconnected =
-            |failures: &BTreeMap<NodeId, u32>| failures.get(peer) >= Some(&DISCONNECTED_AFTER);
+            |failures: &SortedMap<NodeId, u32>| failures.get(peer) >= Some(&DISCONNECTED_AFTER);
         // The sender outlives this call.
         let _ = self.0.subscribe().wait_for(is_disconnected).await;
     }
 
     pub(crate) fn clear(&self) {
-        self.0.send_replace(BTreeMap::new());
+        self.0.send_replace(SortedMap::new());
     }
 }
 
@@ -69,7 +70,9 @@ pub(crate) async fn probe(shared: &Shared) {
             !matches!(member.state, State::Down(_))
                 && (owners.contains(&member.id) || before.contains_key(&member.id))
         });
-        members.sort_by_key(|member| (member.id.name <= last, member.id.name.clone()));
+        sort::by_key(&mut members, |member| {
+            (member.id.name <= last, member.id.name.clone())
+        });
         let (failed, mut members): (Vec<_>, Vec<_>) = members
             .into_iter()
             .partition(|it| before.contains_key(&it.id));

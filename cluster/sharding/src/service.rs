@@ -5,19 +5,21 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_cluster::Node;
+use treewarden_cluster::internal::Server;
 use treewarden_cluster::membership::{MemberInfo, State};
 use treewarden_cluster::remote::{RemoteAskError, SharedBytes};
 use treewarden_runtime::{Failure, MessageContext};
 use treewarden_supervisor::TaskContext;
 
 use crate::allocator::{Availability, Member};
-use crate::control::{Control, Exposed, Server};
+use crate::control::{self, Control};
 use crate::kind::expose_types;
 use crate::shared::Shared;
 use crate::stores::Unverified;
@@ -60,8 +62,9 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let _ingress = ingress?;
     let _types = expose_types(state, &kinds)?;
     let name = format!("{}/control", state.control_name());
-    let server = treewarden_cluster::internal::spawn(cx.system(), &name, Server(shared.clone()));
-    let _control = Exposed::new(&state.node, state.control_name(), server)?;
+    let served = shared.clone();
+    let server = Server::new(move |message| control::handle(&served, message));
+    let _control = server.expose(&state.node, &name, &state.control_name())?;
     let _catalog = catalog::expose(&shared.catalog)?;
     let _backups = backups::expose(&shared.catalog)?;
     let _admin = admin::expose(&shared)?;
@@ -133,7 +136,7 @@ impl Drop for Cleanup {
         let Some(session) = session else {
             return;
         };
-        runtime.spawn(async move {
+        task::spawn_on(&runtime, async move {
             let config = &shared.state.config;
             // If the ranges take longer to close, the lease has expired anyway.
             if timeout(config.session, shared.emptied()).await.is_ok() {

@@ -1,21 +1,21 @@
 //! Executes an operation on the owner of a range.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
 use treewarden_entities::internal::Session;
 use treewarden_persistence::{Expected, Store};
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_runtime::{Failure, Reply};
 
 use super::READER_TIMEOUT;
 use super::internal::{EventPage, stored_events, stored_keys};
-use crate::control::Exposed;
 use crate::kind::AnyKind;
 use crate::shared::Shared;
 use crate::state::NodeState;
@@ -74,30 +74,22 @@ pub(super) fn on(state: &NodeState, node: &NodeId) -> RemoteRef<Request> {
 }
 
 /// Serves the requests of all nodes until the result is dropped.
-pub(crate) fn expose(shared: &Arc<Shared>) -> Result<Exposed, Failure> {
+pub(crate) fn expose(shared: &Arc<Shared>) -> Result<Serving, Failure> {
     let state = &shared.state;
-    let (system, name) = (state.node.system(), state.control_name() + "/admin");
-    let server = treewarden_cluster::internal::spawn(system, &name, Server(shared.clone()));
-    Exposed::new(&state.node, target(state), server)
+    let name = state.control_name() + "/admin";
+    let served = shared.clone();
+    let server = Server::new(move |request| handle(served.clone(), request));
+    Ok(server.expose(&state.node, &name, &target(state))?)
 }
 
-struct Server(Arc<Shared>);
-
-impl Actor for Server {
-    type Msg = Request;
-    type Error = Infallible;
-
-    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let shared = self.0.clone();
-        tokio::spawn(async move {
-            let range = Range(request.range);
-            let executing = execute(&shared, &request.kind, range, request.operation);
-            let result = timeout(request.limit, executing).await;
-            let late = |_| Err(Failed::Error("its owner did not finish in time".into()));
-            request.reply.send(result.unwrap_or_else(late));
-        });
-        Ok(())
-    }
+fn handle(shared: Arc<Shared>, request: Request) {
+    task::spawn(async move {
+        let range = Range(request.range);
+        let executing = execute(&shared, &request.kind, range, request.operation);
+        let result = timeout(request.limit, executing).await;
+        let late = |_| Err(Failed::Error("its owner did not finish in time".into()));
+        request.reply.send(result.unwrap_or_else(late));
+    });
 }
 
 pub(super) async fn execute(

@@ -7,8 +7,10 @@
 //! The [primary](View::primary) of a range is preferred, and then any node that has the range's
 //! data on its own disk, within the limit of [`NEAR`].
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+use treewarden_base::sort;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use super::{Member, View};
 use crate::table::{Owner, Range, Table, range_count};
@@ -29,10 +31,10 @@ const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 pub(super) struct Loads<'v> {
     view: &'v View,
     /// The nodes that can get ranges.
-    nodes: BTreeMap<&'v Owner, NodeLoad<'v>>,
+    nodes: SortedMap<&'v Owner, NodeLoad<'v>>,
     weights: Vec<f32>,
     /// The ranges that this round has already reassigned.
-    given: BTreeSet<Range>,
+    given: SortedSet<Range>,
 }
 
 struct NodeLoad<'v> {
@@ -105,7 +107,7 @@ impl<'v> Loads<'v> {
     pub(super) fn new(table: &Table, view: &'v View, weights: &Weights) -> Self {
         let weights = weights.weights.clone();
         let candidates = view.candidates().into_iter();
-        let mut nodes: BTreeMap<&Owner, NodeLoad<'_>> = candidates
+        let mut nodes: SortedMap<&Owner, NodeLoad<'_>> = candidates
             .map(|member| {
                 (
                     &member.owner,
@@ -127,7 +129,7 @@ impl<'v> Loads<'v> {
             view,
             nodes,
             weights,
-            given: BTreeSet::new(),
+            given: SortedSet::new(),
         }
     }
 
@@ -163,7 +165,7 @@ impl<'v> Loads<'v> {
         is_wanted: impl Fn(&Member) -> bool,
     ) -> Option<Owner> {
         let weight = self.weights[range.index()];
-        let mut zones: BTreeMap<&str, f32> = BTreeMap::new();
+        let mut zones: SortedMap<&str, f32> = SortedMap::new();
         for node in self.nodes.values() {
             *zones.entry(&node.member.zone).or_default() += node.weight;
         }
@@ -206,7 +208,9 @@ impl<'v> Loads<'v> {
         has_started: bool,
     ) -> Option<(Range, Owner, Owner)> {
         let mut nodes: Vec<&NodeLoad<'_>> = self.nodes.values().collect();
-        nodes.sort_by(|one, other| one.fullness(0.0).total_cmp(&other.fullness(0.0)));
+        sort::by(&mut nodes, |one, other| {
+            one.fullness(0.0).total_cmp(&other.fullness(0.0))
+        });
         let total: f32 = nodes.iter().map(|node| node.fullness(0.0)).sum();
         let share = if has_started { STOP_AT } else { START_AT };
         let gap_min = share * total / nodes.len() as f32;

@@ -1,9 +1,8 @@
 //! The state of the nodes, as they have reported it to the coordinator.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
 use treewarden_base::env::HashMap;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use crate::table::{Owner, Range};
 
@@ -32,19 +31,19 @@ pub(crate) struct Member {
     /// The messages per second of each range that has any.
     pub(crate) busy: HashMap<Range, f32>,
     /// The ranges whose data is on its own disk, regardless of their owner.
-    pub(crate) near: BTreeSet<Range>,
+    pub(crate) near: SortedSet<Range>,
     /// Ranges whose store it refuses to open. `None` for a node of an earlier release, which would
     /// start such a range empty. It is sent in a trailing field of the status.
     #[serde(skip)]
-    pub(crate) refused: Option<BTreeSet<Range>>,
+    pub(crate) refused: Option<SortedSet<Range>>,
     /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the
     /// status.
     #[serde(skip)]
-    pub(crate) awaited: BTreeSet<Range>,
+    pub(crate) awaited: SortedSet<Range>,
     /// The ranges whose writes pass through this node, regardless of their owner. It is sent in a
     /// trailing field of the status.
     #[serde(skip)]
-    pub(crate) primary: BTreeSet<Range>,
+    pub(crate) primary: SortedSet<Range>,
     /// Set by the coordinator for a node that it drains because of a [broken link](super::links).
     #[serde(skip)]
     pub(crate) has_broken_link: bool,
@@ -61,10 +60,10 @@ impl Member {
             health_percent: 100,
             open: HashMap::default(),
             busy: HashMap::default(),
-            near: BTreeSet::new(),
-            refused: Some(BTreeSet::new()),
-            awaited: BTreeSet::new(),
-            primary: BTreeSet::new(),
+            near: SortedSet::new(),
+            refused: Some(SortedSet::new()),
+            awaited: SortedSet::new(),
+            primary: SortedSet::new(),
             has_broken_link: false,
         }
     }
@@ -87,13 +86,13 @@ impl Member {
 /// All members, and the sessions that have ended.
 #[derive(Debug, Default)]
 pub(crate) struct View {
-    members: BTreeMap<Owner, Member>,
+    members: SortedMap<Owner, Member>,
     /// The sessions whose lease the coordinator has acquired, which proves that they have ended.
-    over: BTreeSet<Owner>,
+    over: SortedSet<Owner>,
 }
 
 impl View {
-    pub(crate) fn new(members: impl IntoIterator<Item = Member>, over: BTreeSet<Owner>) -> Self {
+    pub(crate) fn new(members: impl IntoIterator<Item = Member>, over: SortedSet<Owner>) -> Self {
         let members = members
             .into_iter()
             .map(|member| (member.owner.clone(), member));
@@ -154,7 +153,7 @@ impl View {
     /// A version is as old as its oldest session. An old node that restarts during a rolling update
     /// therefore does not make its version the newest.
     pub(crate) fn candidates(&self) -> Vec<&Member> {
-        let mut began: BTreeMap<&str, u64> = BTreeMap::new();
+        let mut began: SortedMap<&str, u64> = SortedMap::new();
         for member in self.members.values() {
             let first = began.entry(&member.version).or_insert(u64::MAX);
             *first = (*first).min(member.owner.session);

@@ -5,16 +5,18 @@
 //! 3. Resume them. If all confirm their pause, there was a moment between steps 2 and 3 at which
 //!    every view was current.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::{BoxFuture, join_all, try_join_all};
+use futures_util::future::BoxFuture;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+use treewarden_base::join::{join_all, try_join_all};
 use treewarden_base::random::fresh_seed;
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{Lane, RemoteRef, SharedBytes};
 use treewarden_persistence::backup::service::internal::{self, Mark, PartId};
@@ -94,7 +96,7 @@ fn check_complete<'a>(
     shared: &Shared,
     parts: impl Iterator<Item = &'a PartId>,
 ) -> Result<(), String> {
-    let mut counts = BTreeMap::<PartId, usize>::new();
+    let mut counts = SortedMap::<PartId, usize>::new();
     for stores in shared.catalog.registry.all().iter().map(name_of) {
         let part = |Range(range)| PartId {
             stores: stores.clone(),
@@ -122,7 +124,7 @@ struct Cut {
     state: Arc<NodeState>,
     owners: Vec<(NodeId, RemoteRef<Request>)>,
     /// The index of each part's owner, and its mark.
-    parts: BTreeMap<PartId, (usize, Mark)>,
+    parts: SortedMap<PartId, (usize, Mark)>,
     keep_alive: JoinSet<()>,
 }
 
@@ -135,7 +137,7 @@ impl Cut {
             number,
             owners: nodes.into_iter().map(control).collect(),
             state,
-            parts: BTreeMap::new(),
+            parts: SortedMap::new(),
             keep_alive: JoinSet::new(),
         };
         let pauses = cut.owners.iter().map(|(node, owner)| async move {
@@ -163,7 +165,7 @@ impl Cut {
             cut.parts.extend(parts);
         }
         let owners = cut.owners.clone();
-        cut.keep_alive.spawn(async move {
+        cut.keep_alive.spawn(task::erased(async move {
             loop {
                 sleep(IDLE_MAX / 6).await;
                 for (_, owner) in &owners {
@@ -171,7 +173,7 @@ impl Cut {
                     drop(owner.try_tell(Request::KeepAlive(number)));
                 }
             }
-        });
+        }));
         Ok(cut)
     }
 }

@@ -5,26 +5,26 @@
 //! committed anything, and that this node has owned all of them throughout.
 
 use std::collections::{BTreeMap, HashMap};
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use treewarden_base::env::thread::spawn_blocking;
+use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, SharedBytes};
 use treewarden_entities::internal::Session;
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::internal::{Cut, LocalCut, Mark, PartId, pause};
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_runtime::{Failure, Reply};
 
 use super::State;
 use crate::catalog::Catalog;
-use crate::control::Exposed;
 use crate::state::NodeState;
 
 /// The longest pause, whatever another node requests.
@@ -65,18 +65,13 @@ pub(super) fn on(state: &NodeState, node: &NodeId) -> RemoteRef<Request> {
 }
 
 /// Serves the requests of all nodes until the result is dropped.
-pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Exposed, Failure> {
+pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Serving, Failure> {
     let state = &catalog.state;
-    let server = Server(catalog.backups.clone(), state.clone());
-    Exposed::new(
-        &state.node,
-        target(state),
-        treewarden_cluster::internal::spawn(
-            state.node.system(),
-            &format!("sharding/{}/backups", state.config.name),
-            server,
-        ),
-    )
+    let name = format!("sharding/{}/backups", state.config.name);
+    let backups = catalog.backups.clone();
+    let node = state.clone();
+    let server = Server::new(move |request| handle(&backups, &node, request));
+    Ok(server.expose(&state.node, &name, &target(state))?)
 }
 
 #[derive(Default)]
@@ -179,47 +174,38 @@ impl State {
     }
 }
 
-struct Server(Arc<State>, Arc<NodeState>);
-
-impl Actor for Server {
-    type Msg = Request;
-    type Error = Infallible;
-
-    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let state = &self.0;
-        match request {
-            Request::WantsRestore(reply) => reply.send(state.restore.wish.locked().is_some()),
-            Request::Parts(reply) => {
-                let parts = state.stores.locked().keys().cloned().collect();
-                reply.send(parts);
-            }
-            Request::Pause(cut, limit, reply) => {
-                // An expired session never becomes valid again.
-                let session = self.1.expiry.locked().clone();
-                let paused = move |marks| reply.send(marks);
-                tokio::spawn(state.begin_cut((cut, limit), move || session.is_valid(), paused));
-            }
-            Request::Resume(cut, reply) => {
-                let resumed = state.resume(cut);
-                tokio::spawn(async move { reply.send(resumed.await) });
-            }
-            Request::Read(cut, part, request, reply) => {
-                let parts = state.cuts.0.locked().get(&cut).map(|it| it.parts.clone());
-                tokio::spawn(async move {
-                    reply.send(match parts.as_deref().and_then(OnceLock::get) {
-                        Some(parts) => parts.call(&part, request.0).await.map(SharedBytes),
-                        None => Err("the node no longer has the cut".into()),
-                    });
-                });
-            }
-            Request::KeepAlive(cut) => {
-                if let Some(entry) = state.cuts.0.locked().get(&cut) {
-                    entry.alive.send_replace(());
-                }
-            }
-            Request::End(cut) => state.cuts.end(cut),
+fn handle(state: &Arc<State>, node: &NodeState, request: Request) {
+    match request {
+        Request::WantsRestore(reply) => reply.send(state.restore.wish.locked().is_some()),
+        Request::Parts(reply) => {
+            let parts = state.stores.locked().keys().cloned().collect();
+            reply.send(parts);
         }
-        Ok(())
+        Request::Pause(cut, limit, reply) => {
+            // An expired session never becomes valid again.
+            let session = node.expiry.locked().clone();
+            let paused = move |marks| reply.send(marks);
+            task::spawn(state.begin_cut((cut, limit), move || session.is_valid(), paused));
+        }
+        Request::Resume(cut, reply) => {
+            let resumed = state.resume(cut);
+            task::spawn(async move { reply.send(resumed.await) });
+        }
+        Request::Read(cut, part, request, reply) => {
+            let parts = state.cuts.0.locked().get(&cut).map(|it| it.parts.clone());
+            task::spawn(async move {
+                reply.send(match parts.as_deref().and_then(OnceLock::get) {
+                    Some(parts) => parts.call(&part, request.0).await.map(SharedBytes),
+                    None => Err("the node no longer has the cut".into()),
+                });
+            });
+        }
+        Request::KeepAlive(cut) => {
+            if let Some(entry) = state.cuts.0.locked().get(&cut) {
+                entry.alive.send_replace(());
+            }
+        }
+        Request::End(cut) => state.cuts.end(cut),
     }
 }
 

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::sleep;
+use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::backup::service::{RestoreSource, RestoreState, ServiceBackup};
 use treewarden_persistence::{OpenError, Store};

@@ -3,20 +3,19 @@
 //! A node announces each entry that it writes, fetches all entries from each node that it meets,
 //! and asks all nodes before it opens a store. With a Raft store, these functions do nothing.
 
-use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
+use treewarden_base::join::join_all;
+use treewarden_base::sorted::SortedSet;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
-use treewarden_runtime::{Actor, Context, Failure, MessageContext, Reply};
+use treewarden_runtime::{Failure, MessageContext, Reply};
 
 use super::{Catalog, Entry, Slot};
-use crate::control::Exposed;
 use crate::service::others;
 
 /// How long a node has to send all its entries.
@@ -39,14 +38,15 @@ impl RemoteMessage for Request {
 }
 
 /// Serves the requests of other nodes until the result is dropped.
-pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Exposed>, Failure> {
+pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Serving>, Failure> {
     if catalog.state.config.assignment.is_some() {
         return Ok(None);
     }
     let node = &catalog.state.node;
     let name = format!("{}/catalog", catalog.state.control_name());
-    let server = treewarden_cluster::internal::spawn(node.system(), &name, Server(catalog.clone()));
-    Exposed::new(node, catalog.target(), server).map(Some)
+    let served = catalog.clone();
+    let server = Server::new(move |request| handle(&served, request));
+    Ok(Some(server.expose(node, &name, &catalog.target())?))
 }
 
 impl Catalog {
@@ -64,7 +64,7 @@ impl Catalog {
 
     /// Fetches the entries of nodes that were not asked before. Returns the ranges whose stores
     /// this node has learned of since the last call.
-    pub(crate) async fn sync(&self) -> BTreeSet<Slot> {
+    pub(crate) async fn sync(&self) -> SortedSet<Slot> {
         let mut peers = self.peers();
         {
             let mut synced = self.synced.locked();
@@ -124,30 +124,21 @@ impl Catalog {
     }
 }
 
-struct Server(Arc<Catalog>);
-
-impl Actor for Server {
-    type Msg = Request;
-    type Error = Infallible;
-
-    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let catalog = &self.0;
-        match request {
-            Request::Announce(slot, entry) => {
-                catalog.merge(slot, entry);
-            }
-            Request::Exchange(slot, entry, reply) => {
-                if let Some(entry) = entry {
-                    catalog.merge(slot.clone(), entry);
-                }
-                let own = catalog.entries.locked().get(&slot).copied();
-                reply.send(own);
-            }
-            Request::All(reply) => {
-                let entries = catalog.entries.locked().clone();
-                reply.send(entries.into_iter().collect());
-            }
+fn handle(catalog: &Catalog, request: Request) {
+    match request {
+        Request::Announce(slot, entry) => {
+            catalog.merge(slot, entry);
         }
-        Ok(())
+        Request::Exchange(slot, entry, reply) => {
+            if let Some(entry) = entry {
+                catalog.merge(slot.clone(), entry);
+            }
+            let own = catalog.entries.locked().get(&slot).copied();
+            reply.send(own);
+        }
+        Request::All(reply) => {
+            let entries = catalog.entries.locked().clone();
+            reply.send(entries.into_iter().collect());
+        }
     }
 }

@@ -13,15 +13,16 @@
 mod outage;
 mod roster;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::join::join_all;
 use treewarden_base::lease::{LeaseError, Token};
+use treewarden_base::sorted::{SortedMap, SortedSet};
+use treewarden_base::task;
 use treewarden_cluster::membership::{NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::disks::{Triage, Verdict};
@@ -83,9 +84,9 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             lease: (name, holder, ttl),
             token: held.token(),
             changes: 0,
-            over: BTreeSet::new(),
+            over: SortedSet::new(),
             taken: Vec::new(),
-            cut_off: BTreeSet::new(),
+            cut_off: SortedSet::new(),
         };
         let is_stopped = tokio::select! {
             () = term.coordinate() => false,
@@ -112,7 +113,7 @@ struct ReleaseOnDrop(Option<Held>);
 impl Drop for ReleaseOnDrop {
     fn drop(&mut self) {
         if let (Some(held), Ok(runtime)) = (self.0.take(), Handle::try_current()) {
-            runtime.spawn(held.release());
+            task::spawn_on(&runtime, held.release());
         }
     }
 }
@@ -134,11 +135,11 @@ struct Term<'s> {
     /// The number of changes to the assignment in this term.
     changes: u64,
     /// The sessions that have ended.
-    over: BTreeSet<Owner>,
+    over: SortedSet<Owner>,
     /// The names and tokens of their leases, which are held until the loss is in the assignment.
     taken: Vec<(String, Token)>,
     /// The nodes that are being drained because of a broken link.
-    cut_off: BTreeSet<NodeName>,
+    cut_off: SortedSet<NodeName>,
 }
 
 impl Term<'_> {
@@ -298,7 +299,7 @@ impl Term<'_> {
     /// `false` if the fate of such a node is still unknown.
     async fn detect_lost(&mut self, table: &Table) -> bool {
         let owners = table.owners();
-        let mut suspects: BTreeSet<&NodeName> = (owners.iter())
+        let mut suspects: SortedSet<&NodeName> = (owners.iter())
             .filter(|owner| !self.roster.has_confirmed(owner) && !self.over.contains(owner))
             .map(|owner| &owner.node.name)
             .collect();
@@ -310,7 +311,7 @@ impl Term<'_> {
             let lease = lease_name(&config.name, node.as_str());
             let acquire = config.leases.acquire(&lease, holder, config.session);
             let token = timeout(config.session / 2, acquire).await.ok()?.ok()?;
-            Some((node, lease, token))
+            Some((node.clone(), lease, token))
         });
         for attempt in join_all(attempts).await {
             let Some((node, lease, token)) = attempt else {
@@ -318,8 +319,8 @@ impl Term<'_> {
                 continue;
             };
             self.taken.push((lease, token));
-            self.roster.members.remove(node);
-            let sessions = owners.iter().filter(|owner| owner.node.name == *node);
+            self.roster.members.remove(&node);
+            let sessions = owners.iter().filter(|owner| owner.node.name == node);
             self.over.extend(sessions.map(|owner| (*owner).clone()));
         }
         is_resolved
@@ -340,7 +341,7 @@ impl Term<'_> {
         let (now, reports) = (self.since.elapsed(), self.roster.broken_links());
         self.links.apply(now, &reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);
-        let cut_off: BTreeSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
+        let cut_off: SortedSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
         for node in cut_off.difference(&self.cut_off) {
             tracing::warn!(sharding = self.shared.state.config.name, %node, "moving all ranges off a node, because its link to another node is broken");
         }
@@ -383,7 +384,7 @@ impl Term<'_> {
     /// Logs the moves, and emits an event for them.
     fn log(&self, changes: &[Change]) {
         let name = &self.shared.state.config.name;
-        let mut moves: BTreeMap<(&'static str, String), usize> = BTreeMap::new();
+        let mut moves: SortedMap<(&'static str, String), usize> = SortedMap::new();
         for change in changes {
             if let (To::New(owner), why) = (&change.to, change.why)
                 && why != Why::Done

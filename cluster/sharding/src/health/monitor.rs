@@ -1,9 +1,10 @@
 //! Finds the problems that show only over time, and logs each problem once.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::LinkCount;
 
@@ -30,8 +31,8 @@ pub(crate) async fn monitor(shared: &Shared) {
     let misdirected =
         || count(LinkCount::MessagesMisdirected) + count(LinkCount::MessagesUndecodable);
     let mut stream = Stream::new(misdirected());
-    let mut unsettled_since = BTreeMap::new();
-    let mut logged = BTreeSet::new();
+    let mut unsettled_since = SortedMap::new();
+    let mut logged = SortedSet::new();
     let mut starting_until = Instant::now() + FIRST_SESSION_WITHIN;
     loop {
         sleep(INTERVAL).await;
@@ -47,7 +48,7 @@ pub(crate) async fn monitor(shared: &Shared) {
     }
 }
 
-fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant>) -> Vec<Range> {
+fn find_stuck(shared: &Shared, now: Instant, since: &mut SortedMap<Range, Instant>) -> Vec<Range> {
     let (table, kinds) = (shared.state.table(), shared.kinds());
     // This is the time for the first two attempts at a move.
     let limit = 3 * shared.state.config.limits().step_max;
@@ -65,8 +66,8 @@ fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant
     stuck
 }
 
-fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>, is_starting: bool) {
-    let mut current = BTreeSet::new();
+fn log_changes(shared: &Shared, logged: &mut SortedSet<(String, Cause)>, is_starting: bool) {
+    let mut current = SortedSet::new();
     for (cause, problem) in problems(shared) {
         // Refusals are logged where they are found.
         let key = (problem.component.clone(), cause);

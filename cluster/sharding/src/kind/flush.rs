@@ -13,8 +13,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use futures_util::future::join_all;
+use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
@@ -136,6 +135,6 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 }
             }
         });
-        join_all(flushes.map(FutureExt::boxed)).await;
+        join_all(flushes).await;
     }
 }

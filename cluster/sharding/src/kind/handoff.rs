@@ -15,10 +15,9 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
+use treewarden_base::join::join_all;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
@@ -279,7 +278,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             join_all(
                 range
                     .shards()
-                    .map(|shard| self.shards().close(shard, deadline).boxed()),
+                    .map(|shard| self.shards().close(shard, deadline)),
             )
         };
         close_all().await;

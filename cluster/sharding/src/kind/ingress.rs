@@ -11,10 +11,12 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, join, join_all};
+use futures_util::future::{BoxFuture, join};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
+use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::endpoint::{Endpoint, Entrance, Offered};
 use treewarden_cluster::remote::{OpenRefusal, RemoteMessage};
@@ -241,7 +243,7 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
                     let own = exposure.kind.hand_over(range, token, &asker);
                     join(own, join_all(others)).await.0
                 };
-                if let Ok(handed_over) = tokio::spawn(erased(handoff)).await {
+                if let Ok(handed_over) = task::spawn(handoff).await {
                     reply.send(handed_over);
                 }
             }

@@ -5,7 +5,6 @@
 //! between all versions.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -13,14 +12,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{Lane, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef};
 use treewarden_runtime::plumbing::guest;
-use treewarden_runtime::{Actor, AskError, Context, Failure, MessageContext, Reply, TellError};
+use treewarden_runtime::{AskError, Failure, MessageContext, Reply, TellError};
 
 use super::wire::{Command, HandoffMsg, INGRESS_FLAG, IngressMsg};
 use super::{AnyKind, Envelope, RemoteKey, ShardedKind, shape};
-use crate::control::{Control, Exposed};
+use crate::control::Control;
 use crate::state::NodeState;
 use crate::table::{Owner, Range};
 
@@ -311,25 +311,15 @@ fn server_name(state: &NodeState) -> String {
 pub(crate) fn expose_types(
     state: &NodeState,
     kinds: &[Arc<dyn AnyKind>],
-) -> Result<Exposed, Failure> {
+) -> Result<Serving, Failure> {
     let describe = |kind: &Arc<dyn AnyKind>| (kind.name().to_owned(), kind.message_type());
-    let server = Server(kinds.iter().map(describe).collect());
+    let types: Vec<_> = kinds.iter().map(describe).collect();
+    let server = Server::new(move |Request::Describe(kind, reply)| {
+        let found = types.iter().find(|(name, _)| *name == kind);
+        reply.send(found.map(|(_, message_type)| message_type.clone()));
+    });
     let name = format!("{}/types", state.control_name());
-    let server = treewarden_cluster::internal::spawn(state.node.system(), &name, server);
-    Exposed::new(&state.node, server_name(state), server)
-}
-
-struct Server(HashMap<String, MessageType>);
-
-impl Actor for Server {
-    type Msg = Request;
-    type Error = Infallible;
-
-    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let Request::Describe(kind, reply) = request;
-        reply.send(self.0.get(&kind).cloned());
-        Ok(())
-    }
+    Ok(server.expose(&state.node, &name, &server_name(state))?)
 }
 
 #[cfg(test)]

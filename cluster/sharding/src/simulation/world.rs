@@ -1,9 +1,11 @@
 //! The simulated nodes, their connections and the faults.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::BTreeMap;
+use std::collections::HashSet;
 use std::time::Duration;
 
 use treewarden_base::random::Random;
+use treewarden_base::sorted::SortedSet;
 
 use super::Entities;
 use super::node::{Node, TTL};
@@ -339,7 +341,7 @@ impl<'e> World<'e> {
         }
         let (table, revision) = (self.store.table.clone(), self.store.revision);
         let mut members = Vec::new();
-        let mut silent: BTreeSet<&str> = BTreeSet::new();
+        let mut silent: SortedSet<&str> = SortedSet::new();
         for (at, name) in NAMES.iter().enumerate().take(self.nodes.len()) {
             let is_away = self.nodes[at].paused_until > self.now || !self.nodes[at].is_up;
             let is_lost = at != to.0 && self.is_lost();
@@ -358,8 +360,8 @@ impl<'e> World<'e> {
         let named = table
             .places()
             .flat_map(|(_, place)| place.owner.iter().chain(&place.from));
-        let named: BTreeSet<Owner> = named.cloned().collect();
-        let (mut over, mut taken) = (BTreeSet::new(), Vec::new());
+        let named: SortedSet<Owner> = named.cloned().collect();
+        let (mut over, mut taken) = (SortedSet::new(), Vec::new());
         for owner in named {
             let name = owner.node.name.as_str();
             if !silent.contains(name) {

@@ -4,9 +4,8 @@
 //! layout reveals such a change. It also gives each set of stores a name in the catalog that stays
 //! the same when types are added, removed or reordered.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 /// New fields go to the end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,7 +13,7 @@ pub(super) struct Layout {
     /// Counts the changes.
     pub(super) revision: u64,
     /// The name of the stores of each type. A removed type stays, because its data does.
-    names: BTreeMap<String, String>,
+    names: SortedMap<String, String>,
 }
 
 /// Why the stores of a program do not fit its data.
@@ -58,11 +57,11 @@ impl Layout {
     pub(super) fn with(
         &self,
         groups: &[Vec<String>],
-        given_up: &BTreeSet<String>,
+        given_up: &SortedSet<String>,
     ) -> Result<Self, LayoutError> {
         let mut names = self.names.clone();
         names.retain(|kind, _| !given_up.contains(kind));
-        let mut users: BTreeMap<String, &String> = BTreeMap::new();
+        let mut users: SortedMap<String, &String> = SortedMap::new();
         for group in groups {
             let mut known = group
                 .iter()

@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_entities::ShardId;
 use treewarden_persistence::storage::{Replicas, Storage, StorageError, StorageErrorKind};
 use treewarden_persistence::{CompactionBudget, IndexCache, OpenError, Store, StoreOptions};
@@ -249,7 +250,7 @@ impl Stores {
             .store(false, Ordering::Relaxed);
         // A task keeps the lock if this future is dropped. Otherwise an abandoned attempt could
         // fence the next one.
-        let opening = tokio::spawn(self.clone().replace(open, range, token, on_loss));
+        let opening = task::spawn(self.clone().replace(open, range, token, on_loss));
         opening
             .await
             .unwrap_or_else(|error| Err(failed(range, error)))
@@ -503,7 +504,7 @@ impl Stores {
                 .is_abandoned
                 .store(true, Ordering::Relaxed);
             // It is queued for the lock before any later attempt to open the store here.
-            tokio::spawn(closing);
+            task::spawn(closing);
             // The next owner takes `true` as proof that the store exists.
             was_opened
         })

@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::{AppendError, OpenError, Store};
 use treewarden_runtime::Failure;
 
@@ -155,17 +156,19 @@ impl Stores {
         working.is_leaving.send_replace(false);
         working.token = Some(token);
         let retrying = self.clone().retry_failed_opens(range, token);
-        working.others.spawn(retrying);
+        working.others.spawn(task::erased(retrying));
         working
             .others
-            .spawn(self.clone().reopen_when_revoked(range, token));
+            .spawn(task::erased(self.clone().reopen_when_revoked(range, token)));
         for work in self.0.works.locked().clone() {
             let leaving = Leaving(working.is_leaving.subscribe());
             let tasks = match work.is_graceful {
                 true => &mut working.graceful,
                 false => &mut working.others,
             };
-            tasks.spawn(self.clone().keep_working(range, token, work, leaving));
+            tasks.spawn(task::erased(
+                self.clone().keep_working(range, token, work, leaving),
+            ));
         }
     }
 
@@ -179,7 +182,7 @@ impl Stores {
             while working.others.try_join_next().is_some() {}
             // As work of the range, this cannot open the store again after the range has left.
             let opening = async move { drop(send.send(stores.of_range(range, token).await)) };
-            working.others.spawn(opening);
+            working.others.spawn(task::erased(opening));
         }
         let opened = opened.await.map_err(|_| MOVING)?;
         opened.map_err(|error| error.to_string())
