@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::join::try_join_all;
+use treewarden_base::sort;
 use treewarden_cluster::remote::RemoteRef;
 
 use crate::files::state::{Command, SharedCommand};
@@ -129,7 +130,7 @@ impl Shared {
         let known = table.get(&volume).into_iter();
         let nodes = known.flat_map(|(one, _)| one.leaving.values().chain(one.replicas.values()));
         let mut nodes: Vec<String> = nodes.cloned().collect();
-        nodes.sort_by_key(|node| *node == *me.as_str());
+        sort::by_key(&mut nodes, |node| *node == *me.as_str());
         nodes
     }
 
@@ -212,7 +213,7 @@ async fn send(remote: &RemoteRef<Message>, volume: u16, call: Call) -> Result<Se
 }
 
 /// Sends a batch as concurrent single writes, which every release accepts.
-async fn write_each<F: Future<Output = Result<Served, SendError>>>(
+async fn write_each<F: Future<Output = Result<Served, SendError>> + Send>(
     commands: &[SharedCommand],
     send: impl Fn(Call) -> F,
 ) -> Result<Served, SendError> {

@@ -10,8 +10,9 @@
 //! - A silent node keeps its replicas for a while, because most nodes come back.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 use crate::table::{Assignment, Stage};
 
@@ -27,7 +28,7 @@ pub(crate) struct Candidate {
     pub(crate) zone: String,
     pub(crate) standing: Standing,
     /// The volumes that it leads with a responding majority.
-    pub(crate) leads: BTreeSet<u16>,
+    pub(crate) leads: SortedSet<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -45,7 +46,7 @@ pub(crate) struct Planner {
     pub(crate) replicas: usize,
     pub(crate) replace_after: Duration,
     /// When each missing replica ID was first found to be missing.
-    missed: BTreeMap<u64, Duration>,
+    missed: SortedMap<u64, Duration>,
 }
 
 impl Planner {
@@ -54,7 +55,7 @@ impl Planner {
             volumes,
             replicas,
             replace_after,
-            missed: BTreeMap::new(),
+            missed: SortedMap::new(),
         }
     }
 
@@ -63,10 +64,10 @@ impl Planner {
         &mut self,
         now: Duration,
         nodes: &[Candidate],
-        table: &BTreeMap<u16, Assignment>,
+        table: &SortedMap<u16, Assignment>,
         mut fresh: impl FnMut() -> u64,
     ) -> Vec<(u16, Assignment)> {
-        let led: BTreeSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
+        let led: SortedSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
         let mut nodes = Nodes::new(nodes, table);
         let gone = self.gone(now, &nodes, table);
         let is_changing = |(volume, assignment): &(&u16, &Assignment)| {
@@ -86,13 +87,13 @@ impl Planner {
                 // A new volume starts once all its nodes are present.
                 Some(known) if known.replicas.keys().all(|id| nodes.is_there(*id)) => {}
                 _ => {
-                    let replicas = nodes.choose(self.replicas, &BTreeMap::new(), volume);
+                    let replicas = nodes.choose(self.replicas, &SortedMap::new(), volume);
                     if replicas.len() == self.replicas {
                         let new = Assignment {
                             group: fresh(),
                             count: None,
                             replicas,
-                            leaving: BTreeMap::new(),
+                            leaving: SortedMap::new(),
                             stage: Stage::New,
                         };
                         changes.push((volume, new));
@@ -111,13 +112,13 @@ impl Planner {
         &mut self,
         now: Duration,
         nodes: &Nodes<'_>,
-        table: &BTreeMap<u16, Assignment>,
-    ) -> BTreeSet<u64> {
+        table: &SortedMap<u16, Assignment>,
+    ) -> SortedSet<u64> {
         let replicas = table.values().flat_map(|assignment| &assignment.replicas);
-        let replicas: BTreeMap<u64, &String> = replicas.map(|(id, node)| (*id, node)).collect();
+        let replicas: SortedMap<u64, &String> = replicas.map(|(id, node)| (*id, node)).collect();
         self.missed
             .retain(|id, _| replicas.contains_key(id) && !nodes.is_there(*id));
-        let mut gone = BTreeSet::new();
+        let mut gone = SortedSet::new();
         for (id, node) in replicas {
             let is_gone = match nodes.by_id.get(&id) {
                 Some(found) => found.standing == Standing::Draining,
@@ -136,7 +137,7 @@ impl Planner {
     fn repair(
         &self,
         known: &Assignment,
-        gone: &BTreeSet<u64>,
+        gone: &SortedSet<u64>,
         nodes: &mut Nodes<'_>,
         room: &mut usize,
     ) -> Option<Assignment> {
@@ -150,8 +151,10 @@ impl Planner {
             return None;
         }
         let mut next = known.clone();
-        if let Some(lost) = lost {
-            next.leaving.extend(next.replicas.remove_entry(&lost));
+        if let Some(lost) = lost
+            && let Some(node) = next.replicas.remove(&lost)
+        {
+            next.leaving.insert(lost, node);
         }
         let others = next.replicas.clone();
         next.replicas = nodes.choose(others.len() + 1, &others, known.group as u16);
@@ -166,14 +169,14 @@ impl Planner {
 }
 
 struct Nodes<'n> {
-    by_id: BTreeMap<u64, &'n Candidate>,
+    by_id: SortedMap<u64, &'n Candidate>,
     /// The number of replicas on each node.
-    load: BTreeMap<u64, usize>,
+    load: SortedMap<u64, usize>,
 }
 
 impl<'n> Nodes<'n> {
-    fn new(nodes: &'n [Candidate], table: &BTreeMap<u16, Assignment>) -> Self {
-        let mut load: BTreeMap<u64, usize> = nodes.iter().map(|node| (node.id, 0)).collect();
+    fn new(nodes: &'n [Candidate], table: &SortedMap<u16, Assignment>) -> Self {
+        let mut load: SortedMap<u64, usize> = nodes.iter().map(|node| (node.id, 0)).collect();
         for id in table
             .values()
             .flat_map(|assignment| assignment.replicas.keys())
@@ -198,9 +201,9 @@ impl<'n> Nodes<'n> {
     fn choose(
         &mut self,
         count: usize,
-        chosen: &BTreeMap<u64, String>,
+        chosen: &SortedMap<u64, String>,
         salt: u16,
-    ) -> BTreeMap<u64, String> {
+    ) -> SortedMap<u64, String> {
         let mut chosen = chosen.clone();
         while chosen.len() < count {
             let in_zone = |zone: &str| chosen.keys().filter(|id| self.zone(**id) == zone).count();
@@ -228,7 +231,7 @@ impl<'n> Nodes<'n> {
 
     /// Moves one replica to a zone with fewer replicas of its volume. Failing that, moves one to a
     /// node with at least two fewer replicas, without crowding any zone.
-    fn improve(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
+    fn improve(&self, table: &SortedMap<u16, Assignment>) -> Option<(u16, Assignment)> {
         let active = self
             .by_id
             .values()
@@ -264,7 +267,9 @@ impl<'n> Nodes<'n> {
         }
         let (_, _, Reverse(volume), from, to) = best?;
         let mut next = table[&volume].clone();
-        next.leaving.extend(next.replicas.remove_entry(&from));
+        if let Some(node) = next.replicas.remove(&from) {
+            next.leaving.insert(from, node);
+        }
         next.replicas.insert(to, self.by_id[&to].node.clone());
         next.stage = Stage::Changing;
         Some((volume, next))
@@ -289,7 +294,7 @@ mod tests {
 
     struct World {
         planner: Planner,
-        table: BTreeMap<u16, Assignment>,
+        table: SortedMap<u16, Assignment>,
         now: Duration,
         next: u64,
     }
@@ -298,7 +303,7 @@ mod tests {
         fn new() -> Self {
             Self {
                 planner: Planner::new(8, 3, 60 * SECOND),
-                table: BTreeMap::new(),
+                table: SortedMap::new(),
                 now: Duration::ZERO,
                 next: 0,
             }
@@ -354,7 +359,7 @@ mod tests {
         let nodes: Vec<_> = (1..).zip(zones).map(|(id, zone)| node(id, zone)).collect();
         world.settle(&nodes);
         for assignment in world.table.values() {
-            let zones: BTreeSet<&str> = assignment
+            let zones: SortedSet<&str> = assignment
                 .replicas
                 .keys()
                 .map(|id| zones[*id as usize - 1])
@@ -394,7 +399,7 @@ mod tests {
         // The two volumes that have started to change lose their majority, and stay as they are.
         let is_changing = |(_, one): &(&u16, &Assignment)| one.stage == Stage::Changing;
         let stuck = world.table.iter().filter(is_changing);
-        let stuck: BTreeMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
+        let stuck: SortedMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
         for node in &mut nodes {
             node.leads.retain(|volume| !stuck.contains_key(volume));
         }
@@ -499,10 +504,10 @@ mod tests {
             for id in 1..=8 {
                 nodes.push(node(id, ["w", "x", "y", "z"][random.below(4)]));
                 world.settle(&nodes);
-                let zones: BTreeSet<_> = nodes.iter().map(|node| &node.zone).collect();
+                let zones: SortedSet<_> = nodes.iter().map(|node| &node.zone).collect();
                 for assignment in world.table.values() {
                     let ids = assignment.replicas.keys();
-                    let used: BTreeSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
+                    let used: SortedSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
                     assert_eq!(used.len(), zones.len().min(3), "seed {seed}");
                 }
             }

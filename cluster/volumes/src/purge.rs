@@ -1,14 +1,14 @@
 //! Removes the bytes of removed files from the disks of all nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
 use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
+use treewarden_base::join::try_join_all;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_cluster::membership::NodeId;
 use treewarden_persistence::storage::{Replicas, StorageError, StorageErrorKind, StorageFuture};
 use treewarden_runtime::Failure;
@@ -45,7 +45,7 @@ pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(),
         )));
     }
     // Every acknowledged write has been applied by at least one replica.
-    let (mut reports, mut applied) = (Vec::new(), BTreeMap::new());
+    let (mut reports, mut applied) = (Vec::new(), SortedMap::new());
     for node in &nodes {
         reports.push(statuses(shared, node));
     }
@@ -62,7 +62,7 @@ pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(),
 }
 
 /// Returns the names of the nodes that have replicas.
-fn holders(shared: &Shared) -> BTreeSet<String> {
+fn holders(shared: &Shared) -> SortedSet<String> {
     let table = shared.table.borrow();
     let replicas = table
         .values()
@@ -83,7 +83,7 @@ async fn statuses(shared: &Shared, node: &NodeId) -> Result<Vec<(u16, Status)>, 
 async fn on(
     shared: &Shared,
     node: &NodeId,
-    applied: BTreeMap<u16, u64>,
+    applied: SortedMap<u16, u64>,
     timeout: Duration,
 ) -> Result<(), Failure> {
     let purged = if *node == shared.node.id() {
@@ -100,7 +100,7 @@ async fn on(
 
 /// Purges the replicas of this node, each after it has applied the entries before its index, and
 /// then the store that holds their logs.
-pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Result<(), String> {
+pub(crate) async fn here(shared: &Shared, mut applied: SortedMap<u16, u64>) -> Result<(), String> {
     let local = shared.local().ok_or("the volumes child is not running")?;
     if !local.is_current.load(Ordering::Acquire) {
         return Err("the replicas are not open yet".into());

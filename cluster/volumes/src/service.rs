@@ -2,22 +2,23 @@
 //! the membership changes of volumes that it leads, and runs the planner while it holds the
 //! planner's lease.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use openraft::Instant as _;
 use openraft_rt_tokio::TokioInstant;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use treewarden_base::env::fs;
 use treewarden_base::env::thread::spawn_blocking;
+use treewarden_base::join::join_all;
 use treewarden_base::random::fresh_seed;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeId;
 use treewarden_consensus::disks::Triage;
 use treewarden_consensus::engine::VoterId;
@@ -26,7 +27,7 @@ use treewarden_consensus::{Change, ConsensusError, raft};
 use treewarden_leases::hold;
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Severity, SystemEvent};
+use treewarden_runtime::{Failure, Severity, SystemEvent};
 
 use crate::config::VolumesConfig;
 use crate::group::pool::Pool;
@@ -194,7 +195,7 @@ async fn run_replicas(
     stop: &Stop,
     shared: &Arc<Shared>,
     store: Store,
-    exposed: &mut Option<Exposed>,
+    exposed: &mut Option<Serving>,
     restart_delay: &mut Duration,
 ) -> Result<(), Stopped> {
     let local = Arc::new(LocalReplicas {
@@ -210,14 +211,15 @@ async fn run_replicas(
     });
     if exposed.is_none() {
         let name = format!("{}/ingress", shared.path());
-        let ingress =
-            treewarden_cluster::internal::spawn(stop.cx.system(), &name, Ingress(shared.clone()));
-        if let Err(error) = shared.node.expose(&shared.target, &ingress) {
-            ingress.stop();
-            store.close().await.map_err(Stopped::failed)?;
-            return Err(Stopped::failed(error));
+        let served = shared.clone();
+        let ingress = Server::new(move |message| receive(served.clone(), message));
+        match ingress.expose(&shared.node, &name, &shared.target) {
+            Ok(serving) => *exposed = Some(serving),
+            Err(error) => {
+                store.close().await.map_err(Stopped::failed)?;
+                return Err(Stopped::failed(error));
+            }
         }
-        *exposed = Some(Exposed(shared.clone(), ingress));
     }
     shared.set_local(Some(local.clone()));
     let registration = Registration(shared.clone());
@@ -254,16 +256,6 @@ struct Registration(Arc<Shared>);
 impl Drop for Registration {
     fn drop(&mut self) {
         self.0.set_local(None);
-    }
-}
-
-/// Withdraws and stops the ingress actor when it is dropped.
-struct Exposed(Arc<Shared>, ActorRef<Message>);
-
-impl Drop for Exposed {
-    fn drop(&mut self) {
-        self.0.node.withdraw(&self.0.target);
-        self.1.stop();
     }
 }
 
@@ -403,17 +395,18 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
     let mine = table
         .into_iter()
         .filter(|(_, (known, _))| known.has(local.id));
-    let mine: BTreeSet<(u16, u64)> = mine
+    let mine: SortedSet<(u16, u64)> = mine
         .map(|(volume, (known, _))| (volume, known.group))
         .collect();
-    let open: Vec<(u16, HostedReplica)> = {
-        let mut replicas = local.replicas.locked();
-        let gone = replicas.extract_if(.., |volume, hosted| {
-            !mine.contains(&(*volume, hosted.group))
-        });
-        gone.collect()
-    };
-    for (_, hosted) in open {
+    let mut open = Vec::new();
+    local.replicas.locked().retain(|volume, hosted| {
+        let is_mine = mine.contains(&(*volume, hosted.group));
+        if !is_mine {
+            open.push(hosted.clone());
+        }
+        is_mine
+    });
+    for hosted in open {
         hosted.replica.close_and_drain().await;
     }
     for (volume, group) in removed {
@@ -421,7 +414,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
             tracing::warn!(volume, %error, "failed to delete a replica that has moved to another node");
         }
     }
-    let mut unopened = BTreeMap::new();
+    let mut unopened = SortedMap::new();
     for (volume, group) in mine {
         if local.replicas.locked().contains_key(&volume) {
             continue;
@@ -500,7 +493,7 @@ async fn reconcile(shared: Arc<Shared>, local: Arc<LocalReplicas>) {
 
 /// Repeats `attempt` until a volume is settled. An attempt is cancelled when its plan is replaced.
 async fn reconcile_volume<F: Future<Output = ()>>(
-    mut table: watch::Receiver<BTreeMap<u16, (Assignment, u64)>>,
+    mut table: watch::Receiver<SortedMap<u16, (Assignment, u64)>>,
     volume: u16,
     attempt: impl Fn((Assignment, u64)) -> F,
 ) {
@@ -609,7 +602,7 @@ async fn plan(shared: Arc<Shared>) {
                     .map(|(volume, (known, _))| (*volume, known.clone()));
                 let table = table.collect();
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
-                let mut changes = BTreeMap::from_iter(changes);
+                let mut changes = SortedMap::from_iter(changes);
                 for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
                     changes.entry(*volume).or_insert_with(|| known.clone());
                 }
@@ -671,54 +664,45 @@ pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     (candidates.collect(), has_old_nodes)
 }
 
-/// The actor that receives messages from other nodes.
-struct Ingress(Arc<Shared>);
-
-impl Actor for Ingress {
-    type Msg = Message;
-    type Error = Infallible;
-
-    async fn handle(&mut self, message: Message, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let shared = self.0.clone();
-        match message {
-            Message::Greet { reply } => {
-                if let Some(greeting) = shared.greeting() {
-                    reply.send(greeting);
-                }
-            }
-            Message::Peer {
-                volume,
-                from,
-                to,
-                request,
-                reply,
-            } => {
-                let local = shared.local().filter(|local| local.id == to);
-                let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
-                let Some(HostedReplica { replica, .. }) = hosted else {
-                    reply.send(None);
-                    return Ok(());
-                };
-                tokio::spawn(async move {
-                    let answer = replica.receive(VoterId(from), &request).await;
-                    reply.send(Some(answer.into()));
-                });
-            }
-            Message::Call {
-                volume,
-                call,
-                reply,
-            } => {
-                tokio::spawn(async move { reply.send(shared.serve(volume, call).await) });
-            }
-            Message::Report { reply } => {
-                tokio::spawn(async move { reply.send(shared.statuses().await) });
-            }
-            Message::Purge { applied, reply } => {
-                tokio::spawn(async move { reply.send(crate::purge::here(&shared, applied).await) });
+/// Handles a message from another node.
+fn receive(shared: Arc<Shared>, message: Message) {
+    match message {
+        Message::Greet { reply } => {
+            if let Some(greeting) = shared.greeting() {
+                reply.send(greeting);
             }
         }
-        Ok(())
+        Message::Peer {
+            volume,
+            from,
+            to,
+            request,
+            reply,
+        } => {
+            let local = shared.local().filter(|local| local.id == to);
+            let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
+            let Some(HostedReplica { replica, .. }) = hosted else {
+                reply.send(None);
+                return;
+            };
+            task::spawn(async move {
+                let answer = replica.receive(VoterId(from), &request).await;
+                reply.send(Some(answer.into()));
+            });
+        }
+        Message::Call {
+            volume,
+            call,
+            reply,
+        } => {
+            task::spawn(async move { reply.send(shared.serve(volume, call).await) });
+        }
+        Message::Report { reply } => {
+            task::spawn(async move { reply.send(shared.statuses().await) });
+        }
+        Message::Purge { applied, reply } => {
+            task::spawn(async move { reply.send(crate::purge::here(&shared, applied).await) });
+        }
     }
 }
 
@@ -730,13 +714,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn new_plan_cancels_a_hung_attempt_only_for_its_volume() {
-        let table = watch::Sender::new(BTreeMap::new());
+        let table = watch::Sender::new(SortedMap::new());
         let plan = |volume: u16, stage, revision: u64| {
             let known = Assignment {
                 group: 7,
                 count: None,
-                replicas: BTreeMap::new(),
-                leaving: BTreeMap::new(),
+                replicas: SortedMap::new(),
+                leaving: SortedMap::new(),
                 stage,
             };
             table.send_modify(|table| drop(table.insert(volume, (known, revision))));

@@ -14,6 +14,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout};
 use treewarden_base::env::thread;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
     AsyncReader, AsyncStorage, Epoch, FileInfo, FileName, Reader, Replicas, Storage, StorageError,
@@ -267,7 +268,7 @@ impl Folder {
         if self.volume().is_none() {
             let waiter = node.clone();
             let known = async move { timeout(CALL_TIMEOUT, waiter.known_volumes()).await };
-            let _ = node.handle.spawn(known).await;
+            let _ = task::spawn_on(&node.handle, known).await;
         }
         let not_started = || CallError::Failed("the volumes have no replicas yet".into());
         let volume = self.volume().ok_or_else(not_started)?;
@@ -276,7 +277,7 @@ impl Folder {
             return Ok(Served::Written { outcome, seen });
         }
         let caller = node.clone();
-        let served = node.handle.spawn(async move {
+        let served = task::spawn_on(&node.handle, async move {
             let until = Instant::now() + CALL_TIMEOUT;
             caller.call(volume, call, until).await
         });
@@ -517,7 +518,7 @@ impl Storage for VolumeStorage {
     fn settle(&mut self) -> Result<(), StorageError> {
         if let Some(node) = self.shared.node() {
             let shared = Arc::downgrade(&self.shared);
-            node.handle.spawn(async move {
+            task::spawn_on(&node.handle, async move {
                 tokio::time::sleep(PREFETCH_KEPT).await;
                 shared.upgrade().inspect(|shared| shared.drop_prefetched());
             });

@@ -15,6 +15,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep};
+use treewarden_base::task;
 use treewarden_consensus::raft::Command as _;
 
 use self::rounds::Rounds;
@@ -54,7 +55,7 @@ impl Shared {
     pub(crate) async fn commit(self: &Arc<Self>, volume: u16, command: Command) -> Written {
         let queue = self.committer.0.get_or_init(|| {
             let (queue, writes) = mpsc::unbounded_channel();
-            self.handle.spawn(run(Arc::downgrade(self), writes));
+            task::spawn_on(&self.handle, run(Arc::downgrade(self), writes));
             queue
         });
         let (done, written) = oneshot::channel();

@@ -5,7 +5,9 @@
 //! nodes and the syncs of the nodes' logs. The next round starts when all batches have ended, or
 //! when the driver [stops waiting](Rounds::end) for them.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 /// The size limit of a batch in bytes. A single write may exceed it.
 const BATCH_BYTES: usize = 512 << 10;
@@ -13,19 +15,19 @@ const BATCH_BYTES: usize = 512 << 10;
 /// The pending writes of one node.
 pub(super) struct Rounds<W> {
     /// The writes to each volume with their sizes, oldest first.
-    pending: BTreeMap<u16, VecDeque<(W, usize)>>,
+    pending: SortedMap<u16, VecDeque<(W, usize)>>,
     /// The volumes that have a batch in flight.
-    busy: BTreeSet<u16>,
+    busy: SortedSet<u16>,
     /// Those among them for which the next round waits.
-    awaited: BTreeSet<u16>,
+    awaited: SortedSet<u16>,
 }
 
 impl<W> Default for Rounds<W> {
     fn default() -> Self {
         Self {
-            pending: BTreeMap::new(),
-            busy: BTreeSet::new(),
-            awaited: BTreeSet::new(),
+            pending: SortedMap::new(),
+            busy: SortedSet::new(),
+            awaited: SortedSet::new(),
         }
     }
 }

@@ -13,6 +13,7 @@ use std::time::Duration;
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_consensus::raft::{self, LogChange, LogWriter, Position, REQUEST_BYTES, Vote};
 use treewarden_persistence::{AppendError, Appending, Expected, Journal, NewEvent};
 
@@ -102,7 +103,7 @@ impl Log {
             taken: VecDeque::new(),
             failed: failed.clone(),
         };
-        drop(R::spawn(writer.run::<R>()));
+        drop(R::spawn(task::erased(writer.run::<R>())));
         Self {
             inner: Arc::new(Mutex::new(inner)),
             failed,

@@ -1,13 +1,18 @@
 //! Runs the blocking disk work of a node's replicas on a bounded number of threads.
 
+use std::any::Any;
 use std::io;
 use std::sync::Arc;
 
 use openraft::AsyncRuntime;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use treewarden_base::task;
 
 /// How many of tokio's blocking threads the replicas of a node use at once.
 const THREADS_MAX: usize = 4;
+
+/// Work with an erased result, so that all work shares one type of task.
+type BoxedWork = Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>;
 
 /// The threads of a node. Clones share the limit.
 #[derive(Clone)]
@@ -41,7 +46,8 @@ impl Pool {
             };
             let permit = threads.acquire_owned().await.map_err(io::Error::other)?;
             // The work keeps the permit, because it continues if this future is dropped.
-            let done = R::spawn_blocking(move || (work(), permit)).await?;
+            let work: BoxedWork = Box::new(move || Box::new((work(), permit)));
+            let done: (T, OwnedSemaphorePermit) = task::downcast(R::spawn_blocking(work).await?);
             Ok(done.0)
         }
     }

@@ -4,8 +4,10 @@
 //! current leaders. All nodes therefore compute the same result without coordination, and a volume
 //! that has reached its preferred leader stays there.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
+
+use treewarden_base::sorted::{SortedMap, SortedSet};
 
 /// The delay doubles with each transfer of the same volume, at most this many times.
 const DOUBLINGS_MAX: u32 = 6;
@@ -16,9 +18,9 @@ const FORGET_AFTER: Duration = Duration::from_secs(15 * 60);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct View {
     /// The replica IDs of each volume. All replicas on one node have the same ID.
-    pub(super) replicas: BTreeMap<u16, Vec<u64>>,
+    pub(super) replicas: SortedMap<u16, Vec<u64>>,
     /// The IDs on nodes that are reachable and accept new work.
-    pub(super) eligible: BTreeSet<u64>,
+    pub(super) eligible: SortedSet<u64>,
 }
 
 /// The decisions of one node.
@@ -27,11 +29,11 @@ pub(super) struct Balancer {
     me: u64,
     delay: Duration,
     view: View,
-    preferred: BTreeMap<u16, u64>,
+    preferred: SortedMap<u16, u64>,
     /// For each volume that this node leads but should not: the preferred leader, and since when.
-    misplaced: BTreeMap<u16, (u64, Duration)>,
+    misplaced: SortedMap<u16, (u64, Duration)>,
     /// How often this node has transferred each volume recently, and when it last did.
-    transfers: BTreeMap<u16, (u32, Duration)>,
+    transfers: SortedMap<u16, (u32, Duration)>,
 }
 
 impl Balancer {
@@ -50,7 +52,7 @@ impl Balancer {
         &mut self,
         now: Duration,
         view: View,
-        led: &BTreeSet<u16>,
+        led: &SortedSet<u16>,
     ) -> Option<(u16, u64)> {
         if view != self.view {
             self.preferred = preferred_leaders(&view);
@@ -85,19 +87,26 @@ impl Balancer {
 }
 
 /// The volumes that each replica ID leads.
-type Leaders = BTreeMap<u64, BTreeSet<u16>>;
+type Leaders = SortedMap<u64, SortedSet<u16>>;
 
 /// Returns the most even assignment of volumes to eligible replicas.
 ///
 /// It starts from the assignment for all replicas, so that the loss of a node mostly moves the
 /// volumes of that node. A volume without an eligible replica has no preferred leader.
-fn preferred_leaders(view: &View) -> BTreeMap<u16, u64> {
+fn preferred_leaders(view: &View) -> SortedMap<u16, u64> {
     let mut leaders = Leaders::new();
     for volume in view.replicas.keys() {
         assign(&mut leaders, view, *volume, |_| true);
     }
-    let orphans = leaders.extract_if(.., |id, _| !view.eligible.contains(id));
-    for volume in orphans.flat_map(|(_, led)| led).collect::<Vec<_>>() {
+    let mut orphans = Vec::new();
+    leaders.retain(|id, led| {
+        let is_eligible = view.eligible.contains(id);
+        if !is_eligible {
+            orphans.extend(led.iter().copied());
+        }
+        is_eligible
+    });
+    for volume in orphans {
         assign(&mut leaders, view, volume, |id| view.eligible.contains(&id));
     }
     let pairs = leaders
@@ -111,9 +120,9 @@ fn preferred_leaders(view: &View) -> BTreeMap<u16, u64> {
 /// A replica can take the volume and pass one of its own volumes on, and so on. A breadth-first
 /// search finds the shortest such chain that ends at the least loaded replica.
 fn assign(leaders: &mut Leaders, view: &View, volume: u16, is_eligible: impl Fn(u64) -> bool) {
-    let load = |id: u64| leaders.get(&id).map_or(0, BTreeSet::len);
+    let load = |id: u64| leaders.get(&id).map_or(0, SortedSet::len);
     // For each replica that was reached: the volume that it would take, and from which replica.
-    let mut takes: BTreeMap<u64, (u16, Option<u64>)> = BTreeMap::new();
+    let mut takes: SortedMap<u64, (u16, Option<u64>)> = SortedMap::new();
     let mut queue = VecDeque::from([(volume, None)]);
     let mut end = None;
     while let Some((volume, from)) = queue.pop_front() {
@@ -153,10 +162,10 @@ mod tests {
             node: format!("n{number}"),
             zone: String::new(),
             standing: Standing::Active,
-            leads: BTreeSet::new(),
+            leads: SortedSet::new(),
         };
         let nodes: Vec<_> = (0..nodes).map(candidate).collect();
-        let plan = Planner::new(volumes, 3, SECOND).plan(SECOND, &nodes, &BTreeMap::new(), || 1);
+        let plan = Planner::new(volumes, 3, SECOND).plan(SECOND, &nodes, &SortedMap::new(), || 1);
         let replicas = plan
             .into_iter()
             .map(|(volume, one)| (volume, one.replicas.into_keys().collect()));
@@ -166,7 +175,7 @@ mod tests {
         }
     }
 
-    fn loads(view: &View, leaders: &BTreeMap<u16, u64>) -> Vec<usize> {
+    fn loads(view: &View, leaders: &SortedMap<u16, u64>) -> Vec<usize> {
         let load = |id| leaders.values().filter(|leader| *leader == id).count();
         let mut loads: Vec<_> = view.eligible.iter().map(load).collect();
         loads.sort_unstable();
@@ -184,13 +193,13 @@ mod tests {
             );
             // The same node wins every election that it can.
             let first = view.replicas.iter().map(|(volume, ids)| (*volume, ids[0]));
-            let mut leaders: BTreeMap<u16, u64> = first.collect();
+            let mut leaders: SortedMap<u16, u64> = first.collect();
             let balancers = view
                 .eligible
                 .iter()
                 .map(|id| Balancer::new(*id, 5 * SECOND));
             let mut balancers: Vec<_> = balancers.collect();
-            let mut moved = BTreeSet::new();
+            let mut moved = SortedSet::new();
             for now in (0..60).map(|seconds| seconds * SECOND) {
                 for balancer in &mut balancers {
                     let led = leaders.iter().filter(|(_, id)| **id == balancer.me);
@@ -221,7 +230,7 @@ mod tests {
                 .all(|(volume, id)| *id == lost || after[volume] == *id)
         );
         view.eligible.clear();
-        assert_eq!(preferred_leaders(&view), BTreeMap::new());
+        assert_eq!(preferred_leaders(&view), SortedMap::new());
     }
 
     #[test]
