@@ -107,9 +107,8 @@ mod tests {
                 .contains("no leader")
         );
 
-        assignment
-            .leaving
-            .extend(assignment.replicas.remove_entry(&3));
+        let leaving = assignment.replicas.remove(&3).unwrap();
+        assignment.leaving.insert(3, leaving);
         assignment.replicas.insert(4, "d".into());
         assert_eq!(check(&assignment, &nodes), Ok(true));
         assert_eq!(check(&assignment.settled(), &nodes), Ok(false));

@@ -710,6 +710,8 @@ fn receive(shared: Arc<Shared>, message: Message) {
 mod tests {
     use std::cell::RefCell;
 
+    use futures_util::future::join_all;
+
     use super::*;
 
     #[tokio::test(start_paused = true)]

@@ -221,7 +221,8 @@ mod tests {
     fn the_loss_of_one_of_three_nodes_moves_only_its_volumes() {
         let mut view = planned(16, 3, &mut Random::new(1));
         let before = preferred_leaders(&view);
-        let lost = view.eligible.pop_first().unwrap();
+        let lost = *view.eligible.first().unwrap();
+        view.eligible.remove(&lost);
         let after = preferred_leaders(&view);
         assert_eq!(loads(&view, &after), [8, 8]);
         assert!(
