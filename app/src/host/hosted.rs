@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures_util::future::OptionFuture;
 use treewarden_entities::internal::AnyPersistent;
 use treewarden_persistence::actor::{
-    CodecError, Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
+    Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
 };
 use treewarden_persistence::outbox::plumbing::store_of;
 use treewarden_persistence::{Expected, NewEvent};
@@ -18,7 +18,8 @@ use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, read_origin,
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
 use crate::protocol::{
-    Causes, DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, split_activity,
+    Causes, DELETE, NO_REPLY, Names, Origin, Refusal, Request, ReturnAddress, Trace, recode,
+    split_activity,
 };
 use crate::supervision::{Command, Running, Source};
 use crate::tables::publish;
@@ -51,12 +52,6 @@ fn normalize_key<E: DurableEntity>(input: &str) -> Option<String> {
     let parse = |text: &str| text.parse::<E::Key>().ok();
     let key = parse(input).or_else(|| parse(input.strip_prefix('"')?.strip_suffix('"')?));
     key.map(|key| key.to_string())
-}
-
-fn recode<E: DurableEntity>(command: &[u8]) -> Result<(Vec<u8>, Names), CodecError> {
-    let (decoded, mut bytes) = (cbor::decode::<E::Command>(command)?, Vec::new());
-    cbor::encode(&decoded, &mut bytes)?;
-    Ok((bytes, cbor::internal::names(&decoded)))
 }
 
 /// Returns a command, or `None` for a deletion, and its names if it has an idempotency key.
@@ -143,8 +138,13 @@ impl<E: DurableEntity> Hosted<E> {
         let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
         let mut origin = read_origin(E::NAME, headers)?;
         if let Some(origin) = &origin {
-            let admitting =
-                steps.admit(entity, &|| store_of(effects), origin, command, recode::<E>);
+            let admitting = steps.admit(
+                entity,
+                &|| store_of(effects),
+                origin,
+                command,
+                recode::<E::Command>,
+            );
             match admitting.await? {
                 Admission::New => {}
                 Admission::Repeated(reply) => return Ok(reply),

@@ -1,12 +1,11 @@
 //! How records and commands are encoded.
 
-use std::fmt::Display;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::de::value::StrDeserializer;
 use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
+
+use super::variants::Variant;
 
 /// The size limit of a stored command or reply.
 pub(crate) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
@@ -91,35 +90,10 @@ pub(crate) fn encode_command<C: Serialize + DeserializeOwned>(
         return Ok(true);
     };
     match cbor::decode::<C>(into) {
-        Err(_) if lacks_variant::<C>(command_name(into)) => Ok(false),
+        Err(_) if Variant::of::<C>(command_name(into)) == Variant::Unknown => Ok(false),
         Err(_) => Err(format!("it does not decode: {error}").into()),
         Ok(_) => Err(error),
     }
-}
-
-/// The outcome of decoding only the name of a variant.
-#[derive(Debug, thiserror::Error)]
-#[error("{self:?}")]
-enum NameError {
-    UnknownVariant,
-    Other,
-}
-
-impl serde::de::Error for NameError {
-    fn custom<T: Display>(_: T) -> Self {
-        Self::Other
-    }
-
-    fn unknown_variant(_: &str, _: &'static [&'static str]) -> Self {
-        Self::UnknownVariant
-    }
-}
-
-/// Returns whether `C` is an enum that cannot decode the variant with this name.
-#[cold]
-fn lacks_variant<C: DeserializeOwned>(name: &str) -> bool {
-    let decoded = C::deserialize(StrDeserializer::new(name));
-    matches!(decoded, Err(NameError::UnknownVariant))
 }
 
 /// Splits a wrapped command into the encoded address and the command.

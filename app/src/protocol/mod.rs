@@ -53,6 +53,7 @@ mod tests;
 mod timer;
 mod timer_names;
 mod trace;
+mod variants;
 mod view;
 mod write_token;
 

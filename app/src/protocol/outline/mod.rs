@@ -13,9 +13,12 @@ use std::collections::HashMap;
 use bytes::Bytes;
 use ciborium::Value;
 use ring::digest::{Context, SHA256};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{CodecError, cbor};
 
-use super::{Replied, fingerprint};
+use super::variants::Variant;
+use super::{Replied, command_name, fingerprint};
 
 /// A command with more data items has no outline.
 const ITEMS_MAX: usize = 4096;
@@ -28,6 +31,22 @@ pub(crate) type Names = Vec<&'static str>;
 
 /// Decodes a command, and returns this release's encoding of it.
 pub(crate) type Recode = fn(&[u8]) -> Result<(Vec<u8>, Names), CodecError>;
+
+/// A command that does not decode, and what this release knows about its variant.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct Undecodable(CodecError, Variant);
+
+/// The [`Recode`] for commands of the type `C`.
+pub(crate) fn recode<C: Serialize + DeserializeOwned>(
+    command: &[u8],
+) -> Result<(Vec<u8>, Names), CodecError> {
+    let undecodable = |error| Undecodable(error, Variant::of::<C>(command_name(command)));
+    let decoded: C = cbor::decode(command).map_err(undecodable)?;
+    let mut bytes = Vec::new();
+    cbor::encode(&decoded, &mut bytes)?;
+    Ok((bytes, cbor::internal::names(&decoded)))
+}
 
 /// The first byte of a hash, which is the type of its data.
 const INTEGER: u8 = b'i';
@@ -141,18 +160,17 @@ fn lacks_key(outline: &Value, names: &[&str], lacks: &dyn Fn(&[u8]) -> bool) -> 
 
 /// Returns the digest of this release's encoding, without the arguments that it does not have.
 fn meaning_of(mut command: Value, recode: Recode) -> Option<Bytes> {
-    loop {
-        let error = match recode(&encoded(&command)) {
-            Ok((current, _)) => return Some(fingerprint(&current)),
-            Err(error) => error.to_string(),
-        };
-        let (unknown, _) = error.split_once("unknown field `")?.1.split_once('`')?;
-        let arguments = command.as_map_mut()?.first_mut()?.1.as_map_mut()?;
-        let at = arguments
-            .iter()
-            .position(|it| it.0.as_text() == Some(unknown))?;
-        arguments.remove(at);
-    }
+    let error = match recode(&encoded(&command)) {
+        Ok((current, _)) => return Some(fingerprint(&current)),
+        Err(error) => error,
+    };
+    let Undecodable(_, Variant::Arguments(known)) = error.downcast_ref()? else {
+        return None;
+    };
+    let arguments = command.as_map_mut()?.first_mut()?.1.as_map_mut()?;
+    arguments.retain(|(name, _)| name.as_text().is_none_or(|name| known.contains(&name)));
+    let (current, _) = recode(&encoded(&command)).ok()?;
+    Some(fingerprint(&current))
 }
 
 /// Returns whether `retry` is the first command with further fields that have their defaults.

@@ -72,8 +72,16 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
 }
 
 fn recode(command: &[u8]) -> Result<(Vec<u8>, Names), CodecError> {
-    let command: Command = cbor::decode(command)?;
-    Ok((bytes(&command), cbor::internal::names(&command)))
+    super::recode::<Command>(command)
+}
+
+#[test]
+fn variants_and_arguments_are_found_with_their_aliases() {
+    assert_eq!(Variant::of::<Command>("other"), Variant::Unknown);
+    assert_eq!(Variant::of::<Color>("Red"), Variant::Other);
+    assert_eq!(Variant::of::<Line>("cents"), Variant::Other);
+    let arguments = Variant::Arguments(&["items", "lines"]);
+    assert_eq!(Variant::of::<Command>("add"), arguments);
 }
 
 fn record(command: &Json) -> Replied {
