@@ -21,6 +21,7 @@ mod activity;
 mod answers;
 pub(crate) mod broadcasts;
 mod call_id;
+mod cause_id;
 mod causes;
 #[cfg(feature = "cron")]
 pub(crate) mod cron;
@@ -61,7 +62,7 @@ pub use self::{
     activity::*, answers::*, idempotency_key::*, position::*, selection::*, view::*, write_token::*,
 };
 pub(crate) use self::{
-    call_id::*, causes::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*, origin::*,
-    outline::*, progress::*, queues::*, records::*, refusal::*, remote::*, request::*, senders::*,
-    service::*, suspect::*, timer::*, timer_names::*, trace::*,
+    call_id::*, cause_id::*, causes::*, encoding::*, holds::*, keys::*, lanes::*, lineage::*,
+    origin::*, outline::*, progress::*, queues::*, records::*, refusal::*, remote::*, request::*,
+    senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
 };

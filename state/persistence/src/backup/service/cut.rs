@@ -10,7 +10,8 @@ use super::format::{self, Mark, PartId};
 use super::frozen::Frozen;
 use crate::{Store, store};
 
-/// The error for a request of a later release.
+/// The error for a request of a later release. Earlier releases send it without a code, so the
+/// text is part of the protocol and cannot change.
 pub(super) const UNKNOWN_REQUEST: &str = "the request is malformed";
 
 /// Returns the range of a journal, or `None` to leave the journal out. A journal in the store of
