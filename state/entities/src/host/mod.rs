@@ -557,6 +557,9 @@ where
         loop {
             for place in 0..self.shards.len() {
                 let (_, shard) = self.shards.at(place);
+                if shard.table.is_empty() {
+                    continue;
+                }
                 let token = shard.token.unwrap_or_default();
                 for resident in shard.table.iter_mut() {
                     if let Some(extra) = &mut resident.extra {
