@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use treewarden_base::sort;
 use treewarden_operate::internal::memory_limits;
 
 /// The default budget is this fraction of the memory that the process may use.
@@ -50,7 +51,7 @@ pub(crate) fn divide(budget: u64, used: &[u64]) -> Vec<u64> {
             .collect();
     }
     let mut ascending = used.to_vec();
-    ascending.sort_unstable();
+    sort::ascending(&mut ascending);
     let (mut left, mut sharing) = (budget, count);
     for used in ascending {
         if used <= left / sharing {

@@ -1,10 +1,10 @@
 //! The metrics and the health check. They cover the ranges of this node.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use tokio::time::Instant;
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{HealthProblem, MetricFamily};
@@ -36,7 +36,7 @@ pub(super) fn register(shared: &Shared, messaging: &Arc<Messaging>, functions: A
 }
 
 /// Returns the names of the queues, including outboxes that this release does not have.
-pub(crate) fn queue_names(messaging: &Messaging) -> BTreeSet<String> {
+pub(crate) fn queue_names(messaging: &Messaging) -> SortedSet<String> {
     let fixed = [QueueKind::Messages, QueueKind::Timers].map(|kind| kind.queue(""));
     let known = fixed.iter().chain(messaging.declared.queues.keys());
     known
@@ -48,7 +48,7 @@ pub(crate) fn queue_names(messaging: &Messaging) -> BTreeSet<String> {
 /// Describes the holds of all ranges.
 #[derive(Default)]
 struct Held {
-    paused: BTreeSet<String>,
+    paused: SortedSet<String>,
     quarantined: Vec<String>,
     waiting: Vec<String>,
 }
@@ -75,8 +75,8 @@ fn timers_on_disk(messaging: &Messaging) -> usize {
     messaging.served().map(|it| it.disk_timers.count()).sum()
 }
 
-fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
-    let mut queues = BTreeMap::<String, Totals>::new();
+fn totals(messaging: &Messaging) -> SortedMap<String, Totals> {
+    let mut queues = SortedMap::<String, Totals>::new();
     for queue in messaging.served().flat_map(|state| state.queues()) {
         queue.with(|queue, _| {
             let name = &*queue.name;

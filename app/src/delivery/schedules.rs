@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::sleep;
 use treewarden_base::backoff::grown;
+use treewarden_base::join::join_all;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
 

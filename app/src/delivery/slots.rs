@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedMutexGuard, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
+use treewarden_base::task;
 use treewarden_resilience::Dice;
 use treewarden_runtime::Failure;
 
@@ -43,7 +44,7 @@ impl Slot {
             token: Dice::unseeded().roll(),
         };
         let (grant, granted) = oneshot::channel();
-        tokio::spawn(holder.hold(limit, turn, grant));
+        task::spawn(holder.hold(limit, turn, grant));
         granted.await?
     }
 

@@ -7,11 +7,13 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, try_join_all, try_join5};
+use futures_util::future::{BoxFuture, try_join5};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use treewarden_base::backoff::grown;
+use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
 
@@ -166,7 +168,7 @@ pub(super) async fn serve(
         if let Ranges::One(range) = ranges {
             return worker(range).await;
         }
-        let mut workers: JoinSet<_> = ranges.iter().map(worker).collect();
+        let mut workers: JoinSet<_> = ranges.iter().map(worker).map(task::erased).collect();
         workers.join_next().await.expect("there are ranges")?
     };
     tokio::select! {

@@ -1,6 +1,7 @@
 //! What the owner of a range reports to an operator. The dashboard gets these fields as JSON.
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::sort;
 use treewarden_entities::admin::payload_json;
 
 use super::Trace;
@@ -68,7 +69,7 @@ impl Listing {
     pub(crate) fn add(&mut self, other: Self) {
         self.total += other.total;
         self.listed.extend(other.listed);
-        self.listed.sort_by_key(|it| (it.stage, it.at));
+        sort::by_key(&mut self.listed, |it| (it.stage, it.at));
         self.listed.truncate(LISTED_MAX);
     }
 }

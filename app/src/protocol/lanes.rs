@@ -10,6 +10,7 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::sorted::SortedMap;
 
 use super::{Record, TimerSet};
 use crate::base::{DELAY_MAX, Now};
@@ -26,7 +27,7 @@ pub(crate) const MOVED_MAX: usize = 256;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Lanes {
-    lanes: BTreeMap<u8, Lane>,
+    lanes: SortedMap<u8, Lane>,
     /// The rows that have failed to return, by ID.
     #[serde(skip)]
     pub(crate) unreadable: BTreeMap<u64, Unreadable>,

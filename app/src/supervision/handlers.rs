@@ -15,6 +15,7 @@ use bytes::Bytes;
 use dashmap::DashMap;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tracing::Span;
+use treewarden_base::sort;
 use treewarden_runtime::plumbing::spans;
 use treewarden_runtime::{Failure, MessageContext, Panic};
 
@@ -119,7 +120,7 @@ impl Handlers {
                 found.push((entry.since, entry.command.clone(), value));
             }
         }
-        found.sort_by(|a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
+        sort::by(&mut found, |a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
         found.into_iter().map(|it| (it.1, it.2)).collect()
     }
 

@@ -3,8 +3,8 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
 use tokio::time::{Instant, timeout_at};
+use treewarden_base::join::try_join_all;
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_runtime::Failure;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::{Rules, now_ms, outbox_in, rules_of};
 use treewarden_persistence::outbox::{Outbox, SenderOptions};
@@ -36,14 +37,14 @@ pub(crate) struct RangeState {
     pub(crate) keys: Arc<Followed<Keys>>,
     pub(crate) key_index: KeyIndex,
     /// The queues that a program has added, by name.
-    added: Mutex<BTreeMap<Arc<str>, Arc<Queue>>>,
+    added: Mutex<SortedMap<Arc<str>, Arc<Queue>>>,
     /// The number of the last entity incarnation that has used this state.
     pub(crate) writers: AtomicU32,
     pub(crate) workers: AtomicU32,
     /// How many runs of a schedule were skipped for an activity, by its entity and its timer.
     overlaps: Mutex<BTreeMap<(String, String), u32>>,
     /// The errors of the journals whose work has failed.
-    pub(crate) problems: Mutex<BTreeMap<Arc<str>, String>>,
+    pub(crate) problems: Mutex<SortedMap<Arc<str>, String>>,
 }
 
 /// Returns the rules for messages and timers, which are retried without limit.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tokio::runtime::Handle;
+use treewarden_base::task;
 use treewarden_persistence::Store;
 
 use crate::node::AnyEntity;
@@ -49,7 +50,7 @@ impl Drop for Commit {
                 pending_in: None,
                 ..*self
             };
-            runtime.spawn(async move {
+            task::spawn_on(&runtime, async move {
                 let settled = store.transaction().commit();
                 drop(store);
                 drop((settled.await, later));

@@ -3,17 +3,19 @@
 //! No guarantee depends on these clocks, but a timer that moves between two nodes is early or late
 //! by their difference, and a node with a wrong date may reject valid certificates.
 
-use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 use treewarden_base::clock::wall_clock;
+use treewarden_base::join::join_all;
+use treewarden_base::sort;
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::internal::Server;
 use treewarden_cluster::membership::{NodeId, State};
-use treewarden_runtime::{Actor, Context, Failure, HealthProblem, MetricFamily, System};
+use treewarden_runtime::{Failure, HealthProblem, MetricFamily, System};
 use treewarden_supervisor::{Child, TaskContext};
 
 use super::peers::Peers;
@@ -25,19 +27,7 @@ const MEASURE_EVERY: Duration = Duration::from_secs(10);
 const OFFSET_MAX: f64 = 2.0;
 
 /// How many seconds the clock of each other node is ahead of this node's.
-type Offsets = BTreeMap<String, f64>;
-
-struct Server;
-
-impl Actor for Server {
-    type Msg = ReadClock;
-    type Error = Infallible;
-
-    async fn handle(&mut self, read: ReadClock, _: &mut Context<Self>) -> Result<(), Infallible> {
-        read.0.send(wall_clock());
-        Ok(())
-    }
-}
+type Offsets = SortedMap<String, f64>;
 
 struct Clocks {
     peers: Arc<Peers>,
@@ -71,7 +61,8 @@ pub(super) fn child(system: &System, peers: Arc<Peers>) -> Child {
 
 impl Clocks {
     async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
-        let _exposed = self.peers.expose(&self.name, Server)?;
+        let server = Server::new(|ReadClock(reply)| reply.send(wall_clock()));
+        let _serving = server.expose(&self.peers.node, &self.name, &self.name)?;
         cx.ready();
         tokio::select! {
             () = cx.cancelled() => Ok(()),
@@ -86,7 +77,9 @@ impl Clocks {
             let mut peers = self.peers.node.members();
             peers.retain(|peer| matches!(peer.state, State::Alive));
             let own = self.peers.node.id().name;
-            peers.sort_by_key(|peer| (peer.id.name < own, peer.id.name.clone()));
+            sort::by_key(&mut peers, |peer| {
+                (peer.id.name < own, peer.id.name.clone())
+            });
             peers.truncate(treewarden_cluster::NEIGHBORS);
             let offsets = join_all(peers.iter().map(|peer| self.measure(&peer.id))).await;
             let offsets: Offsets = offsets.into_iter().flatten().collect();

@@ -1,10 +1,10 @@
 //! How the nodes of a cluster select, learn and raise the format level.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sorted::SortedMap;
 use treewarden_cluster::membership::{DownReason, Metadata, State};
 use treewarden_consensus::VoterState;
 use treewarden_persistence::Store;
@@ -110,8 +110,8 @@ impl Peers {
     }
 
     /// Returns the voters and members that may not read the newest formats, with the reasons.
-    fn obstacles(&self, voters: Vec<String>) -> BTreeMap<String, &'static str> {
-        let mut obstacles = BTreeMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
+    fn obstacles(&self, voters: Vec<String>) -> SortedMap<String, &'static str> {
+        let mut obstacles = SortedMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
         let (members, own) = (self.node.members(), self.node.agent().metadata());
         let others = members
             .iter()
@@ -156,7 +156,7 @@ impl Peers {
     }
 }
 
-fn describe(obstacles: &BTreeMap<String, &str>) -> Option<String> {
+fn describe(obstacles: &SortedMap<String, &str>) -> Option<String> {
     let each = obstacles
         .iter()
         .map(|(node, why)| format!("the node {node} {why}"));

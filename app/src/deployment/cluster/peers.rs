@@ -6,13 +6,13 @@ use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
 use treewarden_cluster::Node;
-use treewarden_runtime::{Actor, ActorRef, Failure};
+use treewarden_runtime::Failure;
 use treewarden_sharding::{Authority, Sharding};
 use treewarden_volumes::Volumes;
 
 use crate::base::{Formats, Layout, Range};
 use crate::node::{Agreement, Profile, Shared, TURN_MAX};
-use crate::protocol::{RemoteMessage, Suspect};
+use crate::protocol::Suspect;
 
 /// The suspects that other nodes have announced, each with the time and its range.
 pub(super) type Announced = Mutex<Vec<(Instant, Range, Suspect)>>;
@@ -27,30 +27,6 @@ pub(crate) struct Peers {
     /// Whether the database has stores. The service is then not new, even if its Raft store is.
     pub(super) has_data: bool,
     pub(super) announced: Arc<Announced>,
-}
-
-/// Withdraws and stops a server when it is dropped.
-pub(super) struct Exposed<'a, M: RemoteMessage>(&'a Node, &'a str, ActorRef<M>);
-
-impl<M: RemoteMessage> Drop for Exposed<'_, M> {
-    fn drop(&mut self) {
-        self.0.withdraw(self.1);
-        self.2.kill();
-    }
-}
-
-impl Peers {
-    /// Starts an actor that other nodes reach under this name.
-    pub(super) fn expose<'a, A: Actor<Msg: RemoteMessage>>(
-        &'a self,
-        name: &'a str,
-        server: A,
-    ) -> Result<Exposed<'a, A::Msg>, Failure> {
-        let server = treewarden_cluster::internal::spawn(self.node.system(), name, server);
-        let exposed = Exposed(&self.node, name, server);
-        self.node.expose(name, &exposed.2)?;
-        Ok(exposed)
-    }
 }
 
 pub(super) const PROFILE: Profile = Profile {

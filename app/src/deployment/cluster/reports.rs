@@ -2,19 +2,20 @@
 //!
 //! Nothing is sent unless a dashboard or `treewarden top` is open.
 
-use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::Instant;
+use treewarden_base::join::join_all;
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
+use treewarden_cluster::internal::Server;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteAskError;
 use treewarden_operate::Operate;
 use treewarden_operate::internal::{PEER_TIMEOUT, PEERS, PeerReply, node_report};
-use treewarden_runtime::{Action, Actor, Context, Failure, System};
+use treewarden_runtime::{Action, Failure, System};
 use treewarden_supervisor::Child;
 
 use super::peers::Peers;
@@ -24,24 +25,20 @@ use crate::protocol::ReadReport;
 /// health. It is asked again after this time for each peer, because all of them may be asking.
 const UNSERVED_FOR: Duration = Duration::from_secs(3);
 
-/// It attaches at the first request, in case the program serves no dashboard on this node.
-struct Server(System, Option<Operate>);
-
-impl Actor for Server {
-    type Msg = ReadReport;
-    type Error = Infallible;
-
-    async fn handle(&mut self, read: ReadReport, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let operate = self
-            .1
-            .get_or_insert_with(|| Operate::attach(&self.0))
+fn server(system: System) -> Server<ReadReport> {
+    // It attaches at the first request, in case the program serves no dashboard on this node.
+    let mut attached = None;
+    Server::waiting(move |ReadReport(reply)| {
+        let operate = attached
+            .get_or_insert_with(|| Operate::attach(&system))
             .clone();
-        // A panic in the program's metrics fails only this request.
-        if let Ok(report) = tokio::spawn(node_report(operate)).await {
-            read.0.send(report);
-        }
-        Ok(())
-    }
+        Box::pin(async move {
+            // A panic in the program's metrics fails only this request.
+            if let Ok(report) = task::spawn(node_report(operate)).await {
+                reply.send(report);
+            }
+        })
+    })
 }
 
 struct Reports {
@@ -68,8 +65,8 @@ pub(super) fn child(system: &System, peers: Arc<Peers>) -> Child {
     Child::task("$reports", move |cx| {
         let reports = reports.clone();
         async move {
-            let server = Server(cx.system().clone(), None);
-            let _exposed = reports.peers.expose(&reports.name, server)?;
+            let name = &reports.name;
+            let _serving = server(cx.system().clone()).expose(&reports.peers.node, name, name)?;
             cx.ready();
             cx.cancelled().await;
             Ok::<_, Failure>(())
@@ -90,7 +87,7 @@ async fn collect(reports: Weak<Reports>) -> Result<String, Failure> {
         .retain(|(_, at)| at.elapsed() < pause);
     let replies = join_all(members.iter().map(|member| reports.ask(&member.id))).await;
     let names = members.iter().map(|member| member.id.name.to_string());
-    Ok(serde_json::to_string(&BTreeMap::from_iter(
+    Ok(serde_json::to_string(&SortedMap::from_iter(
         names.zip(replies),
     ))?)
 }

@@ -3,18 +3,18 @@
 //! A suspect runs in a turn, which needs all voters and replicas, and a lease in the Raft store.
 //! An aborting node also sends its suspects to its peers, in case it can no longer write.
 
-use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
 use tokio::time::Instant;
+use treewarden_base::join::join_all;
 use treewarden_base::lease::{LeaseError, Token};
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::internal::Server;
 use treewarden_consensus::VoterState;
-use treewarden_runtime::{Actor, Context, Failure};
+use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
 use super::peers::{Announced, Peers};
@@ -35,7 +35,9 @@ impl Peers {
         Child::task("$quarantine", move |cx| {
             let (peers, name) = (self.clone(), self.quarantine_name());
             async move {
-                let _exposed = peers.expose(&name, Server(peers.announced.clone()))?;
+                let announced = peers.announced.clone();
+                let server = Server::new(move |notice| receive(&announced, notice));
+                let _serving = server.expose(&peers.node, &name, &name)?;
                 on_start()?;
                 cx.ready();
                 cx.cancelled().await;
@@ -107,30 +109,22 @@ impl Peers {
     }
 }
 
-struct Server(Arc<Announced>);
-
-impl Actor for Server {
-    type Msg = Notice;
-    type Error = Infallible;
-
-    async fn handle(&mut self, notice: Notice, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let Notice(range, suspect, reply) = notice;
-        if let Ok(suspect) = Suspect::decode(Suspect::NAME, 1, &suspect) {
-            let doing = if suspect.has_aborted {
-                "aborting"
-            } else {
-                "allocating much memory"
-            };
-            tracing::warn!(
-                target: "treewarden::app",
-                what = %suspect.subject, "another node is {doing} inside this work"
-            );
-            let mut announced = self.0.locked();
-            announced.retain(|notice| notice.0.elapsed() < NOTICE_KEPT);
-            announced.push((Instant::now(), range, suspect));
-            drop(announced);
-            reply.send(());
-        }
-        Ok(())
+fn receive(announced: &Announced, notice: Notice) {
+    let Notice(range, suspect, reply) = notice;
+    if let Ok(suspect) = Suspect::decode(Suspect::NAME, 1, &suspect) {
+        let doing = if suspect.has_aborted {
+            "aborting"
+        } else {
+            "allocating much memory"
+        };
+        tracing::warn!(
+            target: "treewarden::app",
+            what = %suspect.subject, "another node is {doing} inside this work"
+        );
+        let mut announced = announced.locked();
+        announced.retain(|notice| notice.0.elapsed() < NOTICE_KEPT);
+        announced.push((Instant::now(), range, suspect));
+        drop(announced);
+        reply.send(());
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
+use treewarden_base::task;
 use treewarden_persistence::storage::cluster_table::{Entry, Request};
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
@@ -33,7 +34,7 @@ pub(super) struct Batches(mpsc::Sender<Waiting>);
 impl Batches {
     pub(super) fn start(schema: Arc<dyn Schema>) -> Self {
         let (sender, queue) = mpsc::channel(REQUESTS_MAX);
-        tokio::spawn(run(schema, queue));
+        task::spawn(run(schema, queue));
         Self(sender)
     }
 

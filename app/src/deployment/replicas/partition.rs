@@ -5,15 +5,15 @@
 //! replicas without contact, the one with more broken links stands aside, or else the younger one.
 //! The best replica never does, so some replica always serves. Safety does not depend on this.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::sorted::SortedMap;
 
 use crate::protocol::replicas::Row;
 
 /// The rows that have not expired, by the names of their replicas.
-pub(super) type Rows = BTreeMap<String, Row>;
+pub(super) type Rows = SortedMap<String, Row>;
 
 #[derive(Debug)]
 pub(super) struct Partition {
@@ -21,7 +21,7 @@ pub(super) struct Partition {
     /// It exceeds the TTL of a row, so a replica that has died is never confirmed.
     confirm_after: Duration,
     /// Since when each peer has been without contact, and since when it has also ranked higher.
-    lost: BTreeMap<String, (Instant, Option<Instant>)>,
+    lost: SortedMap<String, (Instant, Option<Instant>)>,
     takes_part: bool,
 }
 
@@ -37,7 +37,7 @@ impl Partition {
         Self {
             name,
             confirm_after: ttl + ttl / 2,
-            lost: BTreeMap::new(),
+            lost: SortedMap::new(),
             takes_part: false,
         }
     }

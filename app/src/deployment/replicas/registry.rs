@@ -1,12 +1,12 @@
 //! [`Replica`]: keeps the row of this replica, and connects gossip with the rows of the others.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sorted::{SortedMap, SortedSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -34,7 +34,7 @@ const LISTED_MAX: usize = 8;
 /// The partition policy that declares unreachable members down once their rows have expired. It has
 /// the time from which each such member counts as gone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ByDatabase(Arc<Mutex<BTreeMap<NodeId, Instant>>>);
+pub(super) struct ByDatabase(Arc<Mutex<SortedMap<NodeId, Instant>>>);
 
 impl PartitionPolicy for ByDatabase {
     fn decide(&self, view: &View) -> Verdict {
@@ -172,7 +172,7 @@ impl Replica {
         };
         Row {
             address: self.node.agent().addr(),
-            unreached: BTreeSet::from_iter(rows.keys().filter(|peer| !is_reached(peer)).cloned()),
+            unreached: SortedSet::from_iter(rows.keys().filter(|peer| !is_reached(peer)).cloned()),
             revision: self.revision.load(Relaxed),
         }
     }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, timeout_at};
+use treewarden_base::join::join_all;
+use treewarden_base::sort;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::Failure;
 
@@ -80,8 +81,7 @@ pub(super) async fn list(
             Err(error) => errors.push(error),
         }
     }
-    all.listed
-        .sort_by_key(|it| (it.stage != Stage::Failing, it.at));
+    sort::by_key(&mut all.listed, |it| (it.stage != Stage::Failing, it.at));
     Some((
         (
             all.total,

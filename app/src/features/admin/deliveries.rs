@@ -3,13 +3,14 @@
 //! The pause of an entity is stored in its range, which refuses its messages and timers. The pause
 //! of an entity type or of an outbox is stored in every range.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use futures_util::future::join_all;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_base::join::join_all;
+use treewarden_base::sorted::SortedMap;
+use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
@@ -125,12 +126,12 @@ impl Admin {
     }
 
     /// Returns each pause with the number of ranges that have it.
-    async fn paused_ranges(&self) -> Result<BTreeMap<Deliveries, usize>, AdminError> {
+    async fn paused_ranges(&self) -> Result<SortedMap<Deliveries, usize>, AdminError> {
         let ranges = Range::all().collect();
         let paused: Vec<Vec<String>> = self
             .ask_ranges("list the pauses", ranges, PAUSED, &())
             .await?;
-        let mut counts = BTreeMap::new();
+        let mut counts = SortedMap::new();
         for name in paused.into_iter().flatten() {
             *counts.entry(Deliveries(name)).or_default() += 1;
         }
@@ -158,12 +159,12 @@ impl Admin {
     }
 
     /// Calls a service in all these ranges, even if some of them fail.
-    pub(super) async fn ask_ranges<R: DeserializeOwned>(
+    pub(super) async fn ask_ranges<R: DeserializeOwned + Send + 'static>(
         &self,
         operation: &str,
         ranges: Vec<Range>,
         service: &str,
-        request: &impl Serialize,
+        request: &(impl Serialize + Sync),
     ) -> Result<Vec<R>, AdminError> {
         let ask = |range| self.shared.call_range(range, service, request);
         let responses = join_all(ranges.into_iter().map(ask)).await;
@@ -203,7 +204,7 @@ where
     Action::new(path, verb, effect, move |order: ActionOrder| {
         let acting = act(admin.clone(), order.value);
         // The task reaches all ranges even if the operator disconnects.
-        async move { tokio::spawn(acting).await? }
+        async move { task::spawn(acting).await? }
     })
 }
 

@@ -6,7 +6,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use treewarden_base::join::join_all;
 use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily};
 use treewarden_supervisor::Child;
 

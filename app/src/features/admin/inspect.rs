@@ -1,6 +1,6 @@
 //! Lists the keys of an entity type, and reads the events of one entity.
 
-use futures_util::future::try_join_all;
+use treewarden_base::join::try_join_all;
 use treewarden_entities::admin::{Merge, check_limit, stored_events, stored_keys};
 use treewarden_runtime::Failure;
 

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout_at};
+use treewarden_base::join::join_all;
 use treewarden_persistence::outbox::plumbing::{DONE, TRIED, count_dead, numbers};
 use treewarden_persistence::outbox::{DeadLetter, Outbox};
 use treewarden_runtime::{Action, ActionOrder, Failure};

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::time::timeout;
+use treewarden_base::task;
 use treewarden_persistence::Store;
 use treewarden_persistence::follow::{
     Cursor, EventId, FollowError, Followed, Projection, Undecoded,
@@ -140,7 +141,7 @@ impl Guard {
             self.clear(|_| true);
             let holds = self.range.holds.clone();
             // After an error, the next owner clears the record in the same way.
-            tokio::spawn(async move { holds.save().await });
+            task::spawn(async move { holds.save().await });
         }
     }
 }

@@ -1,15 +1,16 @@
 //! [`ReadModel`]: inspects and rebuilds a read model on all nodes.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join_all, try_join_all};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::join::{join_all, try_join_all};
 use treewarden_base::random::fresh_seed;
+use treewarden_base::sorted::SortedSet;
+use treewarden_base::task;
 use treewarden_runtime::{Action, Failure};
 
 use super::parts::{Part, Parts, Target};
@@ -84,7 +85,7 @@ impl ReadModel {
         self.catch_up(homes).await
     }
 
-    async fn catch_up(&self, homes: BTreeSet<Range>) -> Result<(), ReadModelError> {
+    async fn catch_up(&self, homes: SortedSet<Range>) -> Result<(), ReadModelError> {
         let started = Instant::now();
         let wait = |home| async move {
             loop {
@@ -195,7 +196,7 @@ impl ReadModel {
             let read_model = self.clone();
             async move {
                 // The task reaches all ranges even if the operator disconnects.
-                tokio::spawn(async move { read_model.rebuild().await }).await??;
+                task::spawn(async move { read_model.rebuild().await }).await??;
                 Ok("the read model was emptied and is being rebuilt".to_owned())
             }
         })

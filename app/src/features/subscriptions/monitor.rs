@@ -1,11 +1,11 @@
 //! The metrics and the health of subscriptions.
 
-use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
+use treewarden_base::sorted::SortedMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{HealthProblem, MetricFamily};
 
@@ -17,8 +17,8 @@ use crate::node::Shared;
 use crate::tables::Watchers;
 
 pub(super) struct Counts {
-    pub(super) types: BTreeMap<&'static str, OfType>,
-    errors: BTreeMap<&'static str, AtomicU64>,
+    pub(super) types: SortedMap<&'static str, OfType>,
+    errors: SortedMap<&'static str, AtomicU64>,
     /// The error of the last request that has failed.
     outage: Mutex<String>,
 }
@@ -88,7 +88,7 @@ fn metrics(shared: &Shared, counts: &Counts) -> Vec<MetricFamily> {
     ];
     let types = counts.types.iter();
     let values = types.map(|(name, it)| (*name, [it.open.get(), 0, it.retrying.get()]));
-    let mut values: BTreeMap<_, _> = values.collect();
+    let mut values: SortedMap<_, _> = values.collect();
     let hub = Hub::of(shared);
     for link in hub.iter().flat_map(|hub| hub.links.values()) {
         let is_interrupted = link.is_interrupted();

@@ -6,10 +6,11 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::Store;
 use treewarden_persistence::follow::Cursor;
 use treewarden_runtime::Failure;
@@ -123,7 +124,7 @@ fn open(shared: &Arc<Shared>, store: &Store, id: u64) {
     watchers.count.fetch_add(1, Ordering::SeqCst);
     watchers.sessions.locked().insert(id, session.clone());
     let shared = Arc::downgrade(shared);
-    tokio::spawn(async move {
+    task::spawn(async move {
         sleep(UNUSED_MAX).await;
         while std::mem::take(&mut session.state.locked().is_used) {
             sleep(UNUSED_MAX).await;

@@ -5,8 +5,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
 use tokio::time::Instant;
+use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::{DONE, VERSION, numbers};
 use treewarden_persistence::{AppendError, Expected, NewEvent, Transaction};

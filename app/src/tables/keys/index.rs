@@ -15,8 +15,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 
-use futures_util::future::try_join_all;
 use tokio::sync::OnceCell;
+use treewarden_base::join::try_join_all;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::{AppendError, Expected, NewEvent};
 use treewarden_runtime::Failure;

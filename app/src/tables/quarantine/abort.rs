@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use crate::protocol::{Subject, Suspect};
@@ -126,7 +127,7 @@ fn record() {
     for work in stopped_work() {
         let (holds, subject, recording) = (work.holds.clone(), (work.subject)(), recording.clone());
         lines += &format!("treewarden: the process is aborting inside the {subject}\n");
-        work.runtime.spawn(async move {
+        task::spawn_on(&work.runtime, async move {
             store(&holds, &subject).await;
             drop(recording);
         });

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::abort::{Work, is_watching, polled_work};
@@ -81,6 +82,7 @@ fn keep_sampling() {
 fn announce(work: &Work) {
     let (agreement, range) = (work.holds.quarantine.agreement.clone(), work.holds.range);
     let suspect = Suspect::after(&(work.subject)(), None, now_ms());
-    work.runtime
-        .spawn(async move { agreement.announce(range, &suspect).await });
+    task::spawn_on(&work.runtime, async move {
+        agreement.announce(range, &suspect).await
+    });
 }

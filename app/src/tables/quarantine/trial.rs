@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
 
 use super::LONG_TURN_SHARES;
@@ -212,7 +213,7 @@ impl Holds {
             state.on_trial.insert(subject.clone(), trial.downgrade());
             Ok(())
         })?;
-        tokio::spawn(
+        task::spawn(
             self.clone()
                 .conclude(record, before, ended, turn, busy, long_turn),
         );

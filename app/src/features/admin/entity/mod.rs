@@ -7,13 +7,13 @@ mod owner;
 mod report;
 pub(crate) mod state;
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
+use treewarden_base::sorted::SortedMap;
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use self::state::States;
@@ -30,7 +30,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const CONCURRENT_MAX: usize = 4;
 
 /// The names of an app's entity types, with the states of the event-sourced ones.
-pub(crate) type EntityTypes = BTreeMap<&'static str, Option<States>>;
+pub(crate) type EntityTypes = SortedMap<&'static str, Option<States>>;
 
 struct Reporter {
     admin: Weak<Admin>,
@@ -123,7 +123,7 @@ impl Reporter {
             (owner, asking.await)
         };
         let mut asks: FuturesUnordered<_> = Range::all().map(ask).collect();
-        let (mut incoming, mut failed) = (Listing::default(), BTreeMap::new());
+        let (mut incoming, mut failed) = (Listing::default(), SortedMap::new());
         while let Some((owner, listing)) = asks.next().await {
             match listing {
                 Ok(listing) => incoming.add(listing),

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use futures_util::future::join_all;
+use treewarden_base::join::join_all;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
 

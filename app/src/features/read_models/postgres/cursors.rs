@@ -6,11 +6,10 @@
 //! No statement is prepared outside a transaction, because a pooler could execute it on another
 //! connection.
 
-use std::collections::BTreeMap;
-
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, IsolationLevel, Row, Transaction};
+use treewarden_base::sorted::SortedMap;
 
 use crate::base::Range;
 
@@ -85,7 +84,7 @@ impl Cursors {
         Ok(read_rows(rows)?.pop())
     }
 
-    pub(super) async fn load_all(&self, client: &Client) -> Result<BTreeMap<i32, Saved>, Error> {
+    pub(super) async fn load_all(&self, client: &Client) -> Result<SortedMap<i32, Saved>, Error> {
         let values = [(&self.app as _, Type::TEXT), (&self.name as _, Type::TEXT)];
         let rows = read_rows(client.query_typed(SELECT, &values).await)?;
         Ok(rows.into_iter().map(|row| (row.store, row)).collect())
