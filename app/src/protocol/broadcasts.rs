@@ -22,7 +22,8 @@ pub enum Broadcast<T> {
         /// The name that the entity has given to the activity.
         activity: String,
     },
-    /// Items may be missing here, because the subscriber was too slow or the entity has moved.
+    /// Items may be missing here, because the subscriber was too slow or has arrived during an
+    /// attempt, or because the entity has moved.
     Gap,
 }
 
@@ -60,4 +61,6 @@ pub(crate) struct Cursor {
     /// A random number that identifies the owner's buffer.
     pub(crate) buffer: u64,
     pub(crate) next: u64,
+    /// The subscriber's first place, until it has had a gap. Earlier releases ignore it.
+    pub(crate) joined: Option<u64>,
 }

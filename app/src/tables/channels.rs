@@ -16,30 +16,43 @@ use treewarden_persistence::Store;
 use crate::node::AnyEntity;
 use crate::protocol::broadcasts::{Cursor, Item, Publish, Publisher};
 
-/// The most bytes for one entity, and for all entities.
+/// The most bytes for one entity, and for all entities that have subscribers.
 const BYTES_MAX: (usize, usize) = (1 << 20, 64 << 20);
+/// The most bytes for all other entities. Their items serve a subscriber that follows a move.
+const UNWATCHED_BYTES_MAX: usize = 16 << 20;
 /// What an item costs beside its value.
 const ITEM_BYTES: usize = 96;
 /// Above this number of buffers, only a subscriber creates one.
 const UNWATCHED_MAX: usize = 10_000;
 /// Items and unused buffers are kept for one or two such periods.
 const RETENTION: Duration = Duration::from_secs(10);
-/// The most activities of one entity whose latest attempts are known.
-const PUBLISHERS_MAX: usize = 16;
+/// The most attempts of one entity whose starts are known.
+const PUBLISHERS_MAX: usize = 64;
 
 pub(crate) struct Channels {
     buffers: Arc<Mutex<BTreeMap<String, watch::Sender<Buffer>>>>,
     memory: Arc<Semaphore>,
+    unwatched_memory: Arc<Semaphore>,
 }
 
 pub(crate) struct Buffer {
     /// It identifies the opening of the store. Another owner may have had items since an earlier one.
     opening: watch::Receiver<u64>,
-    pub(crate) end: Cursor,
-    items: VecDeque<(Item, Instant, OwnedSemaphorePermit)>,
+    end: Cursor,
+    items: VecDeque<Kept>,
     bytes: usize,
-    publishers: VecDeque<Publisher>,
+    /// The attempts with the places of their starts. The last one that has published is first.
+    publishers: VecDeque<(Publisher, u64)>,
     used_at: Instant,
+    polled_at: Option<Instant>,
+}
+
+struct Kept {
+    item: Item,
+    /// The place at which its attempt has started, if that is known. Each command has its own.
+    start: Option<u64>,
+    at: Instant,
+    memory: OwnedSemaphorePermit,
 }
 
 impl Buffer {
@@ -49,35 +62,49 @@ impl Buffer {
             end: Cursor {
                 buffer: fresh_seed(),
                 next: 0,
+                joined: None,
             },
             items: VecDeque::new(),
             bytes: 0,
             publishers: VecDeque::new(),
             used_at: Instant::now(),
+            polled_at: None,
         }
     }
 
-    /// Returns `false` for an attempt that another one has replaced.
-    fn admits(&mut self, from: Publisher, is_start: bool) -> bool {
-        if is_start {
-            self.publishers.push_front(from);
-            self.publishers.truncate(PUBLISHERS_MAX);
+    /// Adds items, unless they are from an attempt that another one has replaced.
+    fn publish(&mut self, from: Option<Publisher>, items: Vec<Item>, memory: &Arc<Semaphore>) {
+        let mut start = Some(self.end.next);
+        if let Some(from) = from {
+            let mut known = self.publishers.iter();
+            let latest = known.position(|(other, _)| other.activity == from.activity);
+            if !matches!(items.first(), Some(Item::Started { .. })) {
+                if latest.is_some_and(|at| self.publishers[at].0 != from) {
+                    return;
+                }
+                start = latest.map(|at| self.publishers[at].1);
+            }
+            if let Some(at) = latest {
+                self.publishers.remove(at);
+            }
+            if let Some(start) = start {
+                self.publishers.push_front((from, start));
+                self.publishers.truncate(PUBLISHERS_MAX);
+            }
         }
-        let latest = self
-            .publishers
-            .iter()
-            .find(|it| it.activity == from.activity);
-        latest.is_none_or(|it| *it == from)
+        for item in items {
+            self.push(item, start, memory);
+        }
     }
 
     fn pop(&mut self) -> bool {
         let oldest = self.items.pop_front();
         oldest
-            .inspect(|it| self.bytes -= it.2.num_permits())
+            .inspect(|kept| self.bytes -= kept.memory.num_permits())
             .is_some()
     }
 
-    fn push(&mut self, item: Item, memory: &Arc<Semaphore>) {
+    fn push(&mut self, item: Item, start: Option<u64>, memory: &Arc<Semaphore>) {
         let bytes = ITEM_BYTES
             + if let Item::Value(value) = &item {
                 value.len()
@@ -90,7 +117,12 @@ impl Buffer {
                 && let Ok(permit) = memory.clone().try_acquire_many_owned(bytes as u32)
             {
                 self.bytes += bytes;
-                return self.items.push_back((item, Instant::now(), permit));
+                return self.items.push_back(Kept {
+                    item,
+                    start,
+                    at: Instant::now(),
+                    memory: permit,
+                });
             }
             if !self.pop() {
                 return;
@@ -98,18 +130,36 @@ impl Buffer {
         }
     }
 
-    /// Returns the items from a subscriber's place to the end.
-    pub(crate) fn since(&self, cursor: Cursor) -> Vec<Item> {
+    pub(crate) fn has_news(&self, cursor: Option<Cursor>) -> bool {
+        cursor.is_none_or(|cursor| cursor.buffer != self.end.buffer || cursor.next != self.end.next)
+    }
+
+    /// Returns a subscriber's next place, and the items until there. A new subscriber has no place.
+    pub(crate) fn since(&self, cursor: Option<Cursor>) -> (Cursor, Vec<Item>) {
+        let mut items = Vec::new();
+        let Some(cursor) = cursor else {
+            let joined = Some(self.end.next);
+            return (Cursor { joined, ..self.end }, items);
+        };
         let first = self.end.next - self.items.len() as u64;
         let seen = cursor
             .next
             .checked_sub(first)
             .filter(|_| cursor.buffer == self.end.buffer);
-        let items = self.items.iter().skip(seen.unwrap_or(0) as usize);
-        let gap = seen.is_none().then_some(Item::Gap);
-        gap.into_iter()
-            .chain(items.map(|it| it.0.clone()))
-            .collect()
+        let mut joined = cursor.joined;
+        if seen.is_none() {
+            items.push(Item::Gap);
+            joined = None;
+        }
+        for kept in self.items.iter().skip(seen.unwrap_or(0) as usize) {
+            // The subscriber has missed the start of this attempt.
+            if joined.is_some_and(|joined| kept.start.is_none_or(|start| start < joined)) {
+                items.extend((kept.item != Item::Gap).then_some(Item::Gap));
+                joined = None;
+            }
+            items.push(kept.item.clone());
+        }
+        (Cursor { joined, ..self.end }, items)
     }
 }
 
@@ -118,11 +168,22 @@ impl Channels {
         Self {
             buffers: Arc::default(),
             memory: Arc::new(Semaphore::new(BYTES_MAX.1)),
+            unwatched_memory: Arc::new(Semaphore::new(UNWATCHED_BYTES_MAX)),
         }
     }
 
+    /// Returns the buffer of an entity for a subscriber's poll.
+    pub(crate) fn listen(&self, store: &Store, entity: &str) -> watch::Receiver<Buffer> {
+        let buffer = self.open(store, entity);
+        buffer.send_if_modified(|buffer| {
+            buffer.polled_at = Some(Instant::now());
+            false
+        });
+        buffer.subscribe()
+    }
+
     /// Returns the buffer of an entity, and keeps it from expiring.
-    pub(crate) fn open(&self, store: &Store, entity: &str) -> watch::Sender<Buffer> {
+    fn open(&self, store: &Store, entity: &str) -> watch::Sender<Buffer> {
         let mut buffers = self.buffers.locked();
         if let Some(buffer) = buffers.get(entity) {
             buffer.send_if_modified(|it| {
@@ -149,7 +210,7 @@ impl Channels {
                     while it
                         .items
                         .front()
-                        .is_some_and(|it| it.1.elapsed() >= RETENTION)
+                        .is_some_and(|kept| kept.at.elapsed() >= RETENTION)
                     {
                         it.pop();
                     }
@@ -176,12 +237,12 @@ impl Channels {
         }
         drop(buffers);
         self.open(store, &entity).send_modify(|buffer| {
-            let is_start = matches!(items.first(), Some(Item::Started { .. }));
-            if from.is_none_or(|from| buffer.admits(from, is_start)) {
-                items
-                    .into_iter()
-                    .for_each(|it| buffer.push(it, &self.memory));
-            }
+            let memory = if buffer.polled_at.is_some_and(|at| at.elapsed() < RETENTION) {
+                &self.memory
+            } else {
+                &self.unwatched_memory
+            };
+            buffer.publish(from, items, memory);
         });
     }
 }

@@ -35,11 +35,11 @@ pub(super) fn serve(wiring: &mut Wiring) {
     wiring.services.add(
         LISTEN,
         move |_, store, (entity, cursor): (String, Option<Cursor>)| {
-            let mut buffer = channels.open(&store, &entity).subscribe();
+            let mut buffer = channels.listen(&store, &entity);
             async move {
-                drop(timeout(POLL_MAX, buffer.wait_for(|it| Some(it.end) != cursor)).await);
+                drop(timeout(POLL_MAX, buffer.wait_for(|buffer| buffer.has_news(cursor))).await);
                 let buffer = buffer.borrow();
-                Ok((buffer.end, buffer.since(cursor.unwrap_or(buffer.end))))
+                Ok(buffer.since(cursor))
             }
         },
     );

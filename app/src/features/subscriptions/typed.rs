@@ -109,7 +109,10 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
     /// [activities](crate::ActivityContext::broadcast) broadcast after this future has resolved.
     ///
     /// The owner buffers them for at least 10 seconds, up to 1 MiB for each entity and 64 MiB in all.
-    /// A value that is lost, or does not decode as a `T`, becomes a [gap](crate::Broadcast::Gap).
+    /// Entities without a subscriber share another 16 MiB.
+    ///
+    /// A value that is lost, or does not decode as a `T`, becomes a [gap](crate::Broadcast::Gap). A
+    /// subscriber that has missed the start of an attempt gets a gap before that attempt's next value.
     /// Values have no order relative to the events of a subscription. Each subscriber polls the owner
     /// separately, so share one stream among a large audience.
     ///

@@ -69,3 +69,42 @@ fn subscriber_on_another_node_learns_of_a_failover_and_of_the_next_attempt() {
         }
     });
 }
+
+#[test]
+fn subscriber_gets_a_gap_only_if_it_has_missed_the_start_of_an_attempt() {
+    simulate_small(async || {
+        let (_app, _, desk) = start(1).await;
+        // The buffer of the slow stream expires between two values.
+        for (round, pause) in [(1, SECOND), (2, 60 * SECOND)] {
+            desk.stream(3, pause).await.unwrap();
+            sleep(pause / 2).await;
+            let mut late = desk.broadcasts::<u32>().await.unwrap();
+            assert_eq!(late.recv().await, Some(Broadcast::Gap));
+            assert_eq!(late.recv().await, Some(Broadcast::Value(1)));
+            assert_eq!(late.recv().await, Some(Broadcast::Value(2)));
+            notes(&desk, round).await;
+        }
+        let mut early = desk.broadcasts::<u32>().await.unwrap();
+        desk.stream(2, SECOND).await.unwrap();
+        assert_eq!(early.recv().await, started());
+        assert_eq!(early.recv().await, Some(Broadcast::Value(0)));
+        assert_eq!(early.recv().await, Some(Broadcast::Value(1)));
+    });
+}
+
+#[test]
+fn broadcasts_without_subscribers_do_not_displace_others() {
+    simulate_small(async || {
+        let (_app, office, desk) = start(1).await;
+        let frame = "x".repeat(65_000);
+        for key in 2..68_u64 {
+            for _ in 0..16 {
+                let shouted = office.desks.of(key).shout(frame.clone(), Ok(())).await;
+                assert_eq!(shouted, Ok(Ok(())));
+            }
+        }
+        let mut frames = desk.broadcasts::<String>().await.unwrap();
+        assert_eq!(desk.shout(frame.clone(), Ok(())).await, Ok(Ok(())));
+        assert!(frames.recv().await == Some(Broadcast::Value(frame)));
+    });
+}
