@@ -1,8 +1,9 @@
-//! Values just below the size limit of a transaction.
+//! Large states, up to the size limit of a transaction.
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, Stored};
-use treewarden::testkit::TestClusterBuilder;
+use treewarden::app::{App, AppConfig, Stored};
+use treewarden::prelude::{Supervisor, System};
+use treewarden::testkit::{LogCapture, TestClusterBuilder};
 use treewarden_test_support::{temp_dir, until_some};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -56,4 +57,30 @@ fn largest_state_is_replicated_purged_and_restored() {
             assert_eq!(restored.node(0).0.of(key).bytes().await, Ok(bytes));
         }
     });
+}
+
+#[tokio::test]
+async fn large_state_that_is_written_again_is_logged_once_for_each_doubling() {
+    let log = LogCapture::start(tracing::Level::WARN);
+    let dir = temp_dir();
+    let system = System::new("test");
+    let config = AppConfig::new("test").data_dir(dir.path());
+    let mut app = App::open(&system, config).await.unwrap();
+    let text = app.entities::<Text>().unwrap().of("hall");
+    let tree = Supervisor::one_for_one("test").child(app.child());
+    let tree = tree.start(&system).await.unwrap();
+    for (bytes, warnings) in [
+        (60_000, 0),
+        (60_001, 0),
+        (100_000, 0),
+        (100_001, 1),
+        (100_002, 0),
+        (250_000, 1),
+    ] {
+        text.fill(bytes).await.unwrap();
+        let lines = log.take().into_iter().map(|line| line.to_string());
+        let named = lines.filter(|line| line.contains("texts/hall") && line.contains("split it"));
+        assert_eq!(named.count(), warnings, "{bytes}");
+    }
+    tree.shutdown().await;
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 
 use treewarden_runtime::{Failure, Init};
 use treewarden_supervisor::Child;
@@ -69,6 +70,8 @@ pub struct PersistentOptions<A: EventSourced> {
     /// Events are whole states, of which only the last is kept.
     pub(super) is_whole: bool,
     pub(super) migration: Option<Migration>,
+    /// The size of the largest state that was logged for the actors that share these options.
+    pub(super) logged_bytes: AtomicUsize,
 }
 
 type Migration = Arc<dyn Fn(Journal) -> Migrating + Send + Sync>;
@@ -81,6 +84,7 @@ impl<A: EventSourced> PersistentOptions<A> {
             snapshots: Snapshots::never(),
             is_whole: false,
             migration: None,
+            logged_bytes: AtomicUsize::new(0),
         }
     }
 
@@ -148,9 +152,8 @@ impl<A: StateStored> PersistentOptions<Whole<A>> {
     /// events.
     pub fn whole() -> Self {
         Self {
-            snapshots: Snapshots::never(),
             is_whole: true,
-            migration: None,
+            ..Self::new()
         }
     }
 }
@@ -167,6 +170,7 @@ impl<A: EventSourced> Clone for PersistentOptions<A> {
             snapshots: self.snapshots.clone(),
             is_whole: self.is_whole,
             migration: self.migration.clone(),
+            logged_bytes: AtomicUsize::new(0),
         }
     }
 }

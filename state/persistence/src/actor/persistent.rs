@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use treewarden_runtime::plumbing::guest::reject;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure, FailureHandle};
@@ -19,6 +20,9 @@ use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::log::Series;
 use crate::{Expected, Journal, NewEvent, Store, Transaction};
+
+/// A state above this size is logged when it is written again.
+const LARGE_STATE_BYTES: usize = 64 << 10;
 
 /// An [`Actor`] that runs an [`EventSourced`] actor with its state and journal.
 ///
@@ -136,6 +140,9 @@ impl<A: EventSourced> Persistent<A> {
             true => u64::from(count > 0),
             false => count as u64,
         };
+        if self.options.is_whole && bytes.min(self.applied_bytes) > LARGE_STATE_BYTES {
+            log_large_state(self.journal.name(), bytes, &self.options.logged_bytes);
+        }
         self.applied_bytes = match self.options.is_whole && count > 0 {
             true => bytes,
             false => self.applied_bytes.saturating_add(bytes),
@@ -225,6 +232,23 @@ impl<A: EventSourced> Persistent<A> {
             transaction,
             bytes: payloads.len(),
         })
+    }
+}
+
+/// Logs a large state, if it has at least twice the size of the last one that was logged.
+#[cold]
+fn log_large_state(journal: &str, bytes: usize, logged_bytes: &AtomicUsize) {
+    let if_doubled = |logged| (bytes / 2 >= logged).then_some(bytes);
+    if logged_bytes
+        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, if_doubled)
+        .is_ok()
+    {
+        tracing::warn!(
+            journal = %Abbreviated(journal),
+            bytes,
+            "each change writes a large state again; split it among several entities or actors, \
+             or store events instead"
+        );
     }
 }
 
