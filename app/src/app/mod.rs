@@ -22,7 +22,7 @@ use crate::features::admin::entity::EntityTypes;
 use crate::features::admin::entity::state::{States, states_of};
 use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
-use crate::features::subscriptions;
+use crate::features::{bulk, subscriptions};
 use crate::host::{Blueprint, blueprint};
 use crate::supervision::{self, Supervision, protection};
 use crate::tables::record_aborts;
@@ -153,6 +153,7 @@ impl App {
         admin::unclaimed::install(&mut wiring, [&types[..], &self.retired_types].concat());
         wiring.add_deployment();
         admin::formats::install(&mut wiring);
+        bulk::serve(&mut wiring.services);
         subscriptions::install(&mut wiring, &types);
         supervision::install(&mut wiring, self.supervision);
         self.read_models.install(&mut wiring);

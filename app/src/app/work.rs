@@ -12,6 +12,7 @@ use crate::base::Range;
 use crate::entity::{ActivityFn, ActivityOptions, OutboxHandler};
 #[cfg(feature = "cron")]
 use crate::entity::{Call, DurableEntity};
+use crate::features::bulk::{self, RateScope};
 #[cfg(feature = "cron")]
 use crate::protocol::cron::Schedule;
 #[cfg(feature = "cron")]
@@ -98,7 +99,10 @@ impl App {
     }
 
     /// Registers a [bulk operation](crate::Context::bulk), which sends at most `per_second` commands
-    /// each second. Each node runs up to 32 operations of one name, each at that rate.
+    /// each second. Each node runs up to 32 operations of one name, each at that rate. An operation
+    /// that only waits for failing or paused entities does not count.
+    ///
+    /// Use [`bulk_shared`](Self::bulk_shared) if many operations can run at once.
     ///
     /// Operators find it as the queue `activity/NAME`.
     ///
@@ -106,7 +110,19 @@ impl App {
     ///
     /// Fails if the rate is 0, or if the name is invalid or is that of an activity.
     pub fn bulk(&mut self, name: &str, per_second: u32) -> Result<(), AppError> {
-        crate::features::bulk::add(&mut self.program.functions, name, per_second)
+        let functions = &mut self.program.functions;
+        bulk::add(functions, name, per_second, RateScope::Operation)
+    }
+
+    /// Like [`bulk`](Self::bulk), but all operations of this name on one node share the rate. Their
+    /// [tenants](crate::Context::set_tenant) take turns.
+    ///
+    /// # Errors
+    ///
+    /// See [`bulk`](Self::bulk).
+    pub fn bulk_shared(&mut self, name: &str, per_second: u32) -> Result<(), AppError> {
+        let functions = &mut self.program.functions;
+        bulk::add(functions, name, per_second, RateScope::Node)
     }
 
     /// Runs a command on a cron schedule, once for the whole app:

@@ -9,6 +9,7 @@ use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{AskError, Criticality, Failure, MessageContext};
 
 use super::caller::{Caller, with_caller};
+use super::heartbeat::Heartbeat;
 use super::retrying::{Retries, Safeguard, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
@@ -77,6 +78,7 @@ pub(crate) fn call<'a>(
     options: CallOptions,
 ) -> BoxFuture<'a, Result<Bytes, CallError>> {
     Box::pin(async move {
+        let _waiting = Heartbeat::waiting_in_task();
         let to = find(shared, entity_type)?;
         let (supervision, pending) = (shared.get::<Supervision>(), to.calls.start(key));
         let inherited = MessageContext::inherited().unwrap_or_default();

@@ -2,7 +2,9 @@
 
 mod asking;
 mod caller;
+mod heartbeat;
 mod retrying;
 
 pub use self::asking::*;
 pub(crate) use self::caller::{CALLING_ACTIVITY, Caller};
+pub(crate) use self::heartbeat::{HEARTBEAT, Heartbeat};

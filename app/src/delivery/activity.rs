@@ -2,30 +2,32 @@
 
 use std::future::pending;
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_resilience::breaker::State;
+use treewarden_resilience::rate::Rate;
 use treewarden_runtime::{Failure, Panic};
 
 use super::attempt::{Attempt, ERROR_BYTES_MAX, EntityRequest};
-use super::endings::{MOVED_LEASE, NO_RESULT, extension, timed_out};
+use super::endings::{MOVED_LEASE, extension, timed_out};
 use super::slots::Slot;
-use crate::client::{CALLING_ACTIVITY, Caller};
+use crate::client::{CALLING_ACTIVITY, Caller, HEARTBEAT};
 use crate::entity::{
     ActivityContext, ActivityError, Calling, Function, Functions, Reporter, Run, report_once,
 };
 use crate::node::Shared;
 use crate::protocol::inspection::abbreviated;
 use crate::protocol::{
-    ActivityStage, ActivityTimer, Attempted, Cause, Origin, Outcome, RENEW, Record, Renewal,
-    Report, Saved, Started, envelope, failure,
+    ActivityStage, ActivityTimer, Attempted, Cause, NO_RESULT, Origin, Outcome, RENEW, Record,
+    Renewal, Report, Saved, Started, envelope, failure,
 };
 use crate::scheduler::Suspicion;
 use crate::supervision::has_type_of;
@@ -42,6 +44,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_secs(1);
 /// How far ahead an attempt reserves a permit of the rate limit.
 const RESERVATION_MAX: Duration = Duration::from_secs(3600);
+/// How often an attempt that waits for a permit checks that it can still start.
+const PERMIT_CHECK: Duration = Duration::from_millis(250);
 
 /// An attempt's access to its range. It can outlast the range, and must not keep it in memory.
 #[derive(Clone)]
@@ -101,7 +105,12 @@ pub(super) async fn run(attempt: &Attempt, link: &Link) -> Attempted {
         return failure(Cause::Unsupported, error);
     }
     let run = &link.run;
-    let reporter = Reporter::new(attempt.shared.clone(), started, run.clone());
+    let reporter = Reporter::new(
+        attempt.shared.clone(),
+        started,
+        run.clone(),
+        attempt.share(),
+    );
     function.attempted.send_if_modified(|keys| keys.insert(key));
     let activity = Activity {
         attempt,
@@ -180,7 +189,7 @@ impl Activity<'_> {
 
     fn timed_out(&self) -> Report {
         let (queue, id) = (self.link.queue.upgrade(), self.attempt.begin.id);
-        timed_out(queue.and_then(|it| it.with(|queue, _| queue.attempt_error(id))))
+        timed_out(queue.and_then(|it| it.with(|queue, _| queue.returned_error(id))))
     }
 
     /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
@@ -303,21 +312,26 @@ impl Activity<'_> {
                 .take(attempt.share(), attempt.begin.attempt)
                 .await;
             // Only the holders of the node's slots poll an open breaker.
-            let breaker = function.options.breaker.as_deref();
-            while breaker.is_some_and(|it| it.try_acquire(Instant::now().into_std()).is_err()) {
+            while self.is_breaker_open() {
                 sleep(PAUSE).await;
             }
             let slot = self.cluster_slot().await?;
-            while let Some(rate) = &function.options.rate_limit
-                && rate.acquire(1, RESERVATION_MAX).await.is_err()
-            {
-                sleep(PAUSE).await;
+            let input = self.input().await?;
+            let (mut left, saved) = self.stored().await?;
+            let mut turn = None;
+            if let Some(rate) = &function.options.rate_limit {
+                let begun = Instant::now();
+                turn = Some(function.rate_turn.take(attempt.share(), 1).await);
+                self.permit(rate).await?;
+                left = left.saturating_sub(begun.elapsed()).max(self.extension());
             }
-            Ok((local, slot, self.input().await?, self.stored().await?))
+            Ok((local, slot, turn, input, (left, saved)))
         };
         let (mut report, mut called_at) = (None, Instant::now());
         let reported = &mut report;
-        let call = |(local, slot, input, (left, saved)): (_, _, _, (Duration, _))| {
+        let call = |(local, slot, turn, input, (left, saved)): (_, _, _, _, (Duration, _))| {
+            // Until now no other attempt could take a permit, so a delay has not collected any.
+            drop(turn);
             called_at = Instant::now();
             async move {
                 let _local = local;
@@ -331,6 +345,33 @@ impl Activity<'_> {
         };
         let attempted = attempt.call_outside(Some(run), admission, call).await;
         Ok((report.ok_or(attempted)?, called_at.elapsed()))
+    }
+
+    fn is_breaker_open(&self) -> bool {
+        let breaker = self.function.options.breaker.as_deref();
+        breaker.is_some_and(|breaker| breaker.try_acquire(Instant::now().into_std()).is_err())
+    }
+
+    /// Waits for a permit, for as long as this attempt could start with it.
+    async fn permit(&self, rate: &Rate) -> Result<(), Attempted> {
+        let Attempt { holds, queue, .. } = self.attempt;
+        let mut acquiring = pin!(rate.acquire(1, RESERVATION_MAX));
+        loop {
+            if holds.read(|state| state.stored.paused.contains(&**queue)) || self.is_breaker_open()
+            {
+                return Err(Attempted::NotStarted);
+            }
+            let check_at = Instant::now() + PERMIT_CHECK;
+            match timeout_at(check_at, acquiring.as_mut()).await {
+                Err(_) => continue,
+                Ok(Ok(())) if check_at.elapsed() <= PERMIT_CHECK => return Ok(()),
+                // The permit has expired. The rate limit counts it at the time when it was due, and
+                // would admit the next attempt together with this one.
+                Ok(Ok(())) => {}
+                Ok(Err(_)) => sleep(PAUSE).await,
+            }
+            acquiring.set(rate.acquire(1, RESERVATION_MAX));
+        }
     }
 
     /// Calls the function for as long as its slot of the cluster is valid.
@@ -404,6 +445,8 @@ impl Activity<'_> {
             key: self.key,
         };
         let calling = CALLING_ACTIVITY.scope(caller, AssertUnwindSafe(calling).catch_unwind());
+        let calling = HEARTBEAT.scope(self.reporter.heartbeat.clone(), calling);
+        self.reporter.heartbeat.beat();
         let ended = tokio::select! {
             biased;
             ended = calling => Ok(ended),
@@ -411,6 +454,7 @@ impl Activity<'_> {
             limit = self.silent() => Err(("heartbeat_timeout", limit)),
         };
         let is_late = ended.is_err();
+        let has_panicked = matches!(ended, Ok(Err(_)));
         let result = match ended {
             Ok(Ok(result)) => result,
             Ok(Err(panic)) => Err(ActivityError::transient(format!(
@@ -422,7 +466,7 @@ impl Activity<'_> {
             ))),
         };
         if let (Err(error), Some(cause)) = (&result, &*self.reporter.undecodable.locked())
-            && (error.cause.contains(cause) || error.cause.starts_with("panic: "))
+            && (error.is_format_error || has_panicked)
         {
             return failure(
                 Cause::Unsupported,
@@ -465,6 +509,8 @@ impl Activity<'_> {
         }
         let cause = if is_probe {
             Cause::Probe
+        } else if is_late {
+            Cause::Interrupted
         } else {
             Cause::Transient
         };
@@ -476,10 +522,7 @@ impl Activity<'_> {
         let Some(limit) = self.function.options.heartbeat_timeout else {
             return pending().await;
         };
-        while timeout(limit, self.reporter.heartbeat.notified())
-            .await
-            .is_ok()
-        {}
+        self.reporter.heartbeat.silent_for(limit).await;
         limit
     }
 

@@ -15,8 +15,6 @@ use crate::tables::{Holds, Queue};
 
 /// How long an attempt whose range has moved continues without a response from the new owner.
 pub(super) const MOVED_LEASE: Duration = Duration::from_secs(20);
-/// The start of the error of an attempt that has timed out.
-pub(super) const NO_RESULT: &str = "no result within the";
 /// During a pause, a timeout is put off by at least this time.
 const EXTENSION_MIN: Duration = Duration::from_secs(60);
 
@@ -42,9 +40,9 @@ pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> 
     }
 }
 
-/// Returns the outcome at the total timeout, given the error of the last attempt.
+/// Returns the outcome at the total timeout, given the error that the last attempt has returned.
 pub(super) fn timed_out(error: Option<String>) -> Report {
-    match error.filter(|it| !it.starts_with(NO_RESULT)) {
+    match error {
         Some(error) => {
             let error = format!("the total_timeout has passed; the last error was: {error}");
             Report::Outcome(ActivityStage::Failed, Outcome::Failed(error).encoded())
@@ -72,7 +70,7 @@ pub(super) async fn may_fire(
         return Ok(true);
     }
     let (started_ms, error) = queue.with(|queue, _| match queue.id_of_key(timer.key) {
-        Some(id) => (queue.records.queued_ms(id), queue.attempt_error(id)),
+        Some(id) => (queue.records.queued_ms(id), queue.returned_error(id)),
         None => (None, None),
     });
     let left = function

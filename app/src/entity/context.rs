@@ -21,7 +21,8 @@ use crate::transaction::Effect;
 /// What does not change while an entity is active.
 pub(crate) struct Identity<E: DurableEntity> {
     pub(crate) shared: Arc<Shared>,
-    pub(crate) key: E::Key,
+    /// It is `None` if the text does not parse. No handler runs then.
+    pub(crate) key: Option<E::Key>,
     pub(crate) key_text: String,
 }
 
@@ -66,7 +67,8 @@ impl<E: DurableEntity> Context<E> {
     /// Returns this entity's key.
     #[must_use]
     pub fn key(&self) -> &E::Key {
-        &self.identity.key
+        let key = self.identity.key.as_ref();
+        key.expect("a handler runs only if its key parses")
     }
 
     /// Returns the wall-clock time of this node. Use it instead of `SystemTime::now`, so that a

@@ -29,6 +29,13 @@ impl NodeSlots {
         }
     }
 
+    /// Creates a single slot. A share that frees it goes behind all those that are waiting.
+    pub(crate) fn in_turns() -> Self {
+        let slots = Self::new(1);
+        slots.slots.0.locked().rotates = true;
+        slots
+    }
+
     /// Waits for a slot, for the attempt with this number. It is cancel safe.
     pub(crate) async fn take(&self, share: u32, attempt: u32) -> impl Send {
         let retry = match attempt {
@@ -44,6 +51,7 @@ struct Slots(Mutex<State>);
 #[derive(Default)]
 struct State {
     free: usize,
+    rotates: bool,
     tickets: u64,
     shares: Shares,
     /// Dropping a sender wakes the holder of its ticket.
@@ -83,6 +91,9 @@ impl Slots {
 impl Drop for Ticket<'_> {
     fn drop(&mut self) {
         self.0.change(|state| {
+            if state.rotates && !state.waiting.contains_key(&self.1) {
+                state.shares.start(self.1);
+            }
             state.free += usize::from(state.shares.remove(self.1));
             state.waiting.remove(&self.1)
         });

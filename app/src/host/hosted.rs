@@ -14,7 +14,9 @@ use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::Failure;
 
 use super::Blueprint;
-use super::incarnation::{Abort, Incarnation, Incoming, LastFailure, read_origin, undecodable};
+use super::incarnation::{
+    Abort, Incarnation, Incoming, LastFailure, invalid_key, read_origin, undecodable,
+};
 use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
 use crate::protocol::{
@@ -36,7 +38,7 @@ pub(crate) fn blueprint<E: DurableEntity>(shared: Arc<Shared>) -> Blueprint {
     Blueprint {
         name: E::NAME,
         create: Box::new(move |key, journal| {
-            let hosted = Hosted::<E>::new(shared.clone(), key)?;
+            let hosted = Hosted::<E>::new(shared.clone(), key);
             Ok(AnyPersistent::new(Persistent::new(
                 hosted,
                 journal,
@@ -106,23 +108,16 @@ async fn dispatch<E: DurableEntity>(
 }
 
 impl<E: DurableEntity> Hosted<E> {
-    fn new(shared: Arc<Shared>, key_text: String) -> Result<Self, Failure> {
-        let Ok(key) = key_text.parse() else {
-            return Err(Failure::permanent(format!(
-                "{key_text:?} is not a valid key of {}; the key type's FromStr must accept what \
-                 its Display writes",
-                E::NAME
-            )));
-        };
+    fn new(shared: Arc<Shared>, key_text: String) -> Self {
         let identity = Arc::new(Identity {
             shared,
-            key,
+            key: key_text.parse().ok(),
             key_text,
         });
-        Ok(Self {
+        Self {
             identity,
             incarnation: Incarnation::default(),
-        })
+        }
     }
 
     /// Takes a request through its steps, and returns its reply.
@@ -174,6 +169,9 @@ impl<E: DurableEntity> Hosted<E> {
                 steps.record(entity, &|| store_of(effects), origin, handled, vec![effect]);
             write(recording.await?, effects);
             return Ok(NO_REPLY);
+        }
+        if entity.key.is_none() && *command != DELETE {
+            return Err(invalid_key(entity).into());
         }
         steps.check_failure(&request)?;
         let (decoded, names) = decode::<E>(to_run, origin.as_ref())?;

@@ -10,7 +10,7 @@ use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::now_ms;
 use treewarden_runtime::{Failure, Severity, SystemEvent};
 
-use crate::entity::{Draft, Transients};
+use crate::entity::{Draft, IndexChecks, Transients};
 use crate::node::AnyEntity;
 use crate::protocol::{
     Answer, Answered, Causes, DELETE, Lineage, Origin, Part, Recode, Refusal, ReturnAddress,
@@ -53,6 +53,16 @@ pub(super) fn read_origin(entity_type: &str, headers: &[u8]) -> Result<Option<Or
         return Err(Refusal::late());
     }
     Ok(origin.filter(|origin| !matches!(origin, Origin::Attempt(attempt) if attempt.is_single)))
+}
+
+/// Refuses a command for an entity whose key does not parse.
+pub(super) fn invalid_key(entity: &dyn AnyEntity) -> Refusal {
+    Refusal::unreadable(format!(
+        "{:?} is not a valid key of {}, so the entity can only be deleted; the key type's FromStr \
+         must accept what its Display writes",
+        entity.key(),
+        entity.entity_type()
+    ))
 }
 
 fn abort(recorder: &Recorder, refusal: Refusal) -> Abort {
@@ -141,10 +151,10 @@ impl Incarnation {
     }
 
     /// Returns the only effect of a message that needs no handler: any other answer, or the command of
-    /// a bulk operation for an entity that no longer exists.
+    /// a bulk operation for an entity that is no longer selected.
     pub(super) fn bypass<'a>(
         &self,
-        entity: &dyn AnyEntity,
+        entity: &'a dyn AnyEntity,
         store: &dyn Fn() -> Store,
         command: &[u8],
         asker: &'a mut Option<Box<ReturnAddress>>,
@@ -161,10 +171,18 @@ impl Incarnation {
                 .load()
                 .await
                 .map_err(|it| Refusal::overload(it.to_string()))?;
-            let (skipped, result) = (
-                asker.take_if(|_| !known.unwrap_or(last > 0)),
-                Answered::Skipped,
-            );
+            let mut is_selected = known.unwrap_or(last > 0);
+            let within = asker.as_mut().and_then(|asker| asker.within.take());
+            if let Some(range) = within.filter(|_| is_selected) {
+                let checks = entity.shared().get::<IndexChecks>();
+                let checking =
+                    checks.is_in_range(journal.store().clone(), entity.key().clone(), range);
+                is_selected = checking.await.map_err(|error| {
+                    Refusal::overload(format!("failed to check the selection: {error:#}"))
+                })?;
+            }
+            let skipped = asker.take_if(|_| !is_selected);
+            let result = Answered::Skipped;
             Ok(skipped.map(|to| Answer { to: *to, result }.into()))
         }))
     }
@@ -237,11 +255,13 @@ impl Incarnation {
         store: &dyn Fn() -> Store,
         origin: Option<Origin>,
         handled: Handled<'a>,
-        effects: Vec<Effect>,
+        mut effects: Vec<Effect>,
     ) -> BoxFuture<'a, Result<Writes, Abort>> {
         let recorder = self.recorder(entity, store);
         Box::pin(async move {
             let (messaging, address) = (entity.shared().get(), entity.address());
+            let continuing = recorder.continue_bulk(messaging, &address, &mut effects);
+            continuing.await.map_err(|error| abort(recorder, error))?;
             let recording = recorder.record(messaging, &address, origin, handled, effects);
             recording.await.map_err(|it| abort(recorder, it))
         })

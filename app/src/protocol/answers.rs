@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
 
 use super::encoding::{ASKING, split_request};
-use super::{PAYLOAD_BYTES_MAX, Record};
+use super::{Horizon, PAYLOAD_BYTES_MAX, Record};
 
 /// The function in the name of a request's timer. It has no queue.
 pub(crate) const REQUEST: &str = "$request";
@@ -30,6 +30,9 @@ pub(crate) struct ReturnAddress {
     /// The name of the timer, without its padding.
     pub(crate) timer: String,
     pub(crate) part: Part,
+    /// The range of an index in which the receiver must still be. Earlier releases ignore it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) within: Option<IndexRange>,
 }
 
 impl Record for ReturnAddress {
@@ -159,6 +162,8 @@ pub(crate) struct Batch {
     pub(crate) entity_type: String,
     pub(crate) keys: Vec<String>,
     pub(crate) command: Bytes,
+    pub(crate) within: Option<IndexRange>,
+    pub(crate) horizon: Option<Horizon>,
 }
 
 #[derive(Default, PartialEq, Serialize, Deserialize)]
@@ -168,6 +173,9 @@ pub(crate) struct BulkProgress {
     /// The numbers of the commands without an answer.
     pub(crate) unanswered: BTreeSet<u64>,
     pub(crate) counts: BulkCounts,
+    /// Earlier releases drop it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) horizon: Option<Horizon>,
 }
 
 impl Record for BulkProgress {
@@ -200,7 +208,7 @@ pub struct BulkCounts {
     pub handled: u64,
     /// The entities that have [rolled back](crate::Context::roll_back) their command.
     pub declined: u64,
-    /// The entities that were deleted before their command arrived.
+    /// The entities that were deleted, or had left the range of the index, when their command arrived.
     pub skipped: u64,
     /// The entities whose command an operator has discarded.
     pub discarded: u64,

@@ -78,7 +78,8 @@ pub(crate) enum Attempted {
 pub(crate) enum Cause {
     /// The receiver is unavailable or overloaded.
     Transient,
-    /// There was no response, so the receiver's process may have died.
+    /// There was no response, so the receiver's process may have died. For an activity, its
+    /// attempt has timed out.
     Interrupted,
     /// The failure will not pass without a change.
     Certain,
@@ -123,8 +124,25 @@ pub(crate) struct Retry {
     pub(crate) interruptions: u32,
     /// The last error of an activity since its last progress.
     pub(crate) error: Option<String>,
+    /// Whether that error is a timeout of the attempt. Earlier releases do not store this.
+    pub(crate) is_timeout: Option<bool>,
     /// Why it is reported as failing.
     pub(crate) stuck: Option<Box<str>>,
+}
+
+/// The start of the error of an attempt that has timed out. Earlier releases recognize a timeout by
+/// this text, so it must not change.
+pub(crate) const NO_RESULT: &str = "no result within the";
+
+impl Retry {
+    /// Returns the last error, unless it is a timeout.
+    pub(crate) fn returned_error(&self) -> Option<&String> {
+        let error = self.error.as_ref()?;
+        let is_timeout = self
+            .is_timeout
+            .unwrap_or_else(|| error.starts_with(NO_RESULT));
+        (!is_timeout).then_some(error)
+    }
 }
 
 pub(crate) fn failure(cause: Cause, error: impl ToString) -> Attempted {

@@ -1,11 +1,17 @@
-//! [`Selection`].
+//! [`Selection`], and what limits it while a bulk operation runs.
 
 use std::fmt;
 use std::marker::PhantomData;
+use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use super::Selected;
+use super::{IndexRange, Selected};
+
+pub(crate) const MARK: &str = "bulk/mark";
+pub(crate) const BEFORE_MARK: &str = "bulk/before-mark";
+/// The bounds in a command are cut to this size, because its return address can have only 64 KiB.
+const BOUND_BYTES_MAX: usize = 4 << 10;
 
 /// The stored entities of the type `E` that a [bulk operation](crate::Context::bulk) visits.
 ///
@@ -47,4 +53,40 @@ impl<E> fmt::Debug for Selection<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.selected.fmt(f)
     }
+}
+
+impl Selected {
+    /// Returns the range in which an entity must still be when its command arrives.
+    pub(crate) fn condition(&self) -> Option<IndexRange> {
+        let Self::Index(range) = self else {
+            return None;
+        };
+        let mut range = range.clone();
+        for bound in &mut range.bounds {
+            if let Bound::Included(key) | Bound::Excluded(key) = bound
+                && key.len() > BOUND_BYTES_MAX
+            {
+                // This includes all keys that start with these bytes.
+                *bound = Bound::Included(key[..BOUND_BYTES_MAX].to_vec());
+            }
+        }
+        Some(range)
+    }
+}
+
+/// Separates the journals that a store had at one time from those that were created later.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Mark {
+    /// It changes if the store may have given its journals other numbers.
+    pub(crate) history: u64,
+    /// The later journals have at least this number.
+    pub(crate) end: u64,
+}
+
+/// The [`Mark`] of each store, in the short form that a bulk operation keeps in its progress.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Horizon {
+    /// A digest of all histories.
+    pub(crate) histories: u64,
+    pub(crate) ends: Vec<u64>,
 }

@@ -147,6 +147,7 @@ impl Scheduler {
             tried.is_suspect = match cause {
                 Cause::Transient => tried.is_suspect && !terms.is_external,
                 Cause::Unsupported => false,
+                Cause::Interrupted if terms.is_long => false,
                 _ => is_held || cause == Cause::Interrupted,
             };
             let is_slow = now >= tried.since + STUCK_LONG_AFTER;
@@ -162,6 +163,7 @@ impl Scheduler {
                 let stuck = tried.stuck.clone();
                 let retry = &mut self.change_retry(id).stored;
                 (retry.stuck, retry.error) = (stuck, terms.is_long.then(|| error.into()));
+                retry.is_timeout = terms.is_long.then_some(cause == Cause::Interrupted);
             }
             if cause == Cause::Unsupported {
                 self.records.retry_at(id, now + UNSUPPORTED_RETRY);

@@ -37,6 +37,11 @@ impl Pending {
         self.retries.get(&id)?.stored.error.clone()
     }
 
+    /// Like [`attempt_error`](Self::attempt_error), and `None` if that attempt has timed out.
+    pub(crate) fn returned_error(&self, id: u64) -> Option<String> {
+        self.retries.get(&id)?.stored.returned_error().cloned()
+    }
+
     /// Returns the state of a record for a change, which the dispatcher then writes.
     pub(super) fn change_retry(&mut self, id: u64) -> &mut Retrying {
         self.unsaved.insert(id);

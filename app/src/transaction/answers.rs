@@ -167,6 +167,7 @@ impl Recorder {
                 entity: entity.into(),
                 timer: text_of(&name).unwrap_or_default().into(),
                 part: Part::Bulk(progress.sent),
+                within: batch.within.clone(),
             };
             effects.push(Effect::Send {
                 receiver: format!("{}/{key}", batch.entity_type),
@@ -175,6 +176,7 @@ impl Recorder {
             progress.unanswered.insert(progress.sent);
             (progress.sent, progress.last_key) = (progress.sent + 1, Some(key));
         }
+        progress.horizon = batch.horizon;
         effects.push(Effect::Timer(name, with_progress(timer, &progress)));
         self.note_progress(messaging, activity);
         let handled = Handled {

@@ -40,7 +40,7 @@ pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
         Ok(())
     })?;
     for name in ["billing", "backfill", "erasure"] {
-        app.bulk(name, 200)?;
+        app.bulk_shared(name, 200)?;
     }
     app.schedule("month", &Schedule::cron("0 0 1 * *", "UTC")?, office.bill())?;
     app.provide(app.admin());

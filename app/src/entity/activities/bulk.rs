@@ -1,14 +1,44 @@
-//! Starts bulk operations. `features/bulk.rs` has the activity that runs them.
+//! Starts bulk operations. `features/bulk/` has the activity that runs them.
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
 
 use super::encode;
 use super::start::Named;
 use crate::entity::{Call, Context, DurableEntity, EntityRef};
-use crate::protocol::{Bulk, BulkCounts, DELETE, Outcome, Selected, Selection};
+use crate::protocol::{Bulk, BulkCounts, DELETE, IndexRange, Outcome, Selected, Selection};
 
 /// A whole window of commands must fit into one transaction.
 const COMMAND_BYTES_MAX: usize = 16 << 10;
+
+/// Returns whether the entity with a key is in a range, after all its earlier writes to this store.
+pub(crate) type IndexCheck = Box<
+    dyn Fn(Store, String, IndexRange) -> BoxFuture<'static, Result<bool, Failure>> + Send + Sync,
+>;
+
+/// The name and the check of each view.
+#[derive(Default)]
+pub(crate) struct IndexChecks(pub(crate) Vec<(String, IndexCheck)>);
+
+impl IndexChecks {
+    /// Runs the check. The entity must handle no other command in the meantime.
+    pub(crate) async fn is_in_range(
+        &self,
+        store: Store,
+        key: String,
+        range: IndexRange,
+    ) -> Result<bool, Failure> {
+        let Some((_, check)) = self.0.iter().find(|(view, _)| *view == range.view) else {
+            return Err(Failure::msg(format!(
+                "this program has no view {}",
+                range.view
+            )));
+        };
+        check(store, key, range).await
+    }
+}
 
 impl<E: DurableEntity> Context<E> {
     /// Runs a command once on each selected entity:
@@ -22,6 +52,13 @@ impl<E: DurableEntity> Context<E> {
     /// An entity that is selected throughout gets the command exactly once, and any other at most
     /// once. No entity is created. A failing command is retried until an operator discards it, and
     /// the operation waits while 128 commands are unfinished. Those still run after a cancellation.
+    /// The operation ends even if new entities keep arriving.
+    ///
+    /// With an index query, each entity checks its current row just before its command, and is
+    /// skipped unless that still matches.
+    ///
+    /// If the command deletes this entity itself, the operation continues as a
+    /// [cleanup](Self::delete), and has no outcome.
     ///
     /// `command` is called once, with a client that has no key. Its result can have up to 16 KiB.
     pub fn bulk<T: DurableEntity, R>(

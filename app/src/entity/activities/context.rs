@@ -1,5 +1,6 @@
 //! [`ActivityContext`].
 
+use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,13 +33,10 @@ pub struct ActivityContext {
 }
 
 /// The reason why an activity's progress cannot be saved or read.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProgressError {
     /// The encoded progress exceeds the limit.
-    #[error(
-        "the progress has {bytes} bytes, and the limit is {bytes_max}; save a position instead of the data"
-    )]
     TooLarge {
         /// The size of the encoded progress.
         bytes: usize,
@@ -46,9 +44,36 @@ pub enum ProgressError {
         bytes_max: usize,
     },
     /// The progress does not encode, or was saved as another type.
-    #[error("failed to encode or decode the progress: {0}")]
     Format(String),
 }
+
+impl fmt::Display for ProgressError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooLarge { bytes, bytes_max } => write!(
+                f,
+                "the progress has {bytes} bytes, and the limit is {bytes_max}; save a position \
+                 instead of the data"
+            ),
+            Self::Format(cause) => write!(f, "failed to encode or decode the progress: {cause}"),
+        }
+    }
+}
+
+impl Error for ProgressError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        match self {
+            Self::TooLarge { .. } => None,
+            Self::Format(_) => Some(&FormatMismatch),
+        }
+    }
+}
+
+/// The source of [`ProgressError::Format`]. A boxed `anyhow::Error` or `Failure` hides the type of
+/// the error that it wraps, but not the type of that error's source.
+#[derive(Debug, thiserror::Error)]
+#[error("check the type of the progress")]
+pub(super) struct FormatMismatch;
 
 impl ActivityContext {
     pub(crate) fn new(
@@ -107,8 +132,9 @@ impl ActivityContext {
     ///
     /// # Errors
     ///
-    /// Fails if it does not decode as a `T`. If the function returns that error, the activity uses
-    /// no attempt, and waits for a release that can decode its progress.
+    /// Fails if it does not decode as a `T`. If the function then panics, or returns this error with
+    /// `?` or as the source of another one, the activity uses no attempt, and waits for a release
+    /// that can decode its progress. An error that has only its text is an ordinary error.
     pub fn progress<T: DeserializeOwned>(&self) -> Result<Option<T>, ProgressError> {
         let decoded = self.progress.as_deref().map(cbor::decode).transpose();
         let decoded = decoded.map_err(|error| error.to_string());
@@ -118,7 +144,7 @@ impl ActivityContext {
 
     /// Restarts the [heartbeat timeout](crate::ActivityOptions::heartbeat_timeout). It writes nothing.
     pub fn heartbeat(&self) {
-        self.reporter.heartbeat.notify_one();
+        self.reporter.heartbeat.beat();
     }
 
     /// Saves a value for the next attempt, and waits until it is durable, also across a failover.
@@ -151,6 +177,7 @@ impl ActivityContext {
         Box::pin(async move {
             let item = item.map_err(ActivityError::permanent)?;
             self.heartbeat();
+            let _waiting = self.reporter.heartbeat.waiting();
             self.broadcaster
                 .lock()
                 .await
@@ -172,6 +199,7 @@ impl ActivityContext {
             let step = self.step.fetch_add(1, Ordering::Relaxed) + 1;
             let (is_new, at_ms) = (self.progress.as_ref() != Some(&value), Some(now_ms()));
             self.heartbeat();
+            let _waiting = self.reporter.heartbeat.waiting();
             self.reporter
                 .report(&Report::Progress(Saved { step, value, at_ms }))
                 .await;

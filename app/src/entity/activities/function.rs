@@ -4,6 +4,7 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt;
+use std::iter::successors;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use treewarden_persistence::outbox::SenderOptions;
 use treewarden_persistence::outbox::plumbing::Rules;
 use treewarden_runtime::{Failure, MetricFamily};
 
-use super::{ActivityContext, ActivityOptions, CONCURRENCY};
+use super::{ActivityContext, ActivityOptions, CONCURRENCY, FormatMismatch};
 use crate::base::{AppError, Gauge, check_name};
 use crate::entity::NodeSlots;
 use crate::protocol::{ActivityStage, Outcome, PAYLOAD_BYTES_MAX, QueueKind};
@@ -73,6 +74,8 @@ pub struct ActivityError {
     pub(crate) cause: String,
     pub(crate) is_permanent: bool,
     pub(crate) retry_after: Option<Duration>,
+    /// Whether a [`ProgressError::Format`](crate::ProgressError::Format) has caused it.
+    pub(crate) is_format_error: bool,
 }
 
 impl ActivityError {
@@ -82,6 +85,7 @@ impl ActivityError {
             cause: format!("{cause:#}"),
             is_permanent: false,
             retry_after: None,
+            is_format_error: false,
         }
     }
 
@@ -104,12 +108,19 @@ impl ActivityError {
 
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for ActivityError {
     fn from(error: E) -> Self {
-        let failure = Failure::boxed(error.into());
+        let error: Box<dyn Error + Send + Sync> = error.into();
+        let is_format_error = has_format_mismatch(&*error);
+        let failure = Failure::boxed(error);
         Self {
+            is_format_error,
             is_permanent: failure.is_permanent(),
             ..Self::transient(&failure)
         }
     }
+}
+
+fn has_format_mismatch(error: &dyn Error) -> bool {
+    successors(error.source(), |&cause| cause.source()).any(|cause| cause.is::<FormatMismatch>())
 }
 
 impl fmt::Display for ActivityError {
@@ -151,6 +162,8 @@ pub(crate) struct Function {
     pub(crate) options: ActivityOptions,
     pub(crate) call: Call,
     pub(crate) slots: NodeSlots,
+    /// The only slot in which an attempt waits for a permit. The functions of a rate limit share it.
+    pub(crate) rate_turn: Arc<NodeSlots>,
     /// A node requests one slot of the cluster at a time.
     pub(crate) requesting: Arc<tokio::sync::Mutex<()>>,
     /// One permit for each byte of the results that can be set aside.
@@ -276,6 +289,7 @@ impl Functions {
             queue: queue.clone(),
             type_id,
             slots: NodeSlots::new(options.node_concurrency()),
+            rate_turn: self.rate_turn(&options),
             options,
             call,
             requesting: Arc::default(),
@@ -287,5 +301,14 @@ impl Functions {
         };
         self.0.insert(queue, function);
         Ok(())
+    }
+
+    fn rate_turn(&self, options: &ActivityOptions) -> Arc<NodeSlots> {
+        let rate_of = |options: &ActivityOptions| options.rate_limit.as_ref().map(Arc::as_ptr);
+        let mut others = self.0.values();
+        match others.find(|other| rate_of(&other.options) == rate_of(options)) {
+            Some(other) => other.rate_turn.clone(),
+            None => Arc::new(NodeSlots::in_turns()),
+        }
     }
 }

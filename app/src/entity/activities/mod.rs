@@ -26,5 +26,5 @@ mod requests;
 mod run;
 mod start;
 
-pub(crate) use self::run::*;
+pub(crate) use self::{bulk::*, run::*};
 pub use self::{context::*, function::*, options::*};

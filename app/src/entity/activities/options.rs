@@ -77,6 +77,8 @@ impl ActivityOptions {
 
     /// Sets the time after which an attempt without a [heartbeat](crate::ActivityContext::heartbeat)
     /// is dropped and counts as failed. Saved progress is a heartbeat. By default there is no limit.
+    ///
+    /// The time in which the function saves its progress, broadcasts or calls an entity does not count.
     pub fn heartbeat_timeout(mut self, timeout: Duration) -> Self {
         self.heartbeat_timeout = Some(timeout.min(DELAY_MAX));
         self
@@ -113,6 +115,9 @@ impl ActivityOptions {
 
     /// Makes each attempt on this node wait for a permit of a rate limit, which several functions can
     /// share. The wait does not count toward the attempt's timeout.
+    ///
+    /// The waiting [tenants](crate::Context::set_tenant) take turns, and only an attempt that has its
+    /// slots gets a permit.
     pub fn rate_limit(mut self, rate: Arc<Rate>) -> Self {
         self.rate_limit = Some(rate);
         self

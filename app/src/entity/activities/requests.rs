@@ -135,6 +135,7 @@ impl Request {
                 } else {
                     Part::Whole
                 },
+                within: None,
             };
             draft.send(self.to_type, Ok((receiver, address.wrap(&command))));
         }

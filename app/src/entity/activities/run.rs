@@ -10,7 +10,7 @@ use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 
-use crate::client::ask_or_fail;
+use crate::client::{Heartbeat, ask_or_fail};
 use crate::node::Shared;
 use crate::protocol::{Origin, Record, Report, Started};
 
@@ -66,7 +66,9 @@ pub(crate) struct Reporter {
     pub(crate) shared: Arc<Shared>,
     pub(crate) started: Started,
     pub(crate) run: Arc<Run>,
-    pub(crate) heartbeat: Notify,
+    /// The number under which it competes for slots.
+    pub(crate) share: u32,
+    pub(crate) heartbeat: Heartbeat,
     /// Whether this attempt has saved new progress.
     pub(crate) has_advanced: AtomicBool,
     /// The error of this attempt's last read of its progress.
@@ -74,12 +76,18 @@ pub(crate) struct Reporter {
 }
 
 impl Reporter {
-    pub(crate) fn new(shared: Arc<Shared>, started: Started, run: Arc<Run>) -> Arc<Self> {
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        started: Started,
+        run: Arc<Run>,
+        share: u32,
+    ) -> Arc<Self> {
         Arc::new(Self {
             shared,
             started,
             run,
-            heartbeat: Notify::new(),
+            share,
+            heartbeat: Heartbeat::new(),
             has_advanced: AtomicBool::new(false),
             undecodable: Mutex::default(),
         })

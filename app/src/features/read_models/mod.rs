@@ -31,7 +31,7 @@ pub(crate) use self::view::selection::{AllIndexes, keys_in_range};
 pub use self::view::{Index, IndexQuery, Page, PageRequest, View};
 use crate::base::{AppError, Ranges, check_name};
 use crate::deployment::Wiring;
-use crate::entity::DurableEntity;
+use crate::entity::{DurableEntity, IndexChecks};
 
 /// The start of the name under which a store retains its log for a read model.
 const FOLLOWER_PREFIX: &str = "read-model/";
@@ -42,6 +42,7 @@ pub(crate) struct ReadModels {
     /// The name of each, and the name of its follower.
     followers: BTreeMap<String, Arc<str>>,
     indexes: AllIndexes,
+    index_checks: IndexChecks,
 }
 
 impl ReadModels {
@@ -49,6 +50,7 @@ impl ReadModels {
     /// models and old versions.
     pub(crate) fn install(self, wiring: &mut Wiring) {
         wiring.provide(Arc::new(self.indexes));
+        wiring.provide(Arc::new(self.index_checks));
         let current: Arc<[Arc<str>]> = self.followers.into_values().collect();
         let deployment = &mut wiring.deployment;
         deployment.for_each_store("read models", move |_, store| {

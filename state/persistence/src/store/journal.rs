@@ -58,6 +58,24 @@ pub(crate) struct Numbers {
 }
 
 impl Store {
+    /// Returns a number above the [numbers](Journal::number) of all existing journals. Within one
+    /// [history](Self::history), no later journal gets a lower one. Not part of the public API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn next_journal_number(&self) -> u64 {
+        self.inner.shared.index().next_number
+    }
+
+    /// Returns the [number](Journal::number) of each journal. Not part of the public API.
+    #[doc(hidden)]
+    pub async fn journal_numbers(
+        &self,
+        journals: &[Journal],
+    ) -> Result<Vec<Option<u64>>, StorageError> {
+        self.load_all(journals).await?;
+        Ok(journals.iter().map(Journal::number).collect())
+    }
+
     /// [Loads](Journal::load) journals of this store, with one query if it has rows.
     pub(crate) async fn load_all(&self, journals: &[Journal]) -> Result<(), StorageError> {
         if let Some(table) = self.rows() {

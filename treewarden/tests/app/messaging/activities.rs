@@ -36,6 +36,13 @@ pub(super) enum Task {
     Calls(String),
     /// Sends a heartbeat in each of this many seconds.
     Beats(u32),
+    /// Calls the entity with this key after a second.
+    CallsOnce(String),
+    /// Fails with this text.
+    Says(String),
+    /// Saves a number, and reads it as a text in the next attempt. It then fails with this error, or
+    /// else with a `Failure` that wraps the error of that read.
+    Misreads(Option<String>),
 }
 
 /// What the outside system sees. It outlives the nodes.
@@ -111,6 +118,22 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
                 cx.save_progress(&done).await?;
             }
             return Ok(format!("from {start}"));
+        }
+        Task::CallsOnce(key) => {
+            sleep(SECOND).await;
+            cx.of::<Probe>(&key).act(vec![note("called")]).await?;
+        }
+        Task::Says(text) => return Err(text.into()),
+        Task::Misreads(_) if cx.attempt() == 1 => {
+            cx.save_progress(&7).await?;
+            return Err("down".into());
+        }
+        Task::Misreads(other) => {
+            let error = cx.progress::<String>().unwrap_err();
+            return Err(match other {
+                Some(text) => ActivityError::permanent(format!("{text}{error}")),
+                None => Failure::from(error).into(),
+            });
         }
         Task::ExceedsLimits => {
             let saved = cx.save_progress(&"x".repeat(64 << 10)).await;

@@ -1,7 +1,9 @@
 //! Which attempts of activities and outboxes count, and what survives a deploy.
 
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use treewarden::app::ActivityOptions;
+use treewarden::resilience::rate::RateConfig;
+use treewarden::testkit::NodeFault;
 
 use super::activities::{Outside, QUEUE, SECOND, Task, activity, build, outcomes, start};
 use super::*;
@@ -217,5 +219,111 @@ fn heartbeat_timeout_ends_only_a_silent_attempt() {
             ]
         );
         assert_eq!(outside.attempts(), (4, 3));
+    });
+}
+
+#[test]
+fn waiting_for_a_hung_disk_is_not_silence() {
+    simulate_small(async || {
+        let options = ActivityOptions::new().heartbeat_timeout(3 * SECOND);
+        let (mut app, _) = start(1, options.attempts_max(1)).await;
+        let tasks = [
+            activity("a", Task::Counts(4)),
+            activity("b", Task::CallsOnce("other".into())),
+        ];
+        act(&app, "k", tasks).await;
+        sleep(SECOND / 2).await;
+        app.inject(0, NodeFault::DiskHangs);
+        sleep(8 * SECOND).await;
+        app.repair(0).await.unwrap();
+        assert_eq!(
+            outcomes(&app, "k").await,
+            ["a: Done(\"from 0\")", "b: Done(\"attempt 1\")"]
+        );
+    });
+}
+
+#[test]
+fn error_that_reads_like_a_timeout_is_a_failure_also_after_a_restart() {
+    simulate_small(async || {
+        let options = ActivityOptions::new().total_timeout(20 * SECOND);
+        let (mut app, _) = start(1, options.attempt_timeout(SECOND)).await;
+        let tasks = [
+            activity("a", Task::Says("no result within the hour".into())),
+            activity("b", Task::Takes(9)),
+        ];
+        act(&app, "k", tasks).await;
+        sleep(5 * SECOND).await;
+        app.kill(0);
+        sleep(30 * SECOND).await;
+        app.restart(0).await.unwrap();
+        assert_eq!(
+            outcomes(&app, "k").await,
+            [
+                "a: Failed(\"the total_timeout has passed; the last error was: no result within \
+                 the hour\")",
+                "b: TimedOut"
+            ]
+        );
+    });
+}
+
+#[test]
+fn undecodable_progress_is_recognized_by_the_type_of_the_error() {
+    simulate_small(async || {
+        let (app, outside) = start(1, ActivityOptions::new().attempts_max(3)).await;
+        let tasks = [
+            activity("own", Task::Misreads(Some("panic: ".into()))),
+            activity("wrapped", Task::Misreads(None)),
+        ];
+        act(&app, "k", tasks).await;
+        sleep(30 * SECOND).await;
+        let notes = notes(&app, "k").await;
+        assert!(
+            notes.len() == 1 && notes[0].starts_with("own: Failed"),
+            "{notes:?}"
+        );
+        assert_eq!(outside.attempts(), (4, 2));
+    });
+}
+
+fn one_permit_in(period: Duration) -> ActivityOptions {
+    let rate = RateConfig::new(1, period).burst(1).build().unwrap();
+    ActivityOptions::new().rate_limit(Arc::new(rate))
+}
+
+#[test]
+fn only_activity_of_an_entity_does_not_wait_for_the_permits_of_a_backlog() {
+    simulate_small(async || {
+        let (app, _) = start(1, one_permit_in(10 * SECOND)).await;
+        act(
+            &app,
+            "busy",
+            [(); 40].map(|()| activity("a", Task::Takes(0))),
+        )
+        .await;
+        sleep(25 * SECOND).await;
+        act(&app, "k", [activity("a", Task::Takes(0))]).await;
+        sleep(30 * SECOND).await;
+        assert_eq!(notes(&app, "k").await.len(), 1);
+        assert_eq!(notes(&app, "busy").await.len(), 5);
+    });
+}
+
+#[test]
+fn attempts_keep_their_rate_after_the_process_was_frozen() {
+    simulate_small(async || {
+        let (mut app, outside) = start(1, one_permit_in(SECOND)).await;
+        act(&app, "k", [(); 30].map(|()| activity("a", Task::Takes(0)))).await;
+        sleep(SECOND * 5 / 2).await;
+        app.inject(0, NodeFault::Pause);
+        sleep(20 * SECOND).await;
+        assert_eq!(outside.attempts().0, 3);
+        let resumed = Instant::now();
+        app.repair(0).await.unwrap();
+        sleep(SECOND / 2).await;
+        let permits = 1 + resumed.elapsed().as_secs() as usize;
+        assert_eq!(outside.attempts().0, 3 + permits);
+        assert_eq!(outcomes(&app, "k").await.len(), 30);
     });
 }

@@ -32,7 +32,7 @@ use super::options::ReadModelOptions;
 use super::{ReadModels, parse_key};
 use crate::base::{AppError, Range, ReadModelError, add_check};
 use crate::deployment::Wiring;
-use crate::entity::{DurableEntity, IntoKey};
+use crate::entity::{DurableEntity, IndexCheck, IntoKey};
 use crate::protocol::{Definition, RangeErrorKind, RowData, RowId, Span};
 
 const PAGE_MAX: usize = 1000;
@@ -85,7 +85,17 @@ impl ReadModels {
                 parse_key::<E>(row.key()).is_ok() && row.decode::<Row>().is_ok()
             ))
         });
+        let running = parts.clone();
+        let check: IndexCheck = Box::new(move |store, key, range| {
+            let mut all = running.all().into_iter();
+            let part = all.find(|part| part.target.table.is_in(&store));
+            Box::pin(async move {
+                let part = part.ok_or_else(|| Failure::msg("the view is not running"))?;
+                selection::is_in_range(&part.target.table, &part.projection, &key, &range).await
+            })
+        });
         let name = options.name;
+        self.index_checks.0.push((name.clone(), check));
         self.indexes.0.insert(name.clone(), indexes.clone());
         add_check(&wiring.shared.system, &parts, move |parts| {
             let aside = parts.all().iter().find_map(|it| it.target.table.aside());

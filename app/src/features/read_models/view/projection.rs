@@ -47,6 +47,10 @@ impl<E: DurableEntity, Row: Stored> ViewTarget<E, Row> {
         before: Option<&RowData>,
         events: &[Change<E::Event>],
     ) -> Result<Option<RowData>, Failure> {
+        // This also removes the row of an entity whose key no longer parses.
+        if let Some(Change::Deleted) = events.last() {
+            return Ok(None);
+        }
         let key = parse_key::<E>(key_text)?;
         let mut row = before.map(RowData::decode).transpose()?;
         for event in events {

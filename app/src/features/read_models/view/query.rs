@@ -247,6 +247,9 @@ pub(super) fn contains(bounds: &[Bound<Vec<u8>>; 2], key: &[u8]) -> bool {
 ///
 /// The operation waits for the view to catch up, and then reads all its rows in the order of their
 /// entities. A row with several keys, or whose key the command changes, is therefore visited once.
+///
+/// Just before its command, each entity waits for the view to have its latest writes, and is
+/// [skipped](crate::BulkCounts::skipped) unless its row still matches.
 impl<E, Row> From<IndexQuery<E, Row>> for Selection<E> {
     fn from(IndexQuery { plan, .. }: IndexQuery<E, Row>) -> Self {
         Self::new(Selected::Index(IndexRange {

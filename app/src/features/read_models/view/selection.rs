@@ -1,18 +1,28 @@
-//! Lists the entities in a range of an index, for a bulk operation.
+//! Lists the entities in a range of an index for a bulk operation, and checks each at its turn.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::follow::ProjectionHandle;
 use treewarden_runtime::Failure;
 
 use super::query::contains;
+use super::table::Table;
 use super::{Indexes, page};
 use crate::features::read_models::handle::ReadModel;
+use crate::features::read_models::status::why_behind;
 use crate::node::Shared;
-use crate::protocol::{IndexRange, RowId};
+use crate::protocol::{Definition, IndexRange, RowData, RowId};
 
 const PAGE: usize = 500;
+/// How long an entity waits for its view to be built, and to catch up. It then serves its other
+/// commands until the next attempt.
+const CHECK_TIMEOUT: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// The indexes of each view.
 #[derive(Default)]
@@ -31,8 +41,7 @@ pub(crate) async fn keys_in_range(
     let indexes = shared.get::<AllIndexes>().0.get(view);
     let definition =
         indexes.and_then(|it| it.locked().iter().find(|it| it.name == *index).cloned());
-    let definition = definition
-        .ok_or_else(|| Failure::msg(format!("this program has no index {view}/{index}")))?;
+    let definition = definition.ok_or_else(|| no_index(view, index))?;
     let view = ReadModel::new(shared.clone(), view.as_str().into(), shared.profile.layout);
     if after.is_none() {
         view.caught_up().await?;
@@ -42,10 +51,7 @@ pub(crate) async fn keys_in_range(
     loop {
         let (rows, next) = page(&view, slot.as_deref(), PAGE).await?;
         for row in &rows {
-            if definition
-                .keys_of(row)?
-                .is_ok_and(|it| it.iter().any(|key| contains(bounds, key)))
-            {
+            if has_key_within(&definition, row, bounds)? {
                 keys.push(row.key().to_owned());
             }
         }
@@ -55,4 +61,47 @@ pub(crate) async fn keys_in_range(
         }
         slot = next;
     }
+}
+
+/// Returns whether an entity is in a range, once its row has all the entity's earlier writes.
+pub(super) fn is_in_range<'a>(
+    table: &'a Table,
+    projection: &'a ProjectionHandle,
+    key: &'a str,
+    range: &'a IndexRange,
+) -> BoxFuture<'a, Result<bool, Failure>> {
+    Box::pin(async move {
+        let definition = table.indexes.iter().find(|index| index.name == range.index);
+        let definition = definition.ok_or_else(|| no_index(&range.view, &range.index))?;
+        let behind = || {
+            let why = why_behind(projection);
+            Failure::msg(format!("the view {} must catch up, and {why}", range.view))
+        };
+        if projection.failure().is_some() {
+            return Err(behind());
+        }
+        let generation = table.built(projection, None, CHECK_TIMEOUT.0).await?;
+        // An empty commit waits for the writes that are not durable yet.
+        table.transaction().commit().await?;
+        let caught_up = timeout(CHECK_TIMEOUT.1, projection.caught_up()).await;
+        caught_up.map_err(|_| behind())??;
+        let rows = table.rows(generation, vec![RowId::of(key)]).await?;
+        match rows.first() {
+            Some(Some(row)) => has_key_within(definition, row, &range.bounds),
+            _ => Ok(false),
+        }
+    })
+}
+
+fn has_key_within(
+    index: &Definition,
+    row: &RowData,
+    bounds: &[Bound<Vec<u8>>; 2],
+) -> Result<bool, Failure> {
+    let keys = index.keys_of(row)?;
+    Ok(keys.is_ok_and(|keys| keys.iter().any(|key| contains(bounds, key))))
+}
+
+fn no_index(view: &str, index: &str) -> Failure {
+    Failure::msg(format!("this program has no index {view}/{index}"))
 }

@@ -15,6 +15,7 @@ use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::cbor;
 use treewarden_persistence::follow::{Cursor, FollowError, ProjectionHandle};
+use treewarden_persistence::outbox::plumbing::is_same_opening;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store, Transaction};
 use treewarden_runtime::Failure;
 
@@ -65,7 +66,11 @@ impl Table {
         }
     }
 
-    fn transaction(&self) -> Transaction {
+    pub(super) fn is_in(&self, store: &Store) -> bool {
+        is_same_opening(&self.journals.store, store)
+    }
+
+    pub(super) fn transaction(&self) -> Transaction {
         self.journals.store.transaction()
     }
 

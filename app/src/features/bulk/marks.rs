@@ -1,0 +1,145 @@
+//! [`Marks`]: omits the entities that were created during a bulk operation, so that it ends.
+//!
+//! A store numbers its journals in the order of their creation. A [`Mark`] is the next number of one
+//! store. If a store may have new numbers, such as after a restore, all marks are taken again. That
+//! can only add entities to the operation.
+
+use futures_util::future::try_join_all;
+use treewarden_persistence::{Journal, Store};
+use treewarden_runtime::Failure;
+
+use crate::base::Range;
+use crate::node::{RangeServices, Shared};
+use crate::protocol::{BEFORE_MARK, Horizon, MARK, Mark, RangeErrorKind};
+
+/// The mark of a store whose owner runs a release without marks.
+const NO_MARK: Mark = Mark {
+    history: 0,
+    end: u64::MAX,
+};
+
+#[derive(Default)]
+pub(super) struct Marks {
+    /// What the operation stores. An operation with a single page of keys needs none.
+    pub(super) horizon: Option<Horizon>,
+    /// The mark of each store, in the order of their homes, once this attempt has checked them.
+    checked: Vec<Mark>,
+}
+
+impl Marks {
+    /// Returns those keys of a page whose entities are older than the marks.
+    pub(super) async fn filter(
+        &mut self,
+        shared: &Shared,
+        entity_type: &str,
+        mut keys: Vec<String>,
+        has_next_page: bool,
+    ) -> Result<Vec<String>, Failure> {
+        if self.horizon.is_none() && !has_next_page {
+            return Ok(keys);
+        }
+        if self.checked.is_empty() && !self.check(shared).await? {
+            return Ok(keys);
+        }
+        let layout = shared.profile.layout;
+        let homes: Vec<Range> = keys.iter().map(|key| layout.home(Range::of(key))).collect();
+        let mut asks = Vec::new();
+        for (home, &mark) in layout.homes().zip(&self.checked) {
+            let places: Vec<usize> = (0..keys.len()).filter(|&at| homes[at] == home).collect();
+            let names = places
+                .iter()
+                .map(|&at| [entity_type, "/", &keys[at]].concat());
+            let names: Vec<String> = names.collect();
+            if !names.is_empty() && mark.end != NO_MARK.end {
+                asks.push(async move {
+                    Ok::<_, Failure>((places, ask_owner(shared, home, mark, names).await?))
+                });
+            }
+        }
+        let mut are_kept = vec![true; keys.len()];
+        for (places, are_older) in try_join_all(asks).await? {
+            let Some(are_older) = are_older else {
+                self.checked.clear();
+                continue;
+            };
+            for (at, is_older) in places.into_iter().zip(are_older) {
+                are_kept[at] = is_older;
+            }
+        }
+        let mut are_kept = are_kept.into_iter();
+        keys.retain(|_| are_kept.next() == Some(true));
+        Ok(keys)
+    }
+
+    /// Returns whether the stored marks are still valid. Otherwise it takes new ones.
+    async fn check(&mut self, shared: &Shared) -> Result<bool, Failure> {
+        let homes = shared.profile.layout.homes();
+        let asks: Vec<_> = homes.map(|home| current_mark(shared, home)).collect();
+        self.checked = try_join_all(asks).await?;
+        let mut histories = 0_u64;
+        for mark in &self.checked {
+            histories = histories.wrapping_mul(31).wrapping_add(mark.history);
+        }
+        if let Some(stored) = &self.horizon
+            && stored.histories == histories
+        {
+            for (mark, &end) in self.checked.iter_mut().zip(&stored.ends) {
+                mark.end = end;
+            }
+            return Ok(true);
+        }
+        let ends = self.checked.iter().map(|mark| mark.end).collect();
+        self.horizon = Some(Horizon { histories, ends });
+        Ok(false)
+    }
+}
+
+async fn current_mark(shared: &Shared, home: Range) -> Result<Mark, Failure> {
+    match shared.query_range(home, MARK, &()).await {
+        Err(error) if RangeErrorKind::UnknownService.matches(&error) => Ok(NO_MARK),
+        mark => mark,
+    }
+}
+
+/// Returns whether each journal is older than the mark, or `None` if the mark is no longer valid.
+async fn ask_owner(
+    shared: &Shared,
+    home: Range,
+    mark: Mark,
+    names: Vec<String>,
+) -> Result<Option<Vec<bool>>, Failure> {
+    match shared.query_range(home, BEFORE_MARK, &(mark, names)).await {
+        Err(error) if RangeErrorKind::UnknownService.matches(&error) => Ok(None),
+        are_older => are_older,
+    }
+}
+
+fn history_of(store: &Store) -> u64 {
+    store.history() ^ store.id().0 as u64
+}
+
+async fn before_mark(
+    store: Store,
+    mark: Mark,
+    names: Vec<String>,
+) -> Result<Option<Vec<bool>>, Failure> {
+    if history_of(&store) != mark.history {
+        return Ok(None);
+    }
+    let journals: Vec<Journal> = names.into_iter().map(|name| store.journal(name)).collect();
+    let numbers = store.journal_numbers(&journals).await?;
+    let is_older = |number: Option<u64>| number.is_none_or(|number| number < mark.end);
+    Ok(Some(numbers.into_iter().map(is_older).collect()))
+}
+
+pub(crate) fn serve(services: &mut RangeServices) {
+    services.add(MARK, |_, store, ()| {
+        std::future::ready(Ok(Mark {
+            history: history_of(&store),
+            end: store.next_journal_number(),
+        }))
+    });
+    services.add(BEFORE_MARK, |_, store, (mark, names)| {
+        before_mark(store, mark, names)
+    });
+}
