@@ -23,6 +23,31 @@ fn no_dependency_is_a_prerelease() {
     assert_eq!(Vec::from_iter(locked_prereleases()), []);
 }
 
+#[test]
+fn version_is_above_that_of_every_recorded_release() {
+    let numbers = |version: &str| -> Vec<u32> {
+        let parts = version.split('.');
+        parts.map(|part| part.parse().unwrap()).collect()
+    };
+    let page = include_str!("../../../docs/reference/compatibility.md");
+    let mut releases = 0;
+    for entry in std::fs::read_dir(repository().join("tests/released")).unwrap() {
+        let entry = entry.unwrap();
+        if !entry.path().join("programs").is_dir() {
+            continue;
+        }
+        let commit = format!(" | `{}` | ", entry.file_name().display());
+        let row = page.lines().find_map(|row| row.split_once(&commit));
+        let released = row.expect(&commit).0.trim_start_matches("| ");
+        assert!(
+            numbers(env!("CARGO_PKG_VERSION")) > numbers(released),
+            "{released}"
+        );
+        releases += 1;
+    }
+    assert!(releases >= 5);
+}
+
 /// Returns the lines of `cargo tree`, which has each package of a build with its features.
 fn tree(arguments: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
