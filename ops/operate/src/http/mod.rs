@@ -107,7 +107,11 @@ impl Operate {
     /// Returns an error if an address cannot be bound or the [`Listen`] configuration is invalid.
     /// Nothing is left running.
     pub fn serve(&self, listen: impl Into<Listen>) -> io::Result<Server> {
-        let listen = listen.into();
+        self.serve_on(listen.into())
+    }
+
+    /// This function is not generic, so that a caller does not compile the HTTP server again.
+    fn serve_on(&self, listen: Listen) -> io::Result<Server> {
         let acceptor = listen.acceptor()?;
         let is_tls = acceptor.is_some();
         let (access, token) = (listen.access(is_tls)?, listen.required_token()?);

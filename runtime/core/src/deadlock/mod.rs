@@ -154,8 +154,12 @@ impl DeadlockDetector {
     /// can start only inside a tokio runtime.
     #[cold]
     pub(crate) fn watch<M: Send + 'static>(self: &Arc<Self>, cell: &Arc<Cell<M>>) {
+        self.watch_line(Arc::downgrade(cell) as Weak<dyn WaitLine>);
+    }
+
+    fn watch_line(self: &Arc<Self>, line: Weak<dyn WaitLine>) {
         let watched = WatchedLine {
-            line: Arc::downgrade(cell) as Weak<dyn WaitLine>,
+            line,
             seen: None,
             asked: None,
             told_after: LONG,
