@@ -117,7 +117,8 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
         return Err(ActError::Usage(message));
     }
     let Some(action) = offered.iter().find(|action| action["verb"] == **verb) else {
-        let (path, actions) = (&act.path, list(act, &offered));
+        let path = &act.path;
+        let actions = list(act, &offered);
         let message = format!("the action {verb:?} is not available for {path:?}. {actions}");
         return Err(ActError::Usage(message.trim_end().into()));
     };

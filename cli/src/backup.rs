@@ -144,16 +144,15 @@ impl BackupArgs {
             .into());
         };
         let act = |verb: &str, value: &str| {
-            let (path, by) = (
-                format!("backup/{service}"),
-                act::user_or("treewarden backup"),
-            );
+            let path = format!("backup/{service}");
+            let by = act::user_or("treewarden backup");
             let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
             let response = client::request(&self.at, "/api/actions", Some(&order), REQUEST_TIMEOUT);
             let response = response.map_err(|error| Error::Lost(error.to_string()))?;
             response.outcome().map_err(Error::Failed)
         };
-        let (started, mut line) = (Instant::now(), ProgressLine::new());
+        let started = Instant::now();
+        let mut line = ProgressLine::new();
         let reply = act("start", if self.full { "full" } else { "incremental" })?;
         let run = reply.rsplit(' ').next().unwrap_or_default();
         let bytes = |text: &str| size(text.parse().unwrap_or_default());
@@ -166,7 +165,8 @@ impl BackupArgs {
                 }
                 ["done", id, kind, journals, copied, dir] => {
                     drop(line);
-                    let (copied, took) = (bytes(copied), duration(started.elapsed()));
+                    let copied = bytes(copied);
+                    let took = duration(started.elapsed());
                     writeln!(out, "took the {kind} backup {id} in {dir}")?;
                     return Ok(writeln!(
                         out,
@@ -182,7 +182,8 @@ impl BackupArgs {
 
 async fn list(dir: &Path, out: &mut dyn Write) -> Result<(), Error> {
     let archive = Archive::at(dir);
-    let (ids, mut outcome) = (archive.list().await?, Ok(()));
+    let ids = archive.list().await?;
+    let mut outcome = Ok(());
     if ids.is_empty() {
         archive.open(None).await?;
     }
@@ -190,7 +191,8 @@ async fn list(dir: &Path, out: &mut dyn Write) -> Result<(), Error> {
         match archive.info(&id).await {
             Ok(info) => {
                 let kind = if info.is_full { "full" } else { "incremental" };
-                let (size, journals) = (size(info.bytes), info.journals);
+                let size = size(info.bytes);
+                let journals = info.journals;
                 writeln!(out, "{id}  {kind:<11}  {size:>10}  journals: {journals}")?;
             }
             Err(error) => {
@@ -208,7 +210,8 @@ impl Selection {
         let backup = archive.open(self.id.as_deref()).await?;
         let info = backup.info();
         let since_epoch = info.started.duration_since(UNIX_EPOCH).unwrap_or_default();
-        let (service, started) = (&info.service, Utc(since_epoch.as_millis() as u64));
+        let service = &info.service;
+        let started = Utc(since_epoch.as_millis() as u64);
         let age = duration(info.started.elapsed().unwrap_or_default());
         writeln!(out, "backup    {} of {service:?}", info.id)?;
         writeln!(out, "taken     {started} ({age} ago)")?;
@@ -222,7 +225,8 @@ impl Selection {
 
     async fn verify(&self, out: &mut dyn Write) -> Result<ServiceBackup, Error> {
         let backup = self.open(out).await?;
-        let (all, mut line) = (size(backup.size()), ProgressLine::new());
+        let all = size(backup.size());
+        let mut line = ProgressLine::new();
         let progress = |bytes| line.show(|| format!("verified {} of {all}", size(bytes)));
         backup.verify(progress).await?;
         drop(line);
@@ -234,13 +238,15 @@ impl Selection {
         let backup = self.open(out).await?;
         let parent = scratch.map_or_else(std::env::temp_dir, Path::to_owned);
         let scratch = tempfile::tempdir_in(parent)?;
-        let (started, mut line) = (Instant::now(), ProgressLine::new());
+        let started = Instant::now();
+        let mut line = ProgressLine::new();
         let progress = |done, all| line.show(|| format!("restored {done} of {all} ranges"));
         backup
             .drill(&scratch.path().join("store"), progress)
             .await?;
         drop(line);
-        let (all, took) = (size(backup.size()), duration(started.elapsed()));
+        let all = size(backup.size());
+        let took = duration(started.elapsed());
         Ok(writeln!(
             out,
             "restored  {all} and read it again in {took}"

@@ -156,7 +156,8 @@ fn ended(reports: &[Report]) -> Ended {
 }
 
 fn read(args: &Args) -> Result<Vec<Experiment>, ChaosError> {
-    let (mut experiments, mut errors) = (Vec::new(), Vec::new());
+    let mut experiments = Vec::new();
+    let mut errors = Vec::new();
     for file in args.files() {
         match Experiment::from_file(file) {
             Ok(experiment) => experiments.push(experiment),

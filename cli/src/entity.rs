@@ -51,10 +51,8 @@ pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<V
     };
     let mut refused = None;
     if wants_content {
-        let (path, by) = (
-            format!("entities/{kind}"),
-            act::user_or("treewarden entity"),
-        );
+        let path = format!("entities/{kind}");
+        let by = act::user_or("treewarden entity");
         let order = json!({ "path": path, "verb": "inspect", "value": key, "by": by });
         let response = request("/api/actions", Some(&order.to_string()))?;
         if !matches!(response.status.as_u16(), 401 | 403) {
@@ -91,10 +89,8 @@ pub fn render(report: &Value, addr: &str) -> String {
         is_known.then_some(running.is_object().into()),
     );
     if running.is_object() {
-        let (command, elapsed) = (
-            shown(&running["command"]),
-            span(number(&running["elapsed_ms"])),
-        );
+        let command = shown(&running["command"]);
+        let elapsed = span(number(&running["elapsed_ms"]));
         page.item(&format!("{command}, for {elapsed}"), running);
     }
     page.deliveries("MESSAGES TO IT", "incoming");
@@ -131,7 +127,8 @@ impl Page<'_> {
                 shown(&report["content_refused"])
             );
         }
-        let (problems, gaps) = (list(&report["problems"]), list(&report["gaps"]));
+        let problems = list(&report["problems"]);
+        let gaps = list(&report["gaps"]);
         let stored = &report["stored"];
         let verdict = match (problems, gaps) {
             ([], []) if stored["state"].is_null() && list(&stored["events"]).is_empty() => {
@@ -184,12 +181,14 @@ impl Page<'_> {
     }
 
     fn deliveries(&mut self, title: &str, field: &str) {
-        let (listing, now) = (&self.report[field], number(&self.report["at"]));
+        let listing = &self.report[field];
+        let now = number(&self.report["at"]);
         let listed = list(&listing["listed"]);
         let is_known = listing.is_object() && (listing["is_partial"] != true || !listed.is_empty());
         self.title(title, is_known.then_some(listed.len()));
         for it in listed {
-            let (at, text) = (number(&it["at"]), |field: &str| shown(&it[field]));
+            let at = number(&it["at"]);
+            let text = |field: &str| shown(&it[field]);
             let age = span(now.saturating_sub(at));
             let peer = match field {
                 "timers" if at > now => {
@@ -225,7 +224,8 @@ impl Page<'_> {
 
     fn stored(&mut self) {
         let stored = &self.report["stored"];
-        let (state, events) = (&stored["state"], list(&stored["events"]));
+        let state = &stored["state"];
+        let events = list(&stored["events"]);
         let current = &self.report["current"];
         if current["content"].is_string() {
             self.title("STATE", Some(1));

@@ -26,7 +26,8 @@ pub(crate) fn line(text: &str) -> String {
 ///
 /// Callers use it only if nothing has the literal name `printed`.
 pub(crate) fn original(printed: &str) -> Option<String> {
-    let (mut text, mut chars) = (String::new(), printed.chars());
+    let mut text = String::new();
+    let mut chars = printed.chars();
     while let Some(c) = chars.next() {
         if c != '\\' {
             text.push(c);

@@ -426,7 +426,8 @@ mod tests {
     #[test]
     fn dependency_source_is_written_to_the_manifest() {
         let git = |url: &str, rev: Option<&str>| {
-            let (url, rev) = (url.to_owned(), rev.map(str::to_owned));
+            let url = url.to_owned();
+            let rev = rev.map(str::to_owned);
             dependency(&Source::Git { url, rev }).map(|(line, _)| line)
         };
         let url = "https://example.com/t.git";

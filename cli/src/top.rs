@@ -91,7 +91,8 @@ pub fn fetch(top: &Top) -> Result<Value, TopError> {
         addr: redacted(&top.addr),
         error,
     };
-    let (below, search) = (encoded(&top.below), encoded(&top.search));
+    let below = encoded(&top.below);
+    let search = encoded(&top.search);
     let target = format!("/api/state?below={below}&search={search}");
     let answer = client::request(&top.addr, &target, None, ANSWER_TIME_MAX).map_err(away)?;
     let state = serde_json::from_str::<Value>(&answer.body).ok();
@@ -181,7 +182,8 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
         let findings = findings.into_iter().flatten().cloned();
         let (remote, findings): (Vec<_>, Vec<_>) = findings.partition(|it| it["is_remote"] == true);
         for finding in findings.iter().take(3) {
-            let (path, what) = (path_of(finding), shown(&finding["what"], 200));
+            let path = path_of(finding);
+            let what = shown(&finding["what"], 200);
             let _ = writeln!(text, "  NOT WELL: {path} {what}{}", others(finding));
         }
         count_omitted(&mut text, &findings, 3);
@@ -239,7 +241,8 @@ pub fn render(state: &Value, before: &mut Before) -> String {
         Some(findings) => {
             text += "NOT WELL\n";
             for finding in findings.iter().take(5) {
-                let (path, what) = (path_of(finding), shown(&finding["what"], 200));
+                let path = path_of(finding);
+                let what = shown(&finding["what"], 200);
                 let others = others(finding) + &nodes(finding);
                 if finding["caused_by"].is_string() {
                     let _ = writeln!(text, "    effect: {path} {what}{others}");

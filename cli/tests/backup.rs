@@ -28,11 +28,10 @@ async fn expect(arguments: &[&str], code: i32, part: &str) -> String {
 
 #[tokio::test]
 async fn service_is_backed_up_verified_drilled_and_prepared_for_a_restore() {
-    let (root, system) = (temp_dir(), System::new("shop"));
-    let (dir, data) = (
-        &*path_in(&root, "disk/all backups"),
-        &*path_in(&root, "data"),
-    );
+    let root = temp_dir();
+    let system = System::new("shop");
+    let dir = &*path_in(&root, "disk/all backups");
+    let data = &*path_in(&root, "data");
     let server = Operate::attach(&system).serve(SocketAddr::from(([127, 0, 0, 1], 0)));
     let at = &*server.unwrap().page_addr().unwrap().to_string();
     expect(&["backup", "--at", at], 2, "no app").await;

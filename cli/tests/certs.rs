@@ -182,7 +182,8 @@ fn files_saved_as_utf16_with_crlf_are_still_accepted() {
 
 #[test]
 fn unusable_ca_key_is_rejected_with_exit_code_two() {
-    let (scratch, other) = (temp_dir(), temp_dir());
+    let scratch = temp_dir();
+    let other = temp_dir();
     let dir = &scratch.path().join("certs");
     for dir in [dir, other.path()] {
         assert!(certs(dir, &["--nodes", "a"]).status.success());

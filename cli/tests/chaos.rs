@@ -155,7 +155,8 @@ fn killed_experiment_leaves_no_fault_on_any_node() {
 
 #[test]
 fn plan_fails_if_any_fault_would_not_start() {
-    let ((_node, page), scratch) = (node(), temp_dir());
+    let (_node, page) = node();
+    let scratch = temp_dir();
     let [wrong, right] =
         [("wrong.toml", "/shop/*"), ("right.toml", "/app/*")].map(|(name, path)| {
             let text = format!("{STEADY}\n[[fault]]\nkind = \"crash\"\npath = {path:?}\n");
@@ -184,10 +185,8 @@ fn an_experiment_is_planned_run_and_reported() {
         0.0
     );
 
-    let (markdown, json) = (
-        path_in(&scratch, "report.md"),
-        path_in(&scratch, "report.json"),
-    );
+    let markdown = path_in(&scratch, "report.md");
+    let json = path_in(&scratch, "report.json");
     let reports = ["--report", &markdown, "--report", &json];
     let arguments = [&["run", &file, "--at", &page, "--by", "eve"][..], &reports].concat();
     let (text, code) = run(&arguments);

@@ -20,7 +20,8 @@ pub(crate) fn path_in(directory: &TempDir, name: &str) -> String {
 
 /// Returns the standard output followed by the standard error, and the exit code.
 pub(crate) fn said(output: &Output) -> (String, Option<i32>) {
-    let (out, error) = (&output.stdout, &output.stderr);
+    let out = &output.stdout;
+    let error = &output.stderr;
     let text = [out, error].map(|bytes| String::from_utf8_lossy(bytes).into_owned());
     (text.concat(), output.status.code())
 }

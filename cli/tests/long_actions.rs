@@ -17,7 +17,8 @@ use crate::common::{self, said};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn long_action_shows_its_progress_and_then_its_result() {
-    let (system, finish) = (System::new("shop"), Arc::new(Notify::new()));
+    let system = System::new("shop");
+    let finish = Arc::new(Notify::new());
     let finished = finish.clone();
     let purge = Action::new("app", "purge", "Takes long.", move |order| {
         let finished = finished.clone();

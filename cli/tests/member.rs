@@ -109,7 +109,8 @@ fn invalid_member_arguments_exit_with_code_two() {
 fn config_file_is_applied_and_invalid_files_exit_with_code_two() {
     let scratch = temp_dir();
     let dir = scratch.path();
-    let (file, key) = (dir.join("node.toml"), dir.join("gossip.key"));
+    let file = dir.join("node.toml");
+    let key = dir.join("gossip.key");
     std::fs::write(&key, "ab".repeat(32)).unwrap();
     let config = "cluster = \"prod\"\nnode = \"filed\"\npreset = \"local\"\n";
     let member = |text: String, more: &[&str]| {

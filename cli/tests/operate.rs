@@ -267,10 +267,8 @@ async fn audit_fails_until_its_findings_are_accepted_or_fixed() {
 async fn commands_reach_a_dashboard_over_tls_with_a_token() {
     let folder = temp_dir();
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("it signs");
-    let (certificate, key) = (
-        folder.path().join("page.pem"),
-        folder.path().join("page-key.pem"),
-    );
+    let certificate = folder.path().join("page.pem");
+    let key = folder.path().join("page-key.pem");
     std::fs::write(&certificate, made.cert.pem()).expect("there is room");
     std::fs::write(&key, made.signing_key.serialize_pem()).expect("there is room");
     let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -367,7 +365,9 @@ async fn backup_and_drill_clear_the_backup_findings() {
     let (tree, page) = sound().await;
     let folder = temp_dir();
     let at = |name: &str| folder.path().join(name).display().to_string();
-    let (data, backups, newest) = (at("data"), at("backups"), at("backups/week-51"));
+    let data = at("data");
+    let backups = at("backups");
+    let newest = at("backups/week-51");
     let store = Store::open(Files::at(&data)).await.expect("it is new");
     let event = NewEvent::new("ordered", 1, b"tea");
     let appended = store.journal("order-7").append(Expected::At(0), &[event]);
@@ -511,7 +511,8 @@ events = ["child.exited"]
 story = "No letter has arrived since this morning."
 "#;
     std::fs::write(at("day.toml"), day).expect("there is room");
-    let (day, report) = (at("day.toml"), at("day.json"));
+    let day = at("day.toml");
+    let report = at("day.json");
     let hold = ["chaos", "run", &day, "--at", &page, "--report", &report];
     let (text, code) = run(&hold, "").await;
     assert_eq!(code, Some(0), "{text}");

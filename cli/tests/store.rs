@@ -57,7 +57,8 @@ fn files(directory: &str) -> Vec<(PathBuf, Vec<u8>)> {
 #[test]
 fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
     let directory = temp_dir();
-    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
+    let data = path_in(&directory, "data");
+    let backup = path_in(&directory, "backup");
     let live = open(&data);
     for _ in 0..30 {
         append(&live, "cart-7", &[b'x'; 5000]);
@@ -113,7 +114,8 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
 
 /// Creates a store with one event and its backup, and returns the backup's path.
 fn small_backup(directory: &TempDir) -> String {
-    let (data, backup) = (path_in(directory, "data"), path_in(directory, "backup"));
+    let data = path_in(directory, "data");
+    let backup = path_in(directory, "backup");
     let live = open(&data);
     append(&live, "cart", b"tea");
     live.close_blocking().unwrap();
@@ -153,7 +155,8 @@ fn restore_accepts_times_and_positions_as_they_are_printed() {
 #[test]
 fn restore_tolerates_unrelated_files_in_its_target() {
     let directory = temp_dir();
-    let (backup, target) = (small_backup(&directory), path_in(&directory, "mount"));
+    let backup = small_backup(&directory);
+    let target = path_in(&directory, "mount");
     fs::create_dir_all(Path::new(&target).join("lost+found")).unwrap();
     fs::write(Path::new(&target).join("notes.txt"), "mine").unwrap();
     let said = store(&["restore", &backup, &target]);
@@ -170,7 +173,8 @@ fn restore_tolerates_unrelated_files_in_its_target() {
 fn backups_and_restored_stores_are_private_and_a_drill_leaves_nothing() {
     use std::os::unix::fs::PermissionsExt;
     let directory = temp_dir();
-    let (backup, restored) = (small_backup(&directory), path_in(&directory, "restored"));
+    let backup = small_backup(&directory);
+    let restored = path_in(&directory, "restored");
     assert_eq!(store(&["restore", &backup, &restored]).code, 0);
     let temporary = temp_dir();
     let mut drill = common::command();
@@ -233,7 +237,8 @@ fn dump_filters_events_and_escapes_control_characters() {
 #[test]
 fn corruption_is_reported_and_intact_events_are_dumped() {
     let directory = temp_dir();
-    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
+    let data = path_in(&directory, "data");
+    let backup = path_in(&directory, "backup");
     let live = open(&data);
     for _ in 0..12 {
         append(&live, "large", &[b'x'; 8000]);
@@ -286,11 +291,9 @@ fn corruption_is_reported_and_intact_events_are_dumped() {
 #[test]
 fn invalid_store_arguments_are_rejected_with_a_remedy() {
     let directory = temp_dir();
-    let (data, missing, empty) = (
-        path_in(&directory, "data"),
-        path_in(&directory, "missing"),
-        path_in(&directory, "empty"),
-    );
+    let data = path_in(&directory, "data");
+    let missing = path_in(&directory, "missing");
+    let empty = path_in(&directory, "empty");
     open(&data).close_blocking().unwrap();
     fs::create_dir(&empty).unwrap();
     let cases: [(&[&str], &str); 13] = [
@@ -326,7 +329,8 @@ fn invalid_store_arguments_are_rejected_with_a_remedy() {
 #[test]
 fn missing_newest_file_fails_check_and_keeps_the_backup_intact() {
     let directory = temp_dir();
-    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
+    let data = path_in(&directory, "data");
+    let backup = path_in(&directory, "backup");
     let live = open(&data);
     for _ in 0..12 {
         append(&live, "large", &[b'x'; 8000]);
@@ -369,14 +373,16 @@ fn the_files_of_one_cluster_node_are_not_reported_as_a_store_or_a_backup() {
     let replica = path_in(&directory, "volumes/files/00000-00000000000000af");
     let voter = path_in(&directory, "voter/log-00000000000000af");
     for (place, file) in [(&replica, "f-000000000001-0"), (&voter, "raft-0000000001")] {
-        let (mut files, file) = (Files::at(place).unreserved(), FileName::new(file).unwrap());
+        let mut files = Files::at(place).unreserved();
+        let file = FileName::new(file).unwrap();
         files.claim(Epoch(0)).unwrap();
         files.create(&file).unwrap();
         files.append(&file, 0, b"bytes").unwrap();
         files.sync().unwrap();
         files.record_end(&DurableEnd::new(file, 5)).unwrap();
     }
-    let (volumes, voters) = (path_in(&directory, "volumes"), path_in(&directory, "voter"));
+    let volumes = path_in(&directory, "volumes");
+    let voters = path_in(&directory, "voter");
     for place in [&log, &replica, &voter, &volumes, &voters] {
         let complaint = if *place == log {
             "internal Raft log"

@@ -195,10 +195,8 @@ fn invalid_voters_arguments_exit_with_code_two() {
     let scratch = temp_dir();
     let file = scratch.path().join("node.toml");
     std::fs::write(&file, "cluster = \"test\"\nnode = \"a\"\n").unwrap();
-    let (dir, file) = (
-        scratch.path().display().to_string(),
-        file.display().to_string(),
-    );
+    let dir = scratch.path().display().to_string();
+    let file = file.display().to_string();
     for (args, complaint) in [
         (&[][..], "missing subcommand"),
         (&["status"], "no voter is selected"),

@@ -36,7 +36,8 @@ async fn on<F: IntoFuture<Output = Result<T, E>>, T, E>(
 }
 
 fn keys(tenant: &str, user: u64) -> (UserKey, ChatKey) {
-    let (tenant, chat) = (tenant.to_owned(), 1);
+    let tenant = tenant.to_owned();
+    let chat = 1;
     (
         UserKey {
             tenant: tenant.clone(),
@@ -159,10 +160,8 @@ fn tenants_are_served_billed_and_erased_under_random_faults() {
 fn turn_stops_at_a_cancellation_and_at_the_quota() {
     Simulation::new().ranges(&[8]).run(async || {
         let app = TestCluster::start(1, build).await.unwrap();
-        let (chat, tenant) = (
-            app.node(0).chats.of(keys("a", 1).1),
-            app.node(0).tenants.of("a"),
-        );
+        let chat = app.node(0).chats.of(keys("a", 1).1);
+        let tenant = app.node(0).tenants.of("a");
         chat.open().await.unwrap();
         for (quota, reason) in [(99, "quota"), (100, "cancelled"), (100, "cancelled")] {
             tenant.set_quota(quota).await.unwrap();

@@ -30,7 +30,8 @@ async fn measure(name: &str, mailbox: Mailbox) -> Result<(), Failure> {
 
     let mut orders = JoinSet::new();
     for number in 0..5000 {
-        let (packer, is_express) = (packer.clone(), number % 11 == 0);
+        let packer = packer.clone();
+        let is_express = number % 11 == 0;
         let criticality = match is_express {
             true => Criticality::Critical,
             false => Criticality::Default,
@@ -45,7 +46,10 @@ async fn measure(name: &str, mailbox: Mailbox) -> Result<(), Failure> {
         sleep(Duration::from_millis(2)).await;
     }
 
-    let (mut packed, mut express, mut rejected, mut late) = (0, 0, 0, 0);
+    let mut packed = 0;
+    let mut express = 0;
+    let mut rejected = 0;
+    let mut late = 0;
     for (is_express, result) in orders.join_all().await {
         match result {
             Ok(()) => (packed, express) = (packed + 1, express + u32::from(is_express)),

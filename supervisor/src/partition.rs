@@ -220,7 +220,8 @@ impl<M: Send + 'static> Partitions<M> {
     pub async fn resize(&self, partitions: usize) -> Result<(), CallError> {
         let Inner { tree, plan, .. } = &*self.inner;
         let _turn = self.inner.resizing.lock().await;
-        let (before, after) = (self.count(), partitions.max(1));
+        let before = self.count();
+        let after = partitions.max(1);
         if after < before {
             self.write().truncate(after);
             for number in (after..before).rev() {
@@ -290,7 +291,8 @@ fn partition_of<K: Hash + ?Sized>(key: &K, partitions: usize) -> usize {
 
 /// Jump consistent hashing, as in the paper. `buckets` is at least 1.
 fn jump(mut key: u64, buckets: usize) -> usize {
-    let (mut bucket, mut next) = (0_i64, 0_i64);
+    let mut bucket = 0_i64;
+    let mut next = 0_i64;
     while next < buckets as i64 {
         bucket = next;
         key = key.wrapping_mul(2_862_933_555_777_941_757).wrapping_add(1);
@@ -311,10 +313,8 @@ mod tests {
             let mut sizes = vec![0; partitions];
             let mut moved = 0;
             for key in 0..KEYS {
-                let (now, then) = (
-                    partition_of(&key, partitions),
-                    partition_of(&key, partitions + 1),
-                );
+                let now = partition_of(&key, partitions);
+                let then = partition_of(&key, partitions + 1);
                 sizes[now] += 1;
                 if now != then {
                     assert_eq!(then, partitions, "it moves to the new one or not at all");

@@ -37,7 +37,8 @@ impl Above<'_> {
         if spec.restart == Restart::Temporary {
             return None;
         }
-        let (mut crashes, mut backoff) = (Crashes::ONE, spec.backoff.as_deref());
+        let mut crashes = Crashes::ONE;
+        let mut backoff = spec.backoff.as_deref();
         let mut supervisor = self;
         loop {
             crashes = crashes.until_given_up(supervisor.flags.intensity, backoff)?;

@@ -24,7 +24,8 @@ impl TaskContext {
         // Return child tokens, so that cancelling one does not affect the others.
         let all = self.token.get_or_init(|| {
             let all = CancellationToken::new();
-            let (orders, cancelled) = (self.orders_only(), all.clone());
+            let orders = self.orders_only();
+            let cancelled = all.clone();
             tokio::spawn(async move {
                 orders.cancelled().await;
                 cancelled.cancel();
@@ -48,7 +49,8 @@ impl Tree {
     /// let app = CancellationToken::new();
     /// let tree = Supervisor::one_for_one("app").start(&System::new("demo")).await?;
     /// let ended = tokio::spawn({
-    ///     let (tree, app) = (tree.clone(), app.child_token());
+    ///     let tree = tree.clone();
+    ///     let app = app.child_token();
     ///     async move { tree.shutdown_when(&app).await }
     /// });
     /// app.cancel();

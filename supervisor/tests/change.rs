@@ -13,7 +13,8 @@ async fn change_leaves_running_children_and_applies_at_next_exit() {
         .start(&system())
         .await
         .expect("the tree starts");
-    let (a, c) = (actor(&tree, "a"), actor(&tree, "c"));
+    let a = actor(&tree, "a");
+    let c = actor(&tree, "c");
     log.take();
     let changed = tree
         .change(

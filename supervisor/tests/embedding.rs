@@ -183,7 +183,8 @@ async fn token_shuts_down_the_tree_and_cancels_task_tokens() {
         .expect("it starts");
     let app = CancellationToken::new();
     let ended = tokio::spawn({
-        let (tree, app) = (tree.clone(), app.clone());
+        let tree = tree.clone();
+        let app = app.clone();
         async move { tree.shutdown_when(&app).await }
     });
     settle().await;
@@ -229,7 +230,8 @@ async fn panicking_action_is_unfinished_and_the_plan_continues() {
         .start(&system())
         .await
         .expect("the tree starts");
-    let (beside, after) = (log.clone(), log.clone());
+    let beside = log.clone();
+    let after = log.clone();
     let report = ShutdownPlan::new()
         .phase("drain", Duration::from_secs(10))
         .action("bad", async { panic!("it was never tried") })

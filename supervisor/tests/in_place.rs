@@ -15,7 +15,8 @@ use crate::common::{Log, Order, actor, puppet, system};
 #[test]
 fn actor_on_other_dispatcher_restarts_while_supervisor_is_blocked() {
     let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
-    let (own, other) = (runtime(), runtime());
+    let own = runtime();
+    let other = runtime();
     let system = System::builder("test")
         .dispatcher("other", other.handle().clone())
         .build();

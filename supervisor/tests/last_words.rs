@@ -59,9 +59,12 @@ impl Scene {
         Fut: Future<Output = String> + Send + 'static,
     {
         let will: LastWill = Arc::new(move |other| Box::pin(will(other)));
-        let (other, log) = (self.other.clone(), self.log.clone());
+        let other = self.other.clone();
+        let log = self.log.clone();
         Child::actor("testator", move |_| {
-            let (other, will, log) = (other.clone(), will.clone(), log.clone());
+            let other = other.clone();
+            let will = will.clone();
+            let log = log.clone();
             async move { Ok(Testator { other, will, log }) }
         })
     }
@@ -249,7 +252,8 @@ async fn ask_waits_for_a_child_that_restarts_with_its_supervisor() {
     let sub = Supervisor::one_for_one("sub").intensity(0, SECOND);
     let sub = sub.child(slow).child(puppet("failed", &log));
     let tree = start(Supervisor::one_for_one("app").child(sub)).await;
-    let (slow, failed) = (actor(&tree, "sub/slow"), actor(&tree, "sub/failed"));
+    let slow = actor(&tree, "sub/slow");
+    let failed = actor(&tree, "sub/failed");
     // The supervisor gives up, but cannot exit until `slow` has stopped.
     slow.tell(Order::Busy(SECOND)).await.expect("it runs");
     settle().await;

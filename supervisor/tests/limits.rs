@@ -11,7 +11,8 @@ const SECOND: Duration = Duration::from_secs(1);
 /// Crashes the child until `app` gives up, and checks the event and the exit reason.
 async fn check(app: Supervisor, child: Child, limit: Limit, said: &str) {
     let tree = app.child(child).start(&system()).await.expect("it starts");
-    let (mut events, child) = (tree.events(), actor(&tree, "a"));
+    let mut events = tree.events();
+    let child = actor(&tree, "a");
     let failing = tokio::spawn(async move { while child.tell(Order::Fail).await.is_ok() {} });
     let exceeded = |report: &Report<ExitReason>| matches!(report, Report::LimitExceeded { .. });
     let event = next(&mut events, exceeded).await;
@@ -31,8 +32,10 @@ async fn check(app: Supervisor, child: Child, limit: Limit, said: &str) {
 
 #[tokio::test(start_paused = true)]
 async fn the_event_and_the_exit_reason_name_the_limit_with_its_numbers() {
-    let (app, log) = (|| Supervisor::one_for_one("app"), Log::default());
-    let (a, often) = (|| puppet("a", &log), app().intensity(1000, SECOND));
+    let app = || Supervisor::one_for_one("app");
+    let log = Log::default();
+    let a = || puppet("a", &log);
+    let often = app().intensity(1000, SECOND);
     let said = "more restarts than the intensity allows (2 within 10s)";
     check(app().intensity(2, 10 * SECOND), a(), Limit::Intensity, said).await;
     let backoff = Backoff::constant(SECOND).max_consecutive(3);

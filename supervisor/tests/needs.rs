@@ -75,7 +75,8 @@ async fn a_child_waits_for_a_sibling_and_uses_up_no_restarts() {
 
 #[tokio::test(start_paused = true)]
 async fn children_waiting_for_one_dependency_restart_together() {
-    let (log, server) = (Log::default(), Server::default());
+    let log = Log::default();
+    let server = Server::default();
     let ids = ["a", "b", "c", "d"];
     let tree = Supervisor::one_for_one("app")
         .intensity(0, SECOND)
@@ -106,7 +107,8 @@ async fn children_waiting_for_one_dependency_restart_together() {
 
 #[tokio::test(start_paused = true)]
 async fn failed_restart_also_waits_for_dependencies() {
-    let (log, failures) = (Log::default(), Arc::default());
+    let log = Log::default();
+    let failures = Arc::default();
     // The server is available at the first probe, unavailable at the second, and then available
     // again.
     let looks = AtomicU32::new(0);
@@ -130,7 +132,8 @@ async fn failed_restart_also_waits_for_dependencies() {
 
 #[tokio::test(start_paused = true)]
 async fn group_stays_stopped_while_one_member_waits() {
-    let (log, server) = (Log::default(), Server::default());
+    let log = Log::default();
+    let server = Server::default();
     let tree = Supervisor::one_for_all("app")
         .child(puppet("a", &log))
         .child(puppet("b", &log).waits_for("a").waits_for(server.need()))

@@ -299,7 +299,8 @@ async fn resize_moves_only_the_keys_of_removed_workers() {
 async fn failed_resize_keeps_the_existing_workers() {
     let log = Log::default();
     let failures = Arc::new(Mutex::new(0));
-    let (its_log, its_failures) = (log.clone(), failures.clone());
+    let its_log = log.clone();
+    let its_failures = failures.clone();
     let pool = pool_of(1, move |number| {
         failing(IDS[number], &its_log, &its_failures)
     });

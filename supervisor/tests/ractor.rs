@@ -75,7 +75,8 @@ impl World {
         let newest = Arc::new(Mutex::new(None));
         let place = newest.clone();
         let child = Child::ractor("puppet", move |parent: ActorCell| {
-            let (sender, place) = (sender.clone(), place.clone());
+            let sender = sender.clone();
+            let place = place.clone();
             async move {
                 let (actor, _) =
                     Puppet::spawn_linked(None, Puppet, (sender, false), parent).await?;

@@ -85,7 +85,8 @@ async fn concurrent_read_sees_each_child_at_most_once() {
     let tree = sessions(MANY).await;
     let before = tree.which_children().await.expect("it runs");
     let forever = || async { std::future::pending::<()>().await };
-    let (mut read, mut slices) = (Vec::new(), 0);
+    let mut read = Vec::new();
+    let mut slices = 0;
     for slice in tree.read() {
         slices += 1;
         assert!(
@@ -250,7 +251,8 @@ async fn reader_selects_by_path_depth_and_top_metric() {
     tell(&tree, "sub/c", [Order::Note("x")]).await;
     let paths = |reader: Reader| -> Vec<String> {
         let slices = reader.flat_map(|slice| {
-            let (above, depth) = (slice.path.clone(), slice.depth);
+            let above = slice.path.clone();
+            let depth = slice.depth;
             slice
                 .nodes
                 .into_iter()

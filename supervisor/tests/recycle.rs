@@ -115,7 +115,8 @@ async fn pool_recycles_one_worker_at_a_time() {
         }
     }
     let mut events = tree.events();
-    let (mut on_the_way, mut renewed) = (None, 0);
+    let mut on_the_way = None;
+    let mut renewed = 0;
     while renewed < 16 {
         let event = next(&mut events, |report| {
             matches!(report, Report::Renewing { .. } | Report::Started { .. })

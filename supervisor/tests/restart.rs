@@ -120,7 +120,8 @@ async fn transient_and_temporary_children_stay_down_after_a_normal_end() {
             .child(puppet("b", &log).restart(Restart::Temporary)),
     )
     .await;
-    let (a, b) = (actor(&tree, "a"), actor(&tree, "b"));
+    let a = actor(&tree, "a");
+    let b = actor(&tree, "b");
     a.tell(Order::Stop).await.expect("a runs");
     b.tell(Order::Stop).await.expect("b runs");
     settle().await;
@@ -421,7 +422,8 @@ async fn healthy_run_ended_by_a_sibling_resets_failures() {
         .start(&system())
         .await
         .expect("it starts");
-    let (a, b) = (actor(&tree, "a"), actor(&tree, "b"));
+    let a = actor(&tree, "a");
+    let b = actor(&tree, "b");
     b.tell(Order::Fail).await.expect("it runs");
     tokio::time::sleep(Duration::from_secs(1000)).await;
     a.tell(Order::Fail).await.expect("it runs");
@@ -458,7 +460,8 @@ async fn permanent_start_failure_stops_only_that_child() {
     let unreadable = Child::actor("a", {
         let log = log.clone();
         move |init| {
-            let (log, is_first) = (log.clone(), init.incarnation() == 1);
+            let log = log.clone();
+            let is_first = init.incarnation() == 1;
             async move {
                 log.note("start");
                 match is_first {

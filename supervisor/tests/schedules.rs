@@ -61,7 +61,8 @@ fn crashes_during_group_restart_leave_each_child_running_once() {
         let log = log.take();
         env.note(&log);
         for id in ["a", "b", "c"] {
-            let (started, cleaned_up) = (format!("+{id}"), format!("-{id}"));
+            let started = format!("+{id}");
+            let cleaned_up = format!("-{id}");
             let started = times(&log, &started);
             // An incarnation that panicked is not cleaned up.
             let incarnation = actor_incarnation(&targets, id);
@@ -94,7 +95,8 @@ fn every_message_is_accounted_for_during_shutdown() {
         let target = actor(&tree, "a");
         let senders: Vec<_> = (0..3)
             .map(|_| {
-                let (target, sender) = (target.clone(), env.clone());
+                let target = target.clone();
+                let sender = env.clone();
                 env.spawn(async move {
                     let mut handed_back = 0;
                     for _ in 0..10 {

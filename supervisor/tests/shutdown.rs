@@ -244,9 +244,11 @@ fn hanging(log: &Log) -> Supervisor {
 
 #[tokio::test(start_paused = true)]
 async fn shutdown_interrupts_a_start() {
-    let (log, system) = (Log::default(), system());
+    let log = Log::default();
+    let system = system();
     let starting = tokio::spawn({
-        let (supervisor, system) = (hanging(&log), system.clone());
+        let supervisor = hanging(&log);
+        let system = system.clone();
         async move { supervisor.start(&system).await }
     });
     settle().await;
@@ -261,7 +263,8 @@ async fn shutdown_interrupts_a_start() {
 
 #[tokio::test(start_paused = true)]
 async fn dropping_the_start_stops_what_had_started() {
-    let (log, system) = (Log::default(), system());
+    let log = Log::default();
+    let system = system();
     let start = hanging(&log);
     assert!(
         tokio::time::timeout(10 * SECOND, start.start(&system))
@@ -318,7 +321,8 @@ async fn kill_ends_all_descendants_without_cleanup() {
 
 #[tokio::test(start_paused = true)]
 async fn a_system_shuts_its_trees_down_the_newest_first() {
-    let (log, system) = (Log::default(), system());
+    let log = Log::default();
+    let system = system();
     for id in ["a", "b"] {
         let tree = Supervisor::one_for_one(id)
             .child(puppet(id, &log))
@@ -350,7 +354,8 @@ async fn a_tree_that_is_started_in_a_closed_system_ends() {
 
 #[test]
 fn when_the_runtime_is_dropped_the_tree_has_been_killed() {
-    let (log, system) = (Log::default(), system());
+    let log = Log::default();
+    let system = system();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -494,7 +499,8 @@ fn a_tree_ends_though_the_dispatcher_of_a_child_is_gone() {
             .build()
             .expect("a runtime")
     };
-    let (own, other) = (runtime(), runtime());
+    let own = runtime();
+    let other = runtime();
     let system = System::builder("test")
         .dispatcher("other", other.handle().clone())
         .build();
@@ -518,11 +524,13 @@ fn dropping_the_runtime_stops_children_on_other_threads() {
             .build()
             .expect("a runtime")
     };
-    let (own, other) = (runtime(), runtime());
+    let own = runtime();
+    let other = runtime();
     let system = System::builder("test")
         .dispatcher("other", other.handle().clone())
         .build();
-    let (log, (ending, ended)) = (Log::default(), std::sync::mpsc::channel());
+    let log = Log::default();
+    let (ending, ended) = std::sync::mpsc::channel();
     let blocking = Child::blocking("blocking", move |cx| {
         cx.ready();
         let _ = cx.cancelled().recv();

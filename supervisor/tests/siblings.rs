@@ -44,7 +44,8 @@ async fn refused(supervisor: Supervisor) -> SiblingError {
 
 #[tokio::test(start_paused = true)]
 async fn a_child_is_given_its_siblings_at_each_start() {
-    let (log, fails) = (Log::default(), Arc::new(Notify::new()));
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
     let tree = Supervisor::one_for_one("app")
         .intensity(5, Duration::from_secs(5))
         .child(puppet("a", &log))
@@ -117,7 +118,8 @@ async fn actors_futures_and_threads_are_given_their_siblings_as_well() {
 
 #[tokio::test(start_paused = true)]
 async fn mistakes_are_found_before_anything_starts() {
-    let (log, fails) = (Log::default(), Arc::new(Notify::new()));
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
     let app = || Supervisor::one_for_one("app");
     let name = |name: &str| Arc::<str>::from(name);
 
@@ -169,7 +171,8 @@ async fn mistakes_are_found_before_anything_starts() {
 
 #[tokio::test(start_paused = true)]
 async fn names_resolve_across_levels_and_the_nearest_wins() {
-    let (log, fails) = (Log::default(), Arc::new(Notify::new()));
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
     let pool = Pool::new("pool", 2, |_| {
         Child::using("outer").actor("", |_, to| async { Ok(Forwarder { to }) })
     });
@@ -261,7 +264,8 @@ async fn pools_and_partitions_are_resolved_with_their_current_size() {
 
 #[tokio::test(start_paused = true)]
 async fn deleted_sibling_fails_the_start_until_added_again() {
-    let (log, fails) = (Log::default(), Arc::new(Notify::new()));
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
     let forwarder = Child::using("a").actor("forwarder", |_, to| async { Ok(Forwarder { to }) });
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log))

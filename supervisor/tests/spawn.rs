@@ -163,7 +163,8 @@ async fn join_set_can_await_a_handle_and_is_dropped_with_a_child() {
 #[tokio::test(start_paused = true)]
 async fn loop_with_its_own_token_finishes_its_cleanup() {
     for delay in [None, Some(2 * SECOND)] {
-        let (token, flushed) = (Arc::new(Notify::new()), Arc::new(AtomicU32::new(0)));
+        let token = Arc::new(Notify::new());
+        let flushed = Arc::new(AtomicU32::new(0));
         let shared = (token.clone(), flushed.clone());
         let relay = move || {
             let (token, flushed) = shared.clone();
@@ -229,13 +230,15 @@ mod with_tokens {
 
     #[tokio::test(start_paused = true)]
     async fn future_with_a_token_may_finish_before_the_deadline() {
-        let (log, tree) = (Log::default(), start(Supervisor::dynamic("app")).await);
+        let log = Log::default();
+        let tree = start(Supervisor::dynamic("app")).await;
         let flush = |log: Log, token: CancellationToken| async move {
             token.cancelled().await;
             sleep(3 * SECOND).await;
             log.note("flushed");
         };
-        let (noted, late) = (log.clone(), log.clone());
+        let noted = log.clone();
+        let late = log.clone();
         tree.spawn_with_token("relay", move |token| flush(noted.clone(), token));
         tree.spawn_with_token("too slow", move |token| {
             let late = late.clone();
@@ -254,9 +257,11 @@ mod with_tokens {
     #[tokio::test(start_paused = true)]
     async fn task_tracker_and_application_token_keep_working() {
         let tree = start(Supervisor::dynamic("app")).await;
-        let (tracker, app) = (TaskTracker::new(), CancellationToken::new());
+        let tracker = TaskTracker::new();
+        let app = CancellationToken::new();
         tree.spawn("listener", {
-            let (tracker, app) = (tracker.clone(), app.clone());
+            let tracker = tracker.clone();
+            let app = app.clone();
             move || tracker.track_future(app.clone().cancelled_owned())
         });
         settle().await;

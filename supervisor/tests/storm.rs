@@ -44,7 +44,9 @@ async fn concurrent_crashes_lose_no_incarnation_or_call() {
         }
         let pool = tree.supervisor("pool").expect("it is there");
         for _ in 0..4 {
-            let (tree, pool, log) = (tree.clone(), pool.clone(), log.clone());
+            let tree = tree.clone();
+            let pool = pool.clone();
+            let log = log.clone();
             tasks.spawn(async move {
                 for _ in 0..50 {
                     let child = pool
@@ -93,7 +95,8 @@ async fn shutdown_during_a_crash_storm_stops_everything() {
             .expect("the tree starts");
         let mut tasks = tokio::task::JoinSet::new();
         for id in CHILDREN {
-            let (target, tree) = (actor(&tree, id), tree.clone());
+            let target = actor(&tree, id);
+            let tree = tree.clone();
             tasks.spawn(async move {
                 // Keep crashing the actor until its address is closed.
                 while target.tell(Order::Fail).await.is_ok() {

@@ -65,11 +65,14 @@ async fn task_result_determines_the_exit_reason() {
 
 #[tokio::test(start_paused = true)]
 async fn later_siblings_start_when_the_task_is_ready() {
-    let (log, gate) = (Log::default(), Arc::new(Notify::new()));
+    let log = Log::default();
+    let gate = Arc::new(Notify::new());
     let task = {
-        let (log, gate) = (log.clone(), gate.clone());
+        let log = log.clone();
+        let gate = gate.clone();
         Child::task("t", move |cx| {
-            let (log, gate) = (log.clone(), gate.clone());
+            let log = log.clone();
+            let gate = gate.clone();
             async move {
                 gate.notified().await;
                 log.note("+t");
@@ -145,19 +148,19 @@ async fn task_ignoring_stop_is_killed_at_its_deadline() {
 
 #[tokio::test(start_paused = true)]
 async fn plain_future_restarts_on_completion_and_is_dropped_on_stop() {
-    let (runs, drops) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicU32::new(0)));
+    let runs = Arc::new(AtomicU32::new(0));
+    let drops = Arc::new(AtomicU32::new(0));
     struct Guard(Arc<AtomicU32>);
     impl Drop for Guard {
         fn drop(&mut self) {
             self.0.fetch_add(1, Ordering::Relaxed);
         }
     }
-    let (runs_in, drops_in) = (runs.clone(), drops.clone());
+    let runs_in = runs.clone();
+    let drops_in = drops.clone();
     let tree = start(Child::future("f", move || {
-        let (run, guard) = (
-            runs_in.fetch_add(1, Ordering::Relaxed),
-            Guard(drops_in.clone()),
-        );
+        let run = runs_in.fetch_add(1, Ordering::Relaxed);
+        let guard = Guard(drops_in.clone());
         async move {
             let _guard = guard;
             if run > 0 {

@@ -17,7 +17,8 @@ async fn references_into_a_subtree_outlive_the_restart_of_its_supervisor() {
         .start(&system())
         .await
         .expect("the tree starts");
-    let (a, b) = (actor(&tree, "sub/a"), actor(&tree, "sub/b"));
+    let a = actor(&tree, "sub/a");
+    let b = actor(&tree, "sub/b");
     a.tell(Order::Fail).await.expect("a runs");
     let handled = b
         .ask(Order::Count)
@@ -389,7 +390,8 @@ async fn monitor_callback_may_inspect_the_tree() {
         }
     }
 
-    let (log, system) = (Log::default(), system());
+    let log = Log::default();
+    let system = system();
     let tree = Supervisor::one_for_one("app")
         .child(puppet("a", &log))
         .start(&system)

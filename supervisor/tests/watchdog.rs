@@ -106,7 +106,8 @@ async fn scene(system: &System, budget: HandlerBudget) -> Scene {
     let (dropping, dropped) = channel();
     let line = line!() + 1;
     let child = Child::actor("worker", move |init| {
-        let (gate, dropped) = (closed.clone(), dropping.clone());
+        let gate = closed.clone();
+        let dropped = dropping.clone();
         let incarnation = init.incarnation();
         async move {
             Ok(Worker {

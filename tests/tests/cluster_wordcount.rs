@@ -82,7 +82,8 @@ fn check(name: &str, flags: &str, is_right: impl FnOnce(&Value)) {
         &built("examples/cluster"),
         arguments(flags, &input, &counts),
     );
-    let (mark, pid) = (run.mark(), run.pid());
+    let mark = run.mark();
+    let pid = run.pid();
     let output = run.finish();
     let report = json(&output);
     assert!(output.status.success(), "{name}: {report}");
@@ -263,7 +264,8 @@ fn an_interrupt_removes_the_namespaces_and_the_nodes_in_them() {
         &built("examples/cluster"),
         arguments(flags, &input, &counts),
     );
-    let (mark, pid) = (run.mark(), run.pid());
+    let mark = run.mark();
+    let pid = run.pid();
     run.line_with("the work begins");
     assert_eq!(namespaces_of(pid).len(), 4, "three nodes and a switch");
     run.signal("INT");

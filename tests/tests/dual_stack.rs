@@ -39,7 +39,8 @@ async fn a_node_is_found_whatever_it_listens_at_and_announces() {
         ("127.0.0.1:0", "[::]:0", Some("[::ffff:127.0.0.1]:0")),
         ("[::1]:0", "[::]:0", Some("[::1]:0")),
     ];
-    let (local, mut cases) = (LocalSet::new(), JoinSet::new());
+    let local = LocalSet::new();
+    let mut cases = JoinSet::new();
     for (first, second, advertise) in table {
         let needed = [Some(first), Some(second), advertise];
         let missing = needed

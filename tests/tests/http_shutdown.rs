@@ -96,7 +96,8 @@ fn sigterm_under_load_breaks_no_http_connection() {
     let warm = Arc::new(AtomicUsize::new(0));
     let clients: Vec<_> = (0..30)
         .map(|number| {
-            let (is_sent_here, warm) = (is_sent_here.clone(), warm.clone());
+            let is_sent_here = is_sent_here.clone();
+            let warm = warm.clone();
             thread::spawn(move || {
                 let mut first = TcpStream::connect(address)?;
                 ask(&mut first, "/")?;

@@ -35,7 +35,8 @@ struct Deployment {
 
 impl Deployment {
     fn single(program: &str, database: Option<(&Server, &str)>) -> Self {
-        let (dir, port) = (temp_dir(), free_port());
+        let dir = temp_dir();
+        let port = free_port();
         let mut command = Command::new(program);
         command.env("TREEWARDEN__DATA_DIR", dir.path());
         command.env("TREEWARDEN__LISTEN", format!("127.0.0.1:{port}"));
@@ -152,7 +153,8 @@ impl Client {
              content-length: {}\r\n\r\n{body}",
             body.len()
         );
-        let (mut ports, mut response) = (self.ports.iter().cycle().skip(number as usize % 3), None);
+        let mut ports = self.ports.iter().cycle().skip(number as usize % 3);
+        let mut response = None;
         until_blocking(path, || {
             response = attempt(*ports.next().unwrap(), &request);
             response.as_ref().is_some_and(|(status, _)| *status < 500)
@@ -179,7 +181,8 @@ impl Client {
 
     /// Returns the statuses in the read model.
     fn list(&self) -> BTreeMap<u64, String> {
-        let (mut all, mut path) = (BTreeMap::new(), "/orders".to_owned());
+        let mut all = BTreeMap::new();
+        let mut path = "/orders".to_owned();
         loop {
             let page = self.get(&path);
             for row in page["rows"].as_array().unwrap() {
@@ -243,7 +246,8 @@ fn buy(client: &Client, order: u64) {
 /// until some more orders have been placed.
 fn sell_during(mut shop: Deployment, disturb: impl FnOnce(&mut Deployment, &dyn Fn())) {
     let client = shop.client();
-    let (stock, cents) = (|item| initial(item, 4), |customer| initial(customer, 900));
+    let stock = |item| initial(item, 4);
+    let cents = |customer| initial(customer, 900);
     for item in 0..ITEMS {
         client.send("POST", &format!("/stock/{item}"), &json!(stock(item)));
     }
@@ -251,7 +255,8 @@ fn sell_during(mut shop: Deployment, disturb: impl FnOnce(&mut Deployment, &dyn 
         client.send("POST", &format!("/wallets/{id}"), &json!(cents(id)));
     }
 
-    let (next, is_open) = (AtomicU64::new(0), AtomicBool::new(true));
+    let next = AtomicU64::new(0);
+    let is_open = AtomicBool::new(true);
     thread::scope(|scope| {
         for _ in 0..4 {
             scope.spawn(|| {

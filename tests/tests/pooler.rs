@@ -26,7 +26,8 @@ impl Pooler {
             skip("pgbouncer");
             return None;
         };
-        let (port, directory) = (free_port(), server.directory().display());
+        let port = free_port();
+        let directory = server.directory().display();
         let settings = format!(
             "[databases]
              postgres = host={directory} port={} user={role}

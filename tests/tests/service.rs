@@ -112,7 +112,9 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
         .map(|customer| {
             let address = shop.address.clone();
             thread::spawn(move || {
-                let (mut paid, mut pending, mut refused) = (0, Vec::new(), 0);
+                let mut paid = 0;
+                let mut pending = Vec::new();
+                let mut refused = 0;
                 for round in 0..rounds {
                     let cart = customer * rounds + round;
                     if ask(&address, &format!("POST /carts/{cart}/1/1")).status != 204 {
@@ -134,7 +136,9 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
             })
         })
         .collect();
-    let (mut paid, mut pending, mut refused) = (0, Vec::new(), 0);
+    let mut paid = 0;
+    let mut pending = Vec::new();
+    let mut refused = 0;
     for customer in customers {
         let mut sums = customer.join().unwrap();
         paid += sums.0;
@@ -246,7 +250,8 @@ fn an_order_after_a_restart_has_a_number_that_was_not_used_before() {
         assert!(shop.run.finish().status.success());
         number
     };
-    let (before, after) = (order(), order());
+    let before = order();
+    let after = order();
     assert!(
         after > before,
         "{after} after {before}: the bank would take it for the same"

@@ -23,13 +23,12 @@ fn only_the_higher_token_commits(lease: &str) {
     let flags = ["--chaos", "pause", "--lease", lease, "--json", "--input"].map(Into::into);
     let arguments = flags.into_iter().chain([input.into_os_string()]);
     let run = Run::start(&built("examples/cluster"), arguments);
-    let (mark, pid) = (run.mark(), run.pid());
+    let mark = run.mark();
+    let pid = run.pid();
 
     let output = run.finish();
-    let (told, errors) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let told = String::from_utf8_lossy(&output.stdout);
+    let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{told}{errors}");
     let report: Value = serde_json::from_str(told.lines().last().unwrap()).unwrap();
     assert_eq!(report["exact"], true, "{told}");
@@ -66,7 +65,9 @@ fn only_the_higher_token_commits_with_an_etcd_lease() {
     let Some(etcd) = installed("/usr/bin/etcd") else {
         return skip("etcd");
     };
-    let (etcd, port, peers) = (quoted(&etcd), free_port(), free_port());
+    let etcd = quoted(&etcd);
+    let port = free_port();
+    let peers = free_port();
     let server = format!(
         "{etcd} --data-dir $folder/data --listen-client-urls http://127.0.0.1:{port} --advertise-client-urls http://127.0.0.1:{port} \
          --listen-peer-urls http://127.0.0.1:{peers} --initial-advertise-peer-urls http://127.0.0.1:{peers} \

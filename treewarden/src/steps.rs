@@ -79,7 +79,8 @@ pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
 {
-    let ((mut pause, pause_max), mut crashes) = (PAUSES, 0);
+    let (mut pause, pause_max) = PAUSES;
+    let mut crashes = 0;
     loop {
         let context = MessageContext::inherited().unwrap_or_default();
         let context = context.with_criticality(Criticality::Critical);

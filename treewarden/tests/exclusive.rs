@@ -41,7 +41,8 @@ fn at_once() -> SingletonConfig {
 
 #[tokio::test]
 async fn work_that_ignores_stop_is_killed_when_the_lease_lapses() {
-    let (server, (system, node)) = (Server::new(), start().await);
+    let server = Server::new();
+    let (system, node) = start().await;
     let exclusive = at_once().exclusive(server.clone()).ttl(TTL);
     let begun = Arc::new(AtomicU64::new(0));
     let counted = begun.clone();
@@ -68,7 +69,8 @@ async fn work_that_ignores_stop_is_killed_when_the_lease_lapses() {
 
 #[tokio::test]
 async fn a_tree_that_ends_by_itself_begins_again_without_waiting_for_its_own_lease() {
-    let (server, (system, node)) = (Server::new(), start().await);
+    let server = Server::new();
+    let (system, node) = start().await;
     let exclusive = at_once().exclusive(server).ttl(LIMIT * 10);
     let begun = Arc::new(AtomicU64::new(0));
     let counted = begun.clone();
@@ -109,7 +111,8 @@ impl Actor for Idle {
 
 #[tokio::test]
 async fn an_exclusive_keeper_places_nothing_before_it_has_the_lease() {
-    let (server, (system, node)) = (Server::new(), start().await);
+    let server = Server::new();
+    let (system, node) = start().await;
     let name = "singleton/test/keeper";
     let other = server.acquire(name, "somebody", LIMIT).await.unwrap();
     let kinds = Kinds::new().actor::<Nothing, ()>("idle", |id, ()| {

@@ -57,7 +57,8 @@ async fn every_limit_can_be_changed_while_it_is_in_use_and_keeps_its_bounds() {
     let bulkhead = BulkheadConfig::new(9).build().unwrap();
     let limiter = LimiterConfig::default().build().unwrap();
     let rate = RateConfig::new(50, Duration::from_secs(1)).build().unwrap();
-    let (rate, throttle) = (Arc::new(rate), ThrottleConfig::default().build().unwrap());
+    let rate = Arc::new(rate);
+    let throttle = ThrottleConfig::default().build().unwrap();
     let throttle = Arc::new(throttle);
     register_adjustable(&system, "x", &breaker);
     register_adjustable(&system, "x", &bulkhead);

@@ -146,7 +146,8 @@ async fn current_host_serves_requests_of_the_release() {
     assert_eq!(node.groups().addresses("counters").len(), 1);
 
     let stop = async |epoch| {
-        let (id, term) = ("x".to_owned(), ("keeper".to_owned(), epoch));
+        let id = "x".to_owned();
+        let term = ("keeper".to_owned(), epoch);
         let order = |reply| Order::StopInTerm { id, term, reply };
         orders.ask(order).timeout(LIMIT).await.unwrap()
     };

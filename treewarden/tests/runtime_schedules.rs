@@ -82,7 +82,8 @@ fn small_mailbox_accounts_for_each_message_and_keeps_order() {
             .unwrap();
         let senders: Vec<_> = (0..3)
             .map(|sender| {
-                let (clerk, env) = (clerk.clone(), env.clone());
+                let clerk = clerk.clone();
+                let env = env.clone();
                 env.clone().spawn(async move {
                     let mut came_back = 0;
                     for number in 0..8 {
@@ -128,7 +129,8 @@ fn every_ask_completes_and_reports_its_outcome_correctly() {
         }));
         let askers: Vec<_> = (0..12)
             .map(|number| {
-                let (clerk, env) = (clerk.clone(), env.clone());
+                let clerk = clerk.clone();
+                let env = env.clone();
                 env.clone().spawn(async move {
                     yields(env, 20).await;
                     clerk.ask(|reply| Task::Ask(number, reply)).await

@@ -62,7 +62,8 @@ impl App {
     /// The children stop in reverse, so the HTTP server leaves while the entities still reply.
     fn with_servers(self, operate: &Operate, routes: Router) -> Supervisor {
         let config = &self.wiring.config;
-        let (settings, read) = (config.settings.clone(), config.read.clone());
+        let settings = config.settings.clone();
+        let read = config.read.clone();
         let mut edge = (operate.edge(&config.name))
             .notice(notice(&settings))
             .drain_timeout(settings.http_drain_timeout)

@@ -233,10 +233,8 @@ impl AppConfig {
         let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
         // Ignoring such a variable could start the app without its data or its backups.
         for selector in Settings::variable_names() {
-            let (wrong, right) = (
-                format!("{PREFIX}_{selector}"),
-                format!("{PREFIX}__{selector}"),
-            );
+            let wrong = format!("{PREFIX}_{selector}");
+            let right = format!("{PREFIX}__{selector}");
             if value_of(&wrong).is_some() && value_of(&right).is_none() {
                 return Err(AppError::Invalid(format!(
                     "{wrong} is not a setting; write {right}, with two underscores"

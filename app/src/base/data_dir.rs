@@ -180,7 +180,8 @@ impl DataDir {
 
     /// Writes the record durably, unless it exists.
     pub(crate) async fn record(&self) -> Result<(), AppError> {
-        let (dir, path) = (self.clone(), self.record_file());
+        let dir = self.clone();
+        let path = self.record_file();
         if fs::exists(&path) {
             return Ok(());
         }

@@ -87,7 +87,8 @@ impl Formats {
     }
 
     pub(crate) fn learn(&self, is_upgraded: bool) {
-        let (found, mut before) = (Some(if is_upgraded { NEWEST } else { OLDEST }), None);
+        let found = Some(if is_upgraded { NEWEST } else { OLDEST });
+        let mut before = None;
         let has_changed = self.0.level.send_if_modified(|level| {
             before = std::mem::replace(level, found.max(*level));
             before < found

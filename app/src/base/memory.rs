@@ -52,7 +52,8 @@ pub(crate) fn divide(budget: u64, used: &[u64]) -> Vec<u64> {
     }
     let mut ascending = used.to_vec();
     sort::ascending(&mut ascending);
-    let (mut left, mut sharing) = (budget, count);
+    let mut left = budget;
+    let mut sharing = count;
     for used in ascending {
         if used <= left / sharing {
             (left, sharing) = (left - used, sharing - 1);

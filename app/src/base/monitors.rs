@@ -10,7 +10,8 @@ pub(crate) fn add_check<T: Send + Sync + 'static>(
     state: &Arc<T>,
     check: impl Fn(&T) -> Vec<HealthProblem> + Send + Sync + 'static,
 ) {
-    let (state, health) = (Arc::downgrade(state), system.health());
+    let state = Arc::downgrade(state);
+    let health = system.health();
     health.add(move || Some(check(&*state.upgrade()?)));
 }
 
@@ -20,6 +21,7 @@ pub(crate) fn add_metrics<T: Send + Sync + 'static>(
     state: &Arc<T>,
     read: impl Fn(&T) -> Vec<MetricFamily> + Send + Sync + 'static,
 ) {
-    let (state, metrics) = (Arc::downgrade(state), system.metrics());
+    let state = Arc::downgrade(state);
+    let metrics = system.metrics();
     metrics.add(move || Some(read(&*state.upgrade()?)));
 }

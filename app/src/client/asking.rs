@@ -80,7 +80,8 @@ pub(crate) fn call<'a>(
     Box::pin(async move {
         let _waiting = Heartbeat::waiting_in_task();
         let to = find(shared, entity_type)?;
-        let (supervision, pending) = (shared.get::<Supervision>(), to.calls.start(key));
+        let supervision = shared.get::<Supervision>();
+        let pending = to.calls.start(key);
         let inherited = MessageContext::inherited().unwrap_or_default();
         let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
         // A command that has started commits even after its deadline, so its calls must still work.
@@ -223,7 +224,8 @@ async fn ask(
         reply,
         has_joined: false,
     });
-    let (begun, deadline) = (Instant::now(), context.deadline());
+    let begun = Instant::now();
+    let deadline = context.deadline();
     let was_shed = || {
         begun.elapsed() < SHED_WITHIN
             || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)
@@ -261,8 +263,10 @@ pub(crate) async fn ask_once(
     origin: &Origin,
 ) -> Result<Response, CallError> {
     let (entity_type, key) = entity.split_once('/').unwrap_or_default();
-    let (key, deadline) = (key.to_owned(), deadline(shared.call_timeout));
-    let (to, headers) = (find(shared, entity_type)?, encode_headers(origin));
+    let key = key.to_owned();
+    let deadline = deadline(shared.call_timeout);
+    let to = find(shared, entity_type)?;
+    let headers = encode_headers(origin);
     let admission = &shared.get::<Supervision>().admission;
     let _permit = admission.enter(&key, None, deadline).await?;
     let context = origin.trace().map(Trace::context).unwrap_or_default();

@@ -59,12 +59,10 @@ pub(super) async fn with_retries<F>(
 where
     F: Future<Output = Result<Response, AskError>>,
 {
-    let (
-        &Retries {
-            calls, deadline, ..
-        },
-        begun,
-    ) = (retries, Instant::now());
+    let &Retries {
+        calls, deadline, ..
+    } = retries;
+    let begun = Instant::now();
     let has_key = safeguard == Safeguard::Key;
     calls.earn_retry(begun);
     let silence = ((deadline - begun) / if has_key { ATTEMPTS } else { 1 }).max(BACKOFF.0);
@@ -81,7 +79,8 @@ where
         }
     };
     let mut pending = FuturesUnordered::new();
-    let (mut is_in_doubt, mut is_refused) = (false, false);
+    let mut is_in_doubt = false;
+    let mut is_refused = false;
     match ended {
         Some(Ok(Ok(reply))) => return Ok(reply),
         Some(ended) => pending.push(ready(ended).left_future().left_future()),
@@ -98,7 +97,9 @@ where
             );
         }
     }
-    let (mut next_at, mut pauses, mut crashes) = (begun + silence, 0, 0);
+    let mut next_at = begun + silence;
+    let mut pauses = 0;
+    let mut crashes = 0;
     let mut error = CallError::Ask(AskError::Timeout);
     let mut after_pause = || {
         pauses += 1;
@@ -224,7 +225,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn each_failover_repeats_a_safeguarded_call_at_once() {
-        let (calls, lost) = (Calls::new(), (20, Some(AskError::Timeout)));
+        let calls = Calls::new();
+        let lost = (20, Some(AskError::Timeout));
         for safeguard in [Safeguard::Key, Safeguard::Id] {
             let begun = Instant::now();
             let ended = call_with(&calls, safeguard, 3, &[lost, lost, (0, None)]).await;
@@ -241,11 +243,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn any_attempt_can_reply_and_a_shed_call_is_not_repeated() {
-        let (calls, shed) = (Calls::new(), (0, Some(AskError::Shed)));
-        let (lost, broken) = (
-            (20, Some(AskError::Timeout)),
-            (0, Some(AskError::Disconnected)),
-        );
+        let calls = Calls::new();
+        let shed = (0, Some(AskError::Shed));
+        let lost = (20, Some(AskError::Timeout));
+        let broken = (0, Some(AskError::Disconnected));
         assert_eq!(call(&calls, &[(12, None), shed]).await, (None, 2));
         assert_eq!(call(&calls, &[lost, (1, None)]).await, (None, 2));
         assert_eq!(
@@ -271,7 +272,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn retries_of_an_outage_stay_within_the_budget() {
-        let (calls, script) = (Calls::new(), [(0, Some(AskError::Dead))]);
+        let calls = Calls::new();
+        let script = [(0, Some(AskError::Dead))];
         let ended = join_all((0..1000).map(|_| call(&calls, &script))).await;
         let attempts: usize = ended.iter().map(|it| it.1).sum();
         assert!((3000..5000).contains(&attempts), "{attempts}");

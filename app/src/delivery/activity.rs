@@ -188,20 +188,19 @@ impl Activity<'_> {
     }
 
     fn timed_out(&self) -> Report {
-        let (queue, id) = (self.link.queue.upgrade(), self.attempt.begin.id);
+        let queue = self.link.queue.upgrade();
+        let id = self.attempt.begin.id;
         timed_out(queue.and_then(|it| it.with(|queue, _| queue.returned_error(id))))
     }
 
     /// Has the entity handle a result at once. Returns `None` if the result must be reported instead.
     async fn hand_in(&self, outcome: &[u8]) -> Option<()> {
-        let (
-            attempt,
-            Started {
-                entity,
-                timer: name,
-                ..
-            },
-        ) = (self.attempt, &self.reporter.started);
+        let attempt = self.attempt;
+        let Started {
+            entity,
+            timer: name,
+            ..
+        } = &self.reporter.started;
         let drain = &attempt.shared.get::<Messaging>().drain;
         // A handler that kills the process must not count against the function.
         if attempt.suspicion != Suspicion::None
@@ -245,10 +244,8 @@ impl Activity<'_> {
 
     /// Reports an outcome. If that fails for `limit`, it is set aside for the next attempt.
     async fn finish(&self, report: Report, limit: Duration) -> Result<(), Attempted> {
-        let (drain, started) = (
-            &self.attempt.shared.get::<Messaging>().drain,
-            Instant::now(),
-        );
+        let drain = &self.attempt.shared.get::<Messaging>().drain;
+        let started = Instant::now();
         let set_aside = || {
             let has_next = !drain.has_started() && !self.attempt.departure.has_started();
             let memory = (has_next && started.elapsed() >= limit)
@@ -302,7 +299,9 @@ impl Activity<'_> {
     /// Waits for the slots and calls the function. If that ends the activity, it returns the report
     /// and the duration of the call.
     async fn call_supervised(&self) -> Result<(Report, Duration), Attempted> {
-        let (attempt, function, run) = (self.attempt, self.function, &self.reporter.run);
+        let attempt = self.attempt;
+        let function = self.function;
+        let run = &self.reporter.run;
         // Until it asks for a slot, it waits for an attempt on the previous owner.
         let elsewhere = run.running();
         let admission = async {
@@ -327,7 +326,8 @@ impl Activity<'_> {
             }
             Ok((local, slot, turn, input, (left, saved)))
         };
-        let (mut report, mut called_at) = (None, Instant::now());
+        let mut report = None;
+        let mut called_at = Instant::now();
         let reported = &mut report;
         let call = |(local, slot, turn, input, (left, saved)): (_, _, _, _, (Duration, _))| {
             // Until now no other attempt could take a permit, so a delay has not collected any.
@@ -410,10 +410,8 @@ impl Activity<'_> {
     }
 
     async fn cluster_slot(&self) -> Result<Option<Slot>, Attempted> {
-        let (shared, limit) = (
-            &self.attempt.shared,
-            self.function.options.cluster_concurrency,
-        );
+        let shared = &self.attempt.shared;
+        let limit = self.function.options.cluster_concurrency;
         let Some(limit) = limit.filter(|_| shared.profile.leases_slots) else {
             return Ok(None);
         };
@@ -432,8 +430,10 @@ impl Activity<'_> {
 
     /// Runs the function with its breaker and its timeout. Sets `report` if no attempt follows.
     async fn call(&self, calling: Calling, report: &mut Option<Report>) -> Attempted {
-        let (options, now) = (&self.function.options, || Instant::now().into_std());
-        let (breaker, limit) = (options.breaker.as_deref(), options.attempt_timeout);
+        let options = &self.function.options;
+        let now = || Instant::now().into_std();
+        let breaker = options.breaker.as_deref();
+        let limit = options.attempt_timeout;
         let is_probe =
             breaker.is_some_and(|it| matches!(it.state(), State::Open | State::HalfOpen));
         let Ok(permit) = breaker.map(|it| it.try_acquire(now())).transpose() else {
@@ -484,10 +484,8 @@ impl Activity<'_> {
             Err(error) => error,
         };
         self.function.failures.fetch_add(1, Ordering::Relaxed);
-        let (text, attempts) = (
-            abbreviated(&error.cause, ERROR_BYTES_MAX),
-            self.attempt.begin.attempt,
-        );
+        let text = abbreviated(&error.cause, ERROR_BYTES_MAX);
+        let attempts = self.attempt.begin.attempt;
         let failures = match self.reporter.has_advanced.load(Ordering::Relaxed) {
             true => 1,
             false => self.attempt.failures + 1,

@@ -153,7 +153,9 @@ impl Attempt {
         slot: impl Future<Output = Result<S, Attempted>>,
         call: impl FnOnce(S) -> BoxFuture<'a, Attempted>,
     ) -> Attempted {
-        let (messaging, holds, name) = (self.shared.get::<Messaging>(), &self.holds, &self.queue);
+        let messaging = self.shared.get::<Messaging>();
+        let holds = &self.holds;
+        let name = &self.queue;
         let key = envelope(&self.queued).map_or(0, |record| record.key);
         let target = name.clone();
         let subject = move || Subject::delivery(&target, key);

@@ -30,7 +30,8 @@ impl Compactor<'_> {
         let journal = &self.queue.journal;
         let copies = self.copies().await?;
         if !copies.is_empty() {
-            let (mut notes, now) = (Vec::from_iter(self.note_for(&copies).encode()), Now::read());
+            let mut notes = Vec::from_iter(self.note_for(&copies).encode());
+            let now = Now::read();
             self.queue.with(|queue, _| {
                 notes.extend(
                     copies
@@ -57,7 +58,8 @@ impl Compactor<'_> {
             self.queue
                 .with(|queue, _| drop(queue.stale_copies.drain(written)));
         }
-        let (count, now) = ((needless + 1).saturating_sub(self.first), Instant::now());
+        let count = (needless + 1).saturating_sub(self.first);
+        let now = Instant::now();
         let is_urgent = self.queue.with(|queue, _| {
             std::mem::take(&mut queue.is_compaction_urgent) || self.first <= queue.purge_to
         });
@@ -94,7 +96,8 @@ impl Compactor<'_> {
             old.filter_map(|id| Some((queue.records.find(id)?.0, id, queue.records.attempts(id))))
                 .collect()
         });
-        let (mut copies, mut bytes) = (Vec::new(), 0);
+        let mut copies = Vec::new();
+        let mut bytes = 0;
         let (Some(first), Some(last)) = (old.first(), old.last()) else {
             return Ok(copies);
         };
@@ -103,7 +106,8 @@ impl Compactor<'_> {
             let Ok(at) = old.binary_search_by_key(&sequence, |old| old.0) else {
                 return true;
             };
-            let ((_, id, attempts), mut copy) = (old[at], Vec::new());
+            let (_, id, attempts) = old[at];
+            let mut copy = Vec::new();
             match payload.and_then(|it| envelope(it).map_err(Failure::boxed)) {
                 Ok(mut record) => {
                     (record.id, record.attempts) = (id, attempts);
@@ -115,7 +119,8 @@ impl Compactor<'_> {
             copies.push(copy);
             failure.is_none() && bytes < COPIED_BYTES
         };
-        let (queue, journal) = (self.queue, &self.queue.journal);
+        let queue = self.queue;
+        let journal = &self.queue.journal;
         journal
             .replay_past_damage(first.0..=last.0, &mut |piece| match piece {
                 Ok(events) => events.iter().all(|it| copy(it.sequence, Ok(it.payload))),

@@ -133,7 +133,9 @@ impl Drop for Dispatcher<'_> {
 
 impl Dispatcher<'_> {
     async fn serve(&mut self, mut mover: Option<Mover<'_>>) -> Result<(), Failure> {
-        let (queue, holds, is_external) = (self.queue, &self.state.holds, self.terms.is_external);
+        let queue = self.queue;
+        let holds = &self.state.holds;
+        let is_external = self.terms.is_external;
         holds.load().await?;
         queue.settle().await?;
         let mut compactor = Compactor {
@@ -252,7 +254,8 @@ impl Dispatcher<'_> {
 
     /// Writes what the next owner needs in order not to repeat a call. The calls continue.
     async fn hand_over(&mut self) -> Result<(), Failure> {
-        let (holds, name) = (&self.state.holds, &*self.name);
+        let holds = &self.state.holds;
+        let name = &*self.name;
         let limit = self.work.handover_limit(self.shared, name);
         let mut own = self.queue.with(|queue, _| queue.in_flight());
         holds.change(|holds| own.retain(|&id| holds.hand_over(name, id, limit)));
@@ -279,11 +282,13 @@ impl Dispatcher<'_> {
     /// Removes the handovers of records that have ended. The cancellation of an activity needs its
     /// handover until the attempt has stopped.
     async fn forget_handovers(&mut self) {
-        let (holds, name) = (&self.state.holds, &*self.name);
+        let holds = &self.state.holds;
+        let name = &*self.name;
         if self.terms.is_long && holds.read(|it| it.stored.handovers.is_empty()) {
             return;
         }
-        let (now, limit) = (Instant::now(), self.work.handover_limit(self.shared, name));
+        let now = Instant::now();
+        let limit = self.work.handover_limit(self.shared, name);
         self.queue.with(|queue, _| {
             let mut is_needed = |it: &Handover| {
                 it.outbox != name
@@ -302,7 +307,8 @@ impl Dispatcher<'_> {
 
     /// Starts all attempts that may start now.
     async fn begin(&mut self) -> Result<(), Failure> {
-        let (queue, holds) = (self.queue, &self.state.holds);
+        let queue = self.queue;
+        let holds = &self.state.holds;
         loop {
             // A resume takes the queue's lock too, so it cannot miss a record that is being parked.
             let is_paused = |entity: &str| holds.read(|it| it.is_paused(entity));
@@ -371,7 +377,9 @@ impl Dispatcher<'_> {
         progress: Progress,
         ahead: Vec<Progress>,
     ) -> Result<(), Failure> {
-        let (id, work, state) = (first.begin.id, self.work, self.state);
+        let id = first.begin.id;
+        let work = self.work;
+        let state = self.state;
         let prepare = |attempt| work.attempt(attempt, state);
         if round.ahead.is_empty() {
             let attempt = prepare(Attempt { progress, ..first });
@@ -379,7 +387,8 @@ impl Dispatcher<'_> {
                 .spawn(attempt.map(move |it| Step::only(round, id, it)));
             return Ok(());
         }
-        let (mut after, mut bytes) = (id, first.queued.len());
+        let mut after = id;
+        let mut bytes = first.queued.len();
         let mut attempts = Attempts::new();
         attempts.push_back(prepare(Attempt {
             progress,
@@ -410,8 +419,10 @@ impl Dispatcher<'_> {
     async fn continue_round(&mut self, mut step: Step) -> Result<(), Failure> {
         loop {
             self.finish(step.id, step.attempted.clone()).await?;
-            let (timeout, now) = (self.shared.call_timeout, Instant::now().into_std());
-            let (round, last) = (&mut step.round, &step.attempted);
+            let timeout = self.shared.call_timeout;
+            let now = Instant::now().into_std();
+            let round = &mut step.round;
+            let last = &step.attempted;
             let next = self
                 .queue
                 .with(|queue, _| queue.continue_round(round, last, timeout, now));
@@ -435,7 +446,8 @@ impl Dispatcher<'_> {
             let message = envelope(&queued).and_then(|it| Message::of_envelope(&it));
             sender = sender_id(&message.map_err(Failure::boxed)?.from);
         }
-        let (now, random) = (Instant::now().into_std(), self.dice.roll());
+        let now = Instant::now().into_std();
+        let random = self.dice.roll();
         let decision = self
             .queue
             .with(|queue, _| queue.finish(id, attempted, sender, now, random));

@@ -20,7 +20,8 @@ const EXTENSION_MIN: Duration = Duration::from_secs(60);
 
 /// Returns the time that an activity has left because its function was paused.
 pub(super) fn extension(holds: &Holds, function: &Function, started_ms: u64) -> Duration {
-    let (queue, now_ms) = (&*function.queue, now_ms());
+    let queue = &*function.queue;
+    let now_ms = now_ms();
     let (paused_ms, is_paused) = holds.read(|it| {
         (
             it.stored.paused_ms(queue, started_ms, now_ms),

@@ -61,7 +61,8 @@ impl RangeState {
         });
         let mut listing = self.list(&self.timers, ids, has_content).await?;
         rows.sort_by_key(|row| row.place.due_ms);
-        let (kind, mut listed) = (QueueKind::Timers, Vec::new());
+        let kind = QueueKind::Timers;
+        let mut listed = Vec::new();
         for row in rows.iter().take(LISTED_MAX) {
             if let Some(record) = self.disk_timers.record(row).await? {
                 let described = envelope(&record)
@@ -139,7 +140,8 @@ impl RangeState {
 
     /// The scheduler does not index the senders of messages, so this reads their journal once.
     async fn messages_from(&self, entity: &str) -> Result<Vec<u64>, Failure> {
-        let (messages, mut ids) = (&self.messages, BTreeSet::new());
+        let messages = &self.messages;
+        let mut ids = BTreeSet::new();
         'start: loop {
             messages.catch_up().await?;
             let (from, to) = messages.with(|queue, read| (queue.records.first_needed(read), read));
@@ -181,7 +183,9 @@ impl RangeState {
         };
         let mut found = self.find_dead(queue, &is_wanted).await?;
         found.retain(|_, is_wanted| *is_wanted);
-        let (journal, total, mut listed) = (self.dead_journal(queue), found.len(), Vec::new());
+        let journal = self.dead_journal(queue);
+        let total = found.len();
+        let mut listed = Vec::new();
         for sequence in found.into_keys().take(LISTED_MAX) {
             let mut replay = journal.replay(sequence..=sequence);
             let event = replay.next().await?.and_then(|events| events.iter().next());
@@ -208,11 +212,13 @@ impl RangeState {
         queue: &str,
         is_wanted: &(dyn Fn(&str, &Envelope<'_>) -> bool + Sync),
     ) -> Result<BTreeMap<u64, bool>, Failure> {
-        let (journal, mut found) = (self.dead_journal(queue), BTreeMap::new());
+        let journal = self.dead_journal(queue);
+        let mut found = BTreeMap::new();
         let mut replay = journal.replay(journal.first_sequence()..=journal.last_sequence());
         while let Some(events) = replay.next().await? {
             for event in events.iter() {
-                let (sequence, mut payload) = (event.sequence, event.payload);
+                let sequence = event.sequence;
+                let mut payload = event.payload;
                 let applied = match event.name {
                     "dead" => decode_dead_letter(payload)
                         .map(|(reason, record)| found.insert(sequence, is_wanted(reason, &record))),
@@ -236,7 +242,8 @@ impl RangeState {
         queue.with(|queue, _| {
             ids.sort_by_cached_key(|&id| (queue.stage(id), queue.records.queued_ms(id)));
         });
-        let (mut total, mut listed) = (ids.len(), Vec::new());
+        let mut total = ids.len();
+        let mut listed = Vec::new();
         for id in ids.into_iter().take(LISTED_MAX) {
             match self.describe(queue, id, has_content).await? {
                 Some(described) => listed.push(described),

@@ -37,7 +37,8 @@ pub(crate) struct Program {
 
 /// Adds the tables, their workers, the metrics and the health check to an app.
 pub(crate) fn install(wiring: &mut Wiring, program: Program) {
-    let (shared, functions) = (wiring.shared.clone(), Arc::new(program.functions));
+    let shared = wiring.shared.clone();
+    let functions = Arc::new(program.functions);
     let outboxes = Arc::new(program.outboxes);
     let declared = Declarations {
         queues: outboxes.queues().chain(functions.queues()).collect(),

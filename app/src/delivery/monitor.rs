@@ -29,7 +29,8 @@ struct Totals {
 }
 
 pub(super) fn register(shared: &Shared, messaging: &Arc<Messaging>, functions: Arc<Functions>) {
-    let (system, app) = (&shared.system, shared.name.clone());
+    let system = &shared.system;
+    let app = shared.name.clone();
     add_metrics(system, messaging, move |it| metrics(it, &functions, &app));
     let app = shared.name.clone();
     add_check(system, messaging, move |it| problems(it, &app));
@@ -127,7 +128,8 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
     ];
     let of_activities = functions.metrics(app);
     let of_schedules = messaging.declared.schedules.metrics(app);
-    let (app, now_ms) = (("app", app.to_owned().into()), now_ms());
+    let app = ("app", app.to_owned().into());
+    let now_ms = now_ms();
     for (queue, totals) in totals(messaging) {
         let age_ms = totals.oldest_ms.map_or(0, |it| now_ms.saturating_sub(it));
         let [pending, stuck, dead] = [totals.pending, totals.stuck, totals.dead].map(|n| n as f64);
@@ -137,7 +139,8 @@ fn metrics(messaging: &Messaging, functions: &Functions, app: &str) -> Vec<Metri
         }
     }
     families.extend(of_activities.into_iter().chain(of_schedules));
-    let (held, backlog) = (held(messaging), &messaging.backlog);
+    let held = held(messaging);
+    let backlog = &messaging.backlog;
     let gauges = [
         (
             MetricFamily::gauge("app_timers_on_disk", "Pending timers that take no memory."),
@@ -190,7 +193,8 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
         problems.push(problem.with_detail(detail));
     };
     for (queue, totals) in totals(messaging) {
-        let (stuck, dead) = (totals.stuck, totals.dead);
+        let stuck = totals.stuck;
+        let dead = totals.dead;
         if let Some(example) = totals.example {
             let detail = format!("{example}; use the actions list, retry and discard");
             let reason = format!("deliveries that keep failing: {stuck}");
@@ -209,7 +213,8 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
     if let Some(((entity, timer), count)) = overlapping.iter().max_by_key(|it| it.1)
         && let Some(activity) = ActivityTimer::parse(timer)
     {
-        let (name, queue) = (activity.name, activity.queue());
+        let name = activity.name;
+        let queue = activity.queue();
         let detail = format!(
             "{name:?} of {entity:?} has skipped {count} runs, because its activity has not ended; \
              use the action list on app/{app}/{queue}"

@@ -73,7 +73,8 @@ impl Holder {
     /// Returns the end of the lease, if this holder has a slot afterwards.
     async fn ask(&self, operation: SlotOperation) -> Result<Option<Instant>, Failure> {
         let home = Range((hash(&self.queue, "") % u32::from(range_count())) as u16);
-        let (request, sent) = ((&*self.queue, self.token, operation), Instant::now());
+        let request = (&*self.queue, self.token, operation);
+        let sent = Instant::now();
         let is_held: bool = self
             .shared
             .call_range_within(home, SLOTS, &request, REQUEST_TIMEOUT)
@@ -132,7 +133,8 @@ impl State {
 
     /// Frees the slots whose leases have ended. Inherited ones count as renewed at `opened`.
     fn expire_slots(&mut self, opened: Instant, now: Instant) {
-        let (slots, renewed) = (&mut self.stored.slots, &mut self.slots_renewed);
+        let slots = &mut self.stored.slots;
+        let renewed = &mut self.slots_renewed;
         slots.retain(|token, _| now < *renewed.get(token).unwrap_or(&opened) + LEASE.0);
         renewed.retain(|token, _| slots.contains_key(token));
     }

@@ -38,13 +38,15 @@ struct Stored {
 }
 
 fn scheduler(kind: QueueKind, backlog: &Arc<Backlog>) -> Scheduler {
-    let (name, policy) = (kind.queue(""), work_of(kind).policy());
+    let name = kind.queue("");
+    let policy = work_of(kind).policy();
     Scheduler::new(kind, name, policy, entity_rules(), backlog.clone())
 }
 
 impl Stored {
     fn new(kind: QueueKind) -> Self {
-        let (backlog, instant) = (Arc::new(Backlog::new(1)), Instant::now());
+        let backlog = Arc::new(Backlog::new(1));
+        let instant = Instant::now();
         Self {
             events: Vec::new(),
             deleted: 0,
@@ -142,7 +144,8 @@ impl Link {
     }
 
     fn send(&mut self, receiver: &str) {
-        let (from, command) = (String::new(), Bytes::new());
+        let from = String::new();
+        let command = Bytes::new();
         let queued = Message {
             from,
             command,
@@ -158,7 +161,8 @@ impl Link {
         self.sender.catch_up();
         let queue = &mut self.sender.queue;
         while let Next::Attempt(next) = queue.next(self.sender.now, 0, |_| false) {
-            let (begin, (round, progress, ahead)) = (next.begin, next.round.unwrap());
+            let begin = next.begin;
+            let (round, progress, ahead) = next.round.unwrap();
             let receiver = queue.records.order(begin.id).unwrap().to_string();
             let first = self.requests.len();
             self.in_flight.push(first);
@@ -197,7 +201,8 @@ impl Link {
     }
 
     fn end_with(&mut self, request: usize, outcome: Attempted) {
-        let (id, now) = (self.requests[request].0, self.sender.now.instant);
+        let id = self.requests[request].0;
+        let now = self.sender.now.instant;
         if outcome == Attempted::Delivered {
             self.arrive(request);
         }
@@ -252,7 +257,8 @@ impl Link {
 fn messages_are_handled_once_and_in_order_in_any_history() {
     let receivers = neighbors(5);
     for_seeds(100, |seed| {
-        let (mut random, mut link) = (Random::new(seed), Link::new());
+        let mut random = Random::new(seed);
+        let mut link = Link::new();
         for _ in 0..300 {
             let mut pick = |count: usize| random.below(count as u64) as usize;
             match pick(20) {
@@ -368,10 +374,13 @@ fn receipts_grow_with_stuck_receivers_and_not_with_history() {
 #[test]
 fn compaction_never_revives_or_loses_a_timer() {
     for_seeds(100, |seed| {
-        let (mut random, mut stored) = (Random::new(seed), Stored::new(QueueKind::Timers));
-        let (mut pending, mut copies) = (BTreeMap::new(), Vec::new());
+        let mut random = Random::new(seed);
+        let mut stored = Stored::new(QueueKind::Timers);
+        let mut pending = BTreeMap::new();
+        let mut copies = Vec::new();
         for _ in 0..300 {
-            let (entity, name) = ("t/1".to_owned(), random.below(4).to_string());
+            let entity = "t/1".to_owned();
+            let name = random.below(4).to_string();
             match random.below(8) {
                 0 | 1 => {
                     let timer = TimerSet {
@@ -421,8 +430,10 @@ fn compaction_never_revives_or_loses_a_timer() {
 #[test]
 fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
     for_seeds(200, |seed| {
-        let (mut random, mut stored) = (Random::new(seed), Stored::new(QueueKind::Timers));
-        let (mut pending, mut rows) = (BTreeMap::new(), BTreeMap::<u64, Vec<u8>>::new());
+        let mut random = Random::new(seed);
+        let mut stored = Stored::new(QueueKind::Timers);
+        let mut pending = BTreeMap::new();
+        let mut rows = BTreeMap::<u64, Vec<u8>>::new();
         let name_of = |copy: &[u8]| {
             let timer = TimerSet::of_envelope(&envelope(copy).unwrap()).unwrap();
             (timer.entity.into(), timer.name.into())
@@ -436,7 +447,8 @@ fn moves_to_and_from_the_disk_never_revive_or_lose_a_timer() {
             let step = random.below(4);
             stored.queue.tracker().leaving = copies.keys().copied().filter(|_| step == 0).collect();
             for _ in 0..random.below(3) {
-                let (entity, name) = ("t/1".to_owned(), random.below(5).to_string());
+                let entity = "t/1".to_owned();
+                let name = random.below(5).to_string();
                 let replaces = pending.remove(&name).is_some();
                 if replaces && random.one_in(2) {
                     stored.append(TimerEnded::NAME, TimerEnded { entity, name }.encode());
@@ -512,10 +524,8 @@ fn due_timers_of_one_entity_take_one_slot() {
         };
         std::iter::from_fn(next).collect()
     };
-    let (queue, due) = (
-        &mut stored.queue,
-        stored.now.instant + Duration::from_secs(1),
-    );
+    let queue = &mut stored.queue;
+    let due = stored.now.instant + Duration::from_secs(1);
     assert_eq!(begin(queue, due - Duration::from_millis(1)), [0; 0]);
     assert_eq!(begin(queue, due), [1, 3]);
     queue.end(1, due);
@@ -533,8 +543,10 @@ fn periodic_timer_keeps_its_schedule_and_skips_missed_ticks() {
 #[test]
 fn keys_are_found_until_they_expire() {
     for_seeds(50, |seed| {
-        let (mut random, total) = (Random::new(seed), Arc::new(AtomicUsize::new(0)));
-        let (mut keys, mut records) = (Keys::new(total.clone()), BTreeSet::new());
+        let mut random = Random::new(seed);
+        let total = Arc::new(AtomicUsize::new(0));
+        let mut keys = Keys::new(total.clone());
+        let mut records = BTreeSet::new();
         for sequence in 7..200 {
             let key = random.below(10);
             keys.insert(sequence, "t/1", &key.to_string());
@@ -579,7 +591,8 @@ fn admits(backlog: &Backlog, receiver: &str, flow: u32) -> bool {
 
 #[test]
 fn saga_with_many_senders_and_stuck_receivers_leaves_capacity() {
-    let (backlog, now) = (Backlog::new(1000), Instant::now());
+    let backlog = Backlog::new(1000);
+    let now = Instant::now();
     for saga in 0..5000 {
         let [relay, stuck] = ["relay", "stuck"].map(|it| Arc::from(format!("{it}/{saga}")));
         let second = Sending {
@@ -624,7 +637,8 @@ fn only_a_flow_that_forks_among_its_descendants_is_a_loop() {
 
 #[test]
 fn retries_that_are_always_due_leave_slots_for_first_attempts() {
-    let (mut link, receivers) = (Link::new(), neighbors(65));
+    let mut link = Link::new();
+    let receivers = neighbors(65);
     receivers[1..].iter().for_each(|it| link.send(it));
     link.drain(|_| false);
     link.sender.now.instant += Duration::from_secs(60);
@@ -637,7 +651,8 @@ fn retries_that_are_always_due_leave_slots_for_first_attempts() {
 
 #[test]
 fn young_retry_is_not_starved_by_older_ones() {
-    let (mut link, receivers) = (Link::new(), neighbors(65));
+    let mut link = Link::new();
+    let receivers = neighbors(65);
     receivers.iter().for_each(|it| link.send(it));
     link.drain(|_| false);
     let first_attempts = link.requests.len();
@@ -685,7 +700,8 @@ async fn purge_does_not_copy_a_timer_that_was_just_cancelled() {
     let (messaging, store) = messaging().await;
     // The worker does not run, like one that is busy.
     let worker = Worker::new(messaging.range(Range(0), &store));
-    let (timers, journal) = (&worker.0.timers, &worker.0.timers.journal);
+    let timers = &worker.0.timers;
+    let journal = &worker.0.timers.journal;
     let set = TimerSet {
         entity: "t/1".into(),
         name: "n".into(),

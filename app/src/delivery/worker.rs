@@ -81,7 +81,9 @@ impl Worker {
 
     /// Returns when the range is leaving, and its outboxes have been handed over.
     async fn run(self, shared: Arc<Shared>, departure: Departure) -> Result<(), Failure> {
-        let (state, shared, departure) = (&*self.0, &shared, &departure);
+        let state = &*self.0;
+        let shared = &shared;
+        let departure = &departure;
         // This stores what an aborting node has reported. A dispatcher retries and reports an
         // error.
         match state.holds.load().await {

@@ -85,7 +85,8 @@ impl Conversions {
 
     /// Degrades the health until the result is dropped.
     fn report(&self, error: &ConvertError) -> Arc<String> {
-        let (error, mut errors) = (Arc::new(error.to_string()), self.errors.locked());
+        let error = Arc::new(error.to_string());
+        let mut errors = self.errors.locked();
         errors.retain(|it| it.strong_count() > 0);
         errors.push(Arc::downgrade(&error));
         error

@@ -34,7 +34,8 @@ impl Database {
         let Some(url) = &config.settings.database_url else {
             return Ok(None);
         };
-        let (schema, formats) = (config.schema(), config.formats.clone());
+        let schema = config.schema();
+        let formats = config.formats.clone();
         let service = match SIMULATED.get().and_then(|connect| connect(url, &schema)) {
             Some(simulated) => simulated,
             None => postgres(url, config, cluster)?,
@@ -119,7 +120,8 @@ fn postgres(
     config: &AppConfig,
     cluster: Option<&str>,
 ) -> Result<Arc<dyn Schema>, AppError> {
-    let (schema, connections) = (config.schema(), config.connections());
+    let schema = config.schema();
+    let connections = config.connections();
     let service =
         super::postgres::PostgresSchema::new(url, &schema, connections, &config.name, cluster);
     // This only parses the settings, so another start would fail in the same way.

@@ -101,7 +101,8 @@ impl DatabaseMonitor {
     }
 
     fn record(&self, error: Option<String>) {
-        let (status, mut findings) = (self.service.status(), self.findings.locked());
+        let status = self.service.status();
+        let mut findings = self.findings.locked();
         findings.rollbacks.update(status.rollbacks);
         findings.replacements.update(status.replacements);
         findings.waiting_since.take_if(|_| error.is_none());
@@ -109,8 +110,10 @@ impl DatabaseMonitor {
     }
 
     fn problems(&self) -> Vec<HealthProblem> {
-        let (status, findings) = (self.service.status(), self.findings.locked());
-        let (component, mut problems) = (&*format!("app/{}/database", self.app), Vec::new());
+        let status = self.service.status();
+        let findings = self.findings.locked();
+        let component = &*format!("app/{}/database", self.app);
+        let mut problems = Vec::new();
         if let Some(refusal) = status.refusal {
             let reason = "this process must not use its database";
             problems.push(HealthProblem::not_ready(component, reason).with_detail(refusal));

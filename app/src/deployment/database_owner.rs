@@ -57,7 +57,8 @@ impl DatabaseMonitor {
     }
 
     async fn run_on_node(self: Arc<Self>, membership: Membership, consensus: Consensus) {
-        let (membership, consensus) = (&membership, &consensus);
+        let membership = &membership;
+        let consensus = &consensus;
         // The Raft store reports its own problems.
         let id = loop {
             match self.cluster_id(consensus).await {
@@ -109,7 +110,8 @@ impl DatabaseMonitor {
         membership: &Membership,
         consensus: &Consensus,
     ) -> Result<bool, Failure> {
-        let (value, mut votes) = (timeline.to_string().into_bytes(), 0);
+        let value = timeline.to_string().into_bytes();
+        let mut votes = 0;
         for voter in &membership.voters {
             let key = format!("app-database/{}/timeline/{voter}", self.app);
             if consensus

@@ -89,7 +89,8 @@ impl Single {
             is_taken_over: AtomicBool::new(false),
             problem: Mutex::default(),
         });
-        let (weak, component) = (Arc::downgrade(&store), format!("app/{}", config.name));
+        let weak = Arc::downgrade(&store);
+        let component = format!("app/{}", config.name);
         system.health().add(move || {
             let store = weak.upgrade()?;
             if store.is_restoring.load(Ordering::Relaxed) {
@@ -144,7 +145,8 @@ impl Single {
         let store = self.store.clone();
         let opener = Child::task("store", move |cx| store.clone().run(cx));
         let works = self.works.into_iter().map(|(what, work)| {
-            let (store, work) = (self.store.clone(), Arc::new(work));
+            let store = self.store.clone();
+            let work = Arc::new(work);
             let id = what.replace(['/', ' '], "-");
             Child::future(id, move || {
                 store.clone().keep_working(what.clone(), work.clone())
@@ -381,7 +383,8 @@ impl SingleStore {
         let mut failures = 0;
         loop {
             let store = self.current().await;
-            let (begun, mut open) = (Instant::now(), self.open.subscribe());
+            let begun = Instant::now();
+            let mut open = self.open.subscribe();
             let working = AssertUnwindSafe(async { work(Ranges::All, store).await });
             let error = tokio::select! {
                 result = working.catch_unwind() => match result {

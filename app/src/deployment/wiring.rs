@@ -74,7 +74,9 @@ impl Wiring {
 
     /// Publishes the states, and returns the app's child.
     pub(crate) fn finish(self) -> Child {
-        let (shared, mut deployment, mut children) = (self.shared, self.deployment, self.children);
+        let shared = self.shared;
+        let mut deployment = self.deployment;
+        let mut children = self.children;
         let calls = deployment.add(self.services.into_kind(deployment.store_of()));
         let calls = calls.expect("no other entity type has a $ in its name");
         sort::by_key(&mut children, |(order, _)| *order);

@@ -122,7 +122,8 @@ impl Outboxes {
 /// not been upgraded yet.
 fn check<T: Stored>(queued: &[u8]) -> Result<(), NotDelivered> {
     let record = envelope(queued).map_err(NotDelivered::permanent)?;
-    let (name, version) = (record.name, record.version);
+    let name = record.name;
+    let version = record.version;
     let decoded = T::decode(name, version, record.payload).map(drop);
     decoded.map_err(|error| {
         NotDelivered::transient(format!(

@@ -64,7 +64,8 @@ impl<T: Ord> Presence<T> {
     ///
     /// Returns `false`, and does not add the member, if 10,000 others are present.
     pub fn touch(&mut self, member: T, ttl: Duration) -> bool {
-        let (now, expiry) = (Instant::now(), deadline(ttl));
+        let now = Instant::now();
+        let expiry = deadline(ttl);
         if self.earliest.is_some_and(|earliest| earliest <= now) {
             self.expiries.retain(|_, expiry| *expiry > now);
             self.earliest = self.expiries.values().min().copied();

@@ -103,7 +103,8 @@ fn backward<'a>(
 ) -> BoxFuture<'a, Encoded> {
     Box::pin(async move {
         check_limit(limit)?;
-        let (journal, is_state) = (format!("{entity_type}/{key}").into(), false);
+        let journal = format!("{entity_type}/{key}").into();
+        let is_state = false;
         let request = (Source { journal, is_state }, Start::End);
         let head = shared
             .query_range::<Page>(Range::of(&key.into()), READ, &request)
@@ -118,7 +119,9 @@ fn backward<'a>(
             .sequence;
         let end = before.unwrap_or(u64::MAX).min(last + 1);
         let start = end.saturating_sub(limit as u64).max(1);
-        let (mut events, mut bytes, mut has_older) = (VecDeque::new(), 0, false);
+        let mut events = VecDeque::new();
+        let mut bytes = 0;
+        let mut has_older = false;
         let mut next = Some(start);
         while let Some(from) = next.filter(|from| *from < end) {
             let page =

@@ -53,7 +53,8 @@ impl Guard {
     }
 
     async fn recover(&mut self, actor: &mut Actor<'_>) -> Result<Result<(), Held>, Failure> {
-        let (holds, entity) = (&self.range.holds, self.entity.clone());
+        let holds = &self.range.holds;
+        let entity = self.entity.clone();
         // The dispatcher reports an error. Calls are served without the holds.
         if holds.load().await.is_err() {
             actor.start().await?;
@@ -106,7 +107,8 @@ impl Guard {
         {
             return refuse(request, Refusal::paused());
         }
-        let (entity, command) = (self.entity.clone(), request.command.clone());
+        let entity = self.entity.clone();
+        let command = request.command.clone();
         let subject = move || Subject::command(&entity, &command);
         let mut trial = None;
         if holds.read(|it| it.suspects_entity(&self.entity)) {

@@ -128,7 +128,9 @@ impl<E: DurableEntity> Hosted<E> {
         effects: &mut Effects<'_, Self>,
     ) -> Result<Bytes, Abort> {
         let mut asker = ReturnAddress::take(&mut request.command);
-        let (entity, steps, command) = (&*self.identity, &mut self.incarnation, &request.command);
+        let entity = &*self.identity;
+        let steps = &mut self.incarnation;
+        let command = &request.command;
         let caller = split_activity(&request.headers);
         let headers = caller.as_ref().map_or(&request.headers, |it| &it.1);
         let mut origin = read_origin(E::NAME, headers)?;
@@ -226,7 +228,8 @@ impl<E: DurableEntity> Hosted<E> {
             effects.apply_transient(state);
         }
         if !cx.draft.broadcasts.is_empty() {
-            let (entity, store) = (cx.identity.clone(), store_of(effects));
+            let entity = cx.identity.clone();
+            let store = store_of(effects);
             let items = cx.draft.broadcasts;
             effects.then(move || publish(&*entity, &store, items));
         }

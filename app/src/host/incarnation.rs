@@ -100,7 +100,8 @@ impl Incarnation {
     ) -> BoxFuture<'a, Result<Admission, Abort>> {
         let recorder = self.recorder(entity, store);
         Box::pin(async move {
-            let (shared, address) = (entity.shared(), entity.address());
+            let shared = entity.shared();
+            let address = entity.address();
             let admitting = recorder.admit(shared.get(), &address, origin, command, recode);
             let admission = admitting.await.map_err(|it| abort(recorder, it))?;
             if let Admission::Recorded(_) = admission {
@@ -165,7 +166,8 @@ impl Incarnation {
         asker
             .as_ref()
             .filter(|it| matches!(it.part, Part::Bulk(_)))?;
-        let (known, journal) = (self.exists, store().journal(entity.address()));
+        let known = self.exists;
+        let journal = store().journal(entity.address());
         Some(Box::pin(async move {
             let last = journal
                 .load()
@@ -227,7 +229,8 @@ impl Incarnation {
     /// the entity continues without a recovery.
     pub(super) fn fail(&mut self, request: Incoming, has_origin: bool, refusal: Refusal) -> Abort {
         if has_origin && self.failure.is_none() {
-            let (headers, refusal) = (request.headers, refusal.clone());
+            let headers = request.headers;
+            let refusal = refusal.clone();
             self.failure = Some(Box::new(LastFailure::Failed { headers, refusal }));
         }
         Abort::Refuse(refusal)
@@ -259,7 +262,8 @@ impl Incarnation {
     ) -> BoxFuture<'a, Result<Writes, Abort>> {
         let recorder = self.recorder(entity, store);
         Box::pin(async move {
-            let (messaging, address) = (entity.shared().get(), entity.address());
+            let messaging = entity.shared().get();
+            let address = entity.address();
             let continuing = recorder.continue_bulk(messaging, &address, &mut effects);
             continuing.await.map_err(|error| abort(recorder, error))?;
             let recording = recorder.record(messaging, &address, origin, handled, effects);
@@ -287,7 +291,9 @@ pub(super) enum LastFailure {
 impl LastFailure {
     /// Reports an entity whose recovery has failed.
     pub(super) fn unreadable(entity: &dyn AnyEntity, failure: &Failure) -> Self {
-        let (shared, entity_type, key) = (entity.shared(), entity.entity_type(), entity.key());
+        let shared = entity.shared();
+        let entity_type = entity.entity_type();
+        let key = entity.key();
         let cause = format!("{failure:#}");
         tracing::warn!(
             target: "treewarden::app",

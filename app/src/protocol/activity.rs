@@ -95,12 +95,10 @@ impl<'a> ActivityTimer<'a> {
     /// Returns `None` for any other timer.
     pub(crate) fn parse(timer: &'a str) -> Option<Self> {
         let mut parts = text_of(timer)?.strip_prefix(TIMER_PREFIX)?.splitn(4, '/');
-        let (stage, mut stages) = (
-            parts.next()?,
-            ActivityStage::OUTCOMES
-                .into_iter()
-                .chain([ActivityStage::Running]),
-        );
+        let stage = parts.next()?;
+        let mut stages = ActivityStage::OUTCOMES
+            .into_iter()
+            .chain([ActivityStage::Running]);
         Some(Self {
             stage: stages.find(|it| it.name() == stage)?,
             function: parts.next()?,

@@ -184,15 +184,13 @@ impl Record for BulkProgress {
 
 impl fmt::Display for BulkProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (
-            BulkCounts {
-                handled,
-                declined,
-                skipped,
-                discarded,
-            },
-            pending,
-        ) = (self.counts, self.unanswered.len());
+        let BulkCounts {
+            handled,
+            declined,
+            skipped,
+            discarded,
+        } = self.counts;
+        let pending = self.unanswered.len();
         write!(
             f,
             "{handled} handled, {declined} declined, {skipped} skipped, {discarded} discarded, {pending} pending"

@@ -32,7 +32,8 @@ impl CallId {
     pub(crate) fn split(bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (id, rest) = bytes.split_first_chunk()?;
         let id = u128::from_be_bytes(*id);
-        let (caller, number) = ((id >> 64) as u64, id as u64);
+        let caller = (id >> 64) as u64;
+        let number = id as u64;
         Some((Self { caller, number }, rest))
     }
 }

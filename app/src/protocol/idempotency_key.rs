@@ -90,7 +90,8 @@ impl<S: Sync> FromRequestParts<S> for IdempotencyKey {
 
 /// Parses a string of RFC 8941 after its opening quote. Parameters after the string are ignored.
 fn unquote(quoted: &str) -> Option<String> {
-    let (mut text, mut rest) = (String::new(), quoted.chars());
+    let mut text = String::new();
+    let mut rest = quoted.chars();
     loop {
         match rest.next()? {
             '"' => return matches!(rest.next(), None | Some(';')).then_some(text),

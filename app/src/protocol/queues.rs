@@ -151,7 +151,8 @@ pub(crate) fn failure(cause: Cause, error: impl ToString) -> Attempted {
 
 /// Splits the payload of a `dead` event into the reason and the record.
 pub(crate) fn decode_dead_letter(mut payload: &[u8]) -> Option<(&str, Envelope<'_>)> {
-    let (_died_ms, length) = (take_number(&mut payload)?, take_number(&mut payload)?);
+    let _died_ms = take_number(&mut payload)?;
+    let length = take_number(&mut payload)?;
     let (reason, record) = payload.split_at_checked(length.try_into().ok()?)?;
     Some((str::from_utf8(reason).ok()?, Envelope::take(record)?))
 }

@@ -106,7 +106,8 @@ pub(crate) fn encode_headers(origin: &Origin) -> Bytes {
     if let Origin::Attempt(attempt) = origin {
         return attempt.headers();
     }
-    let (origin, mut bytes) = (Some(origin), Vec::with_capacity(96));
+    let origin = Some(origin);
+    let mut bytes = Vec::with_capacity(96);
     cbor::encode(&Headers { origin }, &mut bytes).expect("plain data can be encoded");
     bytes.into()
 }

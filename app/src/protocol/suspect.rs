@@ -31,7 +31,8 @@ pub(crate) struct Subject {
 impl Subject {
     /// A command is the same work as a message, as a timer, and in each repetition of a call.
     pub(crate) fn command(entity: &str, command: &[u8]) -> Self {
-        let (name, digest) = (command_name(command), fingerprint(command));
+        let name = command_name(command);
+        let digest = fingerprint(command);
         Self::of_entity(entity, format!("command {name} {:x}", digest.slice(..8)))
     }
 

@@ -53,13 +53,11 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
 
 #[test]
 fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
-    let (id, supersedes) = (
-        CallId {
-            caller: 7,
-            number: 9,
-        },
-        true,
-    );
+    let id = CallId {
+        caller: 7,
+        number: 9,
+    };
+    let supersedes = true;
     let attempt = CallAttempt {
         id,
         supersedes,
@@ -165,7 +163,8 @@ fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
 #[test]
 fn reason_keeps_any_sender_apart_from_any_error() {
     for entity in ["orders/7", "a/\"} b", &"\u{1}".repeat(1000)] {
-        let (from, trace) = (name_of(entity), None);
+        let from = name_of(entity);
+        let trace = None;
         let sender = Sender {
             from,
             trace,
@@ -212,10 +211,11 @@ fn stored_records_keep_their_format() {
 
 #[test]
 fn refusals_keep_their_codes() {
-    let (text, held) = (String::new, |is_quarantined| Held {
+    let text = String::new;
+    let held = |is_quarantined| Held {
         is_quarantined,
         cause: "".into(),
-    });
+    };
     let refusals = [
         Refusal::rejected(text()),
         Refusal::unknown_command(text()),
@@ -284,7 +284,8 @@ fn queues_timers_and_notes_keep_their_names() {
     assert_eq!(dead_letters("outbox/mail"), "dead-letters/mail");
     assert_eq!(declared_timer("a"), format!("{:256}", "$schedule/a/"));
     assert_eq!(declared_name("$schedule/a/"), None);
-    let (from, trace) = ("t/1".into(), None);
+    let from = "t/1".into();
+    let trace = None;
     let note = Note(vec![(
         Sender {
             from,
@@ -301,7 +302,8 @@ fn queues_timers_and_notes_keep_their_names() {
 fn short_names_are_read_without_decoding_their_record() {
     for length in [1, 23, 24, 255, 256] {
         let [command, reply, outline] = Default::default();
-        let (entity, key) = ("e".repeat(length), "k".repeat(length));
+        let entity = "e".repeat(length);
+        let key = "k".repeat(length);
         let replied = Replied {
             entity,
             key,

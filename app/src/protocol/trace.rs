@@ -29,7 +29,8 @@ impl Trace {
         let context = MessageContext::inherited()?;
         let parent = context.trace_parent().and_then(|it| it.parse().ok());
         let parent = parent.map(|it: TraceContext| {
-            let (high, low) = ((it.trace_id >> 64) as u64, it.trace_id as u64);
+            let high = (it.trace_id >> 64) as u64;
+            let low = it.trace_id as u64;
             (high, low, it.span_id, it.is_sampled)
         });
         let request = context.request_id();

@@ -133,7 +133,8 @@ impl Scheduler {
 
     /// Starts the round of a record that has just begun, if its queue has rounds.
     fn start_round(&mut self, id: u64, now: Instant) -> Option<(Round, Progress, Vec<Progress>)> {
-        let (receiver, rounds) = (self.receiver(id)?.clone(), self.records.under_way());
+        let receiver = self.receiver(id)?.clone();
+        let rounds = self.records.under_way();
         // A suspect runs alone, so that a crash counts against the right message.
         let is_trusted = self.suspicion(id) == Suspicion::None;
         let waiting = self.pending.records.behind(&receiver);

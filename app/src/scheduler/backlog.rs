@@ -129,7 +129,8 @@ impl Backlog {
             flow,
             relays,
         } = sending;
-        let (get, least) = (|it| counts.accounts.get(&it), self.capacity / SIGNIFICANT);
+        let get = |it| counts.accounts.get(&it);
+        let least = self.capacity / SIGNIFICANT;
         let is_own_flow = relays == Some(flow);
         // Each row has an account, its multiple of the remaining capacity, the count above which it
         // blocks messages too, and whether the command is itself part of it.

@@ -40,7 +40,8 @@ mod tests {
 
     #[test]
     fn only_a_busy_range_defers_events_and_only_a_few_for_a_short_time() {
-        let (mut delivered, now) = (Delivered::default(), Instant::now());
+        let mut delivered = Delivered::default();
+        let now = Instant::now();
         let written = Vec::from_iter((0..10).map(|id| {
             delivered.ids.push(id);
             delivered.take_due(now).len()

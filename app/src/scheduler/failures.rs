@@ -57,7 +57,8 @@ impl Scheduler {
         now: Instant,
         random: u64,
     ) -> Decision {
-        let (terms, mut decision) = (self.terms, Decision::default());
+        let terms = self.terms;
+        let mut decision = Decision::default();
         self.shares.remove(id);
         match attempted {
             // The record may have been cancelled or discarded during the attempt.
@@ -127,7 +128,8 @@ impl Scheduler {
             cause,
             Cause::Certain | Cause::Quarantined | Cause::Looping | Cause::Unsupported
         );
-        let (terms, attempts) = (self.terms, self.records.attempts(id));
+        let terms = self.terms;
+        let attempts = self.records.attempts(id);
         let after = match is_held {
             true => AfterFailure::Retry { attempts },
             false if terms.is_external => self.call_failed(id, cause, retry_after, now, random),
@@ -184,8 +186,10 @@ impl Scheduler {
 
     /// Counts a message as blocked by backpressure, until it ends.
     fn blocked(&mut self, id: u64, sender: u32, distance: u8, now: Instant) {
-        let (flow, pending) = (self.tag(id).flow, &mut self.pending);
-        let (account, backlog) = (Blocked { flow, sender }, &pending.backlog);
+        let flow = self.tag(id).flow;
+        let pending = &mut self.pending;
+        let account = Blocked { flow, sender };
+        let backlog = &pending.backlog;
         if let (Some(tried), Some(receiver)) =
             (pending.tried.get_mut(&id), pending.records.order(id))
         {

@@ -100,7 +100,8 @@ impl Scheduler {
 
     fn queued(&mut self, event: QueueEvent<'_>) -> Applied {
         let record = envelope(event.payload)?;
-        let (id, is_copy) = (id_of(&record, event.sequence), record.id != 0);
+        let id = id_of(&record, event.sequence);
+        let is_copy = record.id != 0;
         if self.records.contains(id) {
             self.records.queued(event.sequence, event.payload);
             return Ok(());

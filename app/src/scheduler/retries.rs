@@ -57,10 +57,8 @@ impl Pending {
         now: Instant,
         random: u64,
     ) -> AfterFailure {
-        let (attempts, before) = (
-            self.records.attempts(id).saturating_add(1),
-            self.failures(id),
-        );
+        let attempts = self.records.attempts(id).saturating_add(1);
+        let before = self.failures(id);
         let is_excused =
             requested.is_some() && (self.terms.is_long || attempts - before <= OUTBOX_DELAYS_MAX);
         let failures = before.saturating_add(u32::from(!is_excused));

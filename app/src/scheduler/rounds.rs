@@ -94,7 +94,8 @@ impl Pipelines {
             Attempted::Delivered | Attempted::NotStarted => round.delivered,
             _ => 0,
         };
-        let (limit, took) = (DURATION_MAX.min(timeout / 4), now - round.started);
+        let limit = DURATION_MAX.min(timeout / 4);
+        let took = now - round.started;
         let timely = round.delivered as u128 * limit.as_micros() / took.as_micros().max(1);
         window.ahead = size.min(timely as usize).saturating_sub(1);
         if let (Attempted::Failed(Cause::Interrupted, ..), Some(&id)) = (last, round.ahead.back()) {

@@ -126,7 +126,8 @@ impl Admission {
 
     /// Changes the limiter, if there is one, and admits the requests that then fit.
     fn update(&self, change: impl FnOnce(&mut Limiter, &mut Vec<Waiter>)) {
-        let (mut admitted, mut shed) = (Vec::new(), Vec::new());
+        let mut admitted = Vec::new();
+        let mut shed = Vec::new();
         if let Some(limiter) = &mut *self.limiter.locked() {
             change(limiter, &mut shed);
             while limiter.in_progress < limiter.limit
@@ -195,7 +196,8 @@ impl Admission {
         }
         let _unlimit = Unlimit(self);
         loop {
-            let (begun, mut probes) = (Instant::now(), 0);
+            let begun = Instant::now();
+            let mut probes = 0;
             while probes == 0 || begun.elapsed() < EPOCH {
                 sleep(PROBE_EVERY).await;
                 probes += 1;
@@ -253,7 +255,8 @@ mod tests {
                     Instant::now() + 100 * EPOCH,
                 ))
             };
-            let (mut hot, mut other) = (enter("hot"), enter("other"));
+            let mut hot = enter("hot");
+            let mut other = enter("other");
             assert!((&mut hot).now_or_never().is_none() && (&mut other).now_or_never().is_none());
             hung[4].pop();
             assert!(hot.now_or_never().is_none() && other.now_or_never().is_some());

@@ -127,7 +127,8 @@ impl Calls {
 
     /// Advances the window, and returns whether it has any calls.
     pub(super) fn check(&self) -> bool {
-        let (mut window, counts) = (self.window.locked(), self.counts());
+        let mut window = self.window.locked();
+        let counts = self.counts();
         window.pop_front();
         window.push_back(counts);
         window[0] != counts
@@ -136,7 +137,8 @@ impl Calls {
     /// If the outcome has been frequent, returns its percentage, and a key and error as an example.
     pub(super) fn frequent(&self, outcome: Outcome) -> Option<(u64, String, CallError)> {
         let before = self.window.locked()[0];
-        let (now, at) = (self.counts(), outcome as usize);
+        let now = self.counts();
+        let at = outcome as usize;
         let count = now[at] - before[at];
         let all = now.iter().sum::<u64>() - before.iter().sum::<u64>();
         if count < FREQUENT_MIN || 5 * count < all {

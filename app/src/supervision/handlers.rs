@@ -186,13 +186,16 @@ impl<'a> Running<'a> {
         command: Command,
         handler: Handler<'a>,
     ) -> Result<Self, Refusal> {
-        let (supervision, name) = (shared.get::<Supervision>(), command.entity.entity_type());
+        let supervision = shared.get::<Supervision>();
+        let name = command.entity.entity_type();
         if supervision.stopping.is_closed() {
             return Err(stopping::refusal());
         }
-        let (entity_type, since) = (&supervision.types[name], Instant::now());
+        let entity_type = &supervision.types[name];
+        let since = Instant::now();
         let (span, traced) = span(name, &command);
-        let (handlers, id) = (&entity_type.handlers, Arc::as_ptr(&command.entity).addr());
+        let handlers = &entity_type.handlers;
+        let id = Arc::as_ptr(&command.entity).addr();
         let entry = Entry {
             command,
             since,
@@ -264,7 +267,8 @@ impl<'a> Running<'a> {
     #[cold]
     fn refuse(&self, entry: &Entry, ended: Result<String, Cancellation>) -> Refusal {
         let EntityType { name, handlers, .. } = self.entity_type;
-        let (command, elapsed) = (&entry.command, entry.since.elapsed());
+        let command = &entry.command;
+        let elapsed = entry.since.elapsed();
         let entity = format!("{name}/{}", command.key());
         self.span.record("otel.status_code", "ERROR");
         let reason = match ended {

@@ -72,7 +72,8 @@ fn divide_memory(shared: &Shared) {
     let supervision = shared.get::<Supervision>();
     let types = supervision.types.values().map(|it| &it.requests);
     let used: Vec<u64> = types.clone().map(|it| it.memory_bytes()).collect();
-    let (mut budget, total) = (supervision.memory_budget, used.iter().sum::<u64>());
+    let mut budget = supervision.memory_budget;
+    let total = used.iter().sum::<u64>();
     // The estimate is too high for small states with long histories. The entities cannot use more
     // than their whole process does.
     if total > budget / 2

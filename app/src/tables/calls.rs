@@ -147,7 +147,8 @@ impl Followed<RecentCalls> {
                 self.woken().await;
                 continue;
             };
-            let (due, full_at) = (Instant::now() + retention, last + FOLLOWERS_MAX);
+            let due = Instant::now() + retention;
+            let full_at = last + FOLLOWERS_MAX;
             while Instant::now() < due && self.journal.last_sequence() < full_at {
                 let _ = timeout_at(due, self.woken_at(full_at)).await;
                 self.settle().await?;

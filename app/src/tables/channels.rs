@@ -198,7 +198,8 @@ impl Channels {
         let buffer = watch::Sender::new(Buffer::new(store));
         buffers.insert(entity.into(), buffer.clone());
         drop(buffers);
-        let (buffers, entity) = (self.buffers.clone(), entity.to_owned());
+        let buffers = self.buffers.clone();
+        let entity = entity.to_owned();
         tokio::spawn(async move {
             loop {
                 sleep(RETENTION).await;
@@ -249,7 +250,8 @@ impl Channels {
 
 /// Publishes the broadcasts of a command.
 pub(crate) fn publish(sender: &dyn AnyEntity, store: &Store, items: Vec<Item>) {
-    let (entity, from) = (sender.address(), None);
+    let entity = sender.address();
+    let from = None;
     sender.shared().get::<Channels>().publish(
         store,
         Publish {

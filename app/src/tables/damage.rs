@@ -60,7 +60,8 @@ pub(crate) async fn watch(shared: &Shared, store: &Store) {
 
 /// Returns the sequence numbers of the unreadable events or state of a journal.
 async fn unreadable(journal: &Journal) -> Result<Vec<u64>, ReadError> {
-    let (last, mut found) = (journal.load().await?, Vec::new());
+    let last = journal.load().await?;
+    let mut found = Vec::new();
     match journal.snapshot(u64::MAX).await {
         Ok(Some(_)) => {}
         Err(failed) if failed.error.is_damage() => found.push(failed.sequence),
@@ -145,7 +146,8 @@ pub(crate) async fn repair(
 
 /// Ends the records that cannot be read, and lets the dispatcher move the others past the damage.
 async fn compact(queue: &Queue, damaged: &[u64], may_lose: bool) -> Result<(), Failure> {
-    let (journal, last) = (&queue.journal, damaged[damaged.len() - 1]);
+    let journal = &queue.journal;
+    let last = damaged[damaged.len() - 1];
     queue.catch_up_past(if may_lose { last } else { 0 }).await?;
     let lost = queue.with(|scheduler, _| {
 let records = &scheduler.records;

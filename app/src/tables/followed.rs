@@ -174,7 +174,8 @@ impl<T: Table> Followed<T> {
 
     /// Applies the events in memory that continue the table, and returns its last sequence number.
     fn apply_recent(&self) -> Result<u64, Failure> {
-        let (now, mut state) = (Now::read(), self.state.locked());
+        let now = Now::read();
+        let mut state = self.state.locked();
         self.journal
             .take_recent(|event| match event.sequence == state.read + 1 {
                 true => self.apply(&mut state, &event, now),
@@ -191,7 +192,8 @@ impl<T: Table> Followed<T> {
         let mut applied = Ok(());
         self.journal
             .replay_past_damage(first..=last, &mut |piece| {
-                let (now, mut state) = (Now::read(), self.state.locked());
+                let now = Now::read();
+                let mut state = self.state.locked();
                 applied = match piece {
                     Ok(events) => events
                         .iter()
@@ -398,9 +400,11 @@ mod tests {
     async fn table_equals_its_journal_after_gaps_and_failed_writes() {
         for seed in 0..10 {
             let disk = SimulatedDisk::seeded(seed).file_length(16 << 20);
-            let (mut random, store) = (Random::new(seed), Store::open(disk.storage()));
+            let mut random = Random::new(seed);
+            let store = Store::open(disk.storage());
             let store = store.await.unwrap();
-            let (table, other) = (follow(&store), store.journal("table"));
+            let table = follow(&store);
+            let other = store.journal("table");
             for step in 0..60 {
                 let own = &table.journal;
                 match random.below(12) {

@@ -105,7 +105,8 @@ impl Holds {
     }
 
     async fn read_journal(&self) -> Result<(), Failure> {
-        let (journal, mut stored) = (&self.journal, StoredHolds::default());
+        let journal = &self.journal;
+        let mut stored = StoredHolds::default();
         if journal.last_sequence() > 0
             && let Some(it) = journal
                 .snapshot(u64::MAX)

@@ -25,8 +25,10 @@ pub(crate) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure
 }
 
 async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infallible, Failure> {
-    let (retention, now) = (messaging.retention.min(DELAY_MAX), || messaging.key_clock());
-    let (keys, started) = (&state.keys, Instant::now());
+    let retention = messaging.retention.min(DELAY_MAX);
+    let now = || messaging.key_clock();
+    let keys = &state.keys;
+    let started = Instant::now();
     let journal = state.store.journal(state.range.journal(KeyAges::NAME));
     let mut ages = match journal.snapshot(u64::MAX).await {
         Ok(Some(it)) => {

@@ -67,10 +67,8 @@ fn open_queue(
 ) -> Arc<Queue> {
     let journal = store.journal(range.journal(&name));
     let rules = messaging.declared.queues.get(&name).cloned();
-    let (rules, policy) = (
-        rules.unwrap_or_else(entity_rules),
-        (messaging.policy_of)(kind),
-    );
+    let rules = rules.unwrap_or_else(entity_rules);
+    let policy = (messaging.policy_of)(kind);
     let mut scheduler = Scheduler::new(kind, name, policy, rules, messaging.backlog.clone());
     scheduler.inherited = Inherited {
         last_id: journal.last_sequence(),
@@ -199,10 +197,8 @@ pub(crate) fn serve_range<Q, R, F>(
 {
     let shared = wiring.shared.clone();
     wiring.services.add(name, move |range, store, request| {
-        let (state, shared) = (
-            shared.get::<Messaging>().range(range, &store),
-            shared.clone(),
-        );
+        let state = shared.get::<Messaging>().range(range, &store);
+        let shared = shared.clone();
         async move {
             state.holds.load().await?;
             serve(shared, state, request).await

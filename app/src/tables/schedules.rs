@@ -37,7 +37,8 @@ impl Schedules {
         check_name("schedule", name)?;
         let invalid =
             |cause| AppError::Invalid(format!("failed to add the schedule {name:?}: {cause}"));
-        let (declared, timer) = (declared.map_err(invalid)?, declared_timer(name));
+        let declared = declared.map_err(invalid)?;
+        let timer = declared_timer(name);
         if declared.command.len() > PAYLOAD_BYTES_MAX {
             let bytes = declared.command.len();
             return Err(invalid(format!(

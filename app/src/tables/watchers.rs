@@ -112,7 +112,8 @@ impl Watchers {
     }
 
     pub(crate) fn add(&self, session: &Arc<Session>, id: u64, watch: Watch) {
-        let (since, deletes) = (watch.floor, false);
+        let since = watch.floor;
+        let deletes = false;
         let listed = self.by_journal.entry(watch.source.journal.clone());
         let mut listed = listed.or_insert_with(|| Vec::with_capacity(1));
         listed.push((session.clone(), id));

@@ -246,7 +246,8 @@ impl<T: Send + 'static> TestCluster<T> {
     pub async fn restart(&mut self, node: usize) -> Result<(), Failure> {
         assert!(self.nodes[node].running.is_none(), "node {node} is running");
         Simulation::note(format_args!("node {node}: starting"));
-        let (config, slot) = (self.config(node)?, &mut self.nodes[node]);
+        let config = self.config(node)?;
+        let slot = &mut self.nodes[node];
         let running = Running::start(
             &name(node),
             slot.machine.as_ref(),
@@ -365,7 +366,8 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     fn problems(&self) -> Vec<String> {
-        let (connected, mut problems) = (self.connected(), Vec::new());
+        let connected = self.connected();
+        let mut problems = Vec::new();
         for &node in &connected {
             let running = self.running_node(node);
             let parts = running.parts();

@@ -110,7 +110,8 @@ impl<T: Send + 'static> TestCluster<T> {
     #[track_caller]
     pub fn inject(&mut self, node: usize, fault: NodeFault) {
         let machine = self.machine(node).clone();
-        let (network, disk) = (&machine.world.network, &machine.disk);
+        let network = &machine.world.network;
+        let disk = &machine.disk;
         Simulation::note(format_args!("node {node}: {fault:?}"));
         match fault {
             NodeFault::Kill => self.set_running(node, None),
@@ -205,7 +206,8 @@ impl<T: Send + 'static> TestCluster<T> {
 
     async fn random_episode(&mut self) -> Result<(), Failure> {
         let nodes = self.running();
-        let (is_cluster, last) = (nodes.len() >= VOTERS, nodes[nodes.len() - 1]);
+        let is_cluster = nodes.len() >= VOTERS;
+        let last = nodes[nodes.len() - 1];
         let mut faulty = Vec::new();
         match below(16) {
             0 => {

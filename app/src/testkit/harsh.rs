@@ -43,7 +43,8 @@ impl<T: Send + 'static> TestCluster<T> {
         serves: impl AsyncFn(&T) -> Result<(), Failure>,
     ) {
         Simulation::forbid_panics();
-        let (started, nodes) = (Instant::now(), self.running());
+        let started = Instant::now();
+        let nodes = self.running();
         while started.elapsed() < duration {
             self.harsh_step(&nodes).await;
             // Some faults hit a cluster that is still reacting to the previous one.
@@ -159,7 +160,8 @@ impl<T: Send + 'static> TestCluster<T> {
             let problems = Vec::from_iter(problems.iter().map(ToString::to_string));
             Err(format!("node {node} {why}; it reports {problems:#?}"))
         };
-        let (started, limit) = (Instant::now(), SERVES_WITHIN * factor);
+        let started = Instant::now();
+        let limit = SERVES_WITHIN * factor;
         while let Err(why) = try_join_all(majority.iter().map(|&node| check(node))).await {
             assert!(
                 started.elapsed() < limit,

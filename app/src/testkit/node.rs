@@ -115,12 +115,14 @@ impl<T: Send + 'static> Running<T> {
         config: AppConfig,
         build: Build<T>,
     ) -> Result<Self, Failure> {
-        let (runtime, name) = (OwnRuntime::start(name, machine)?, name.to_owned());
+        let runtime = OwnRuntime::start(name, machine)?;
+        let name = name.to_owned();
         let starting = runtime.handle().spawn(erased(async move {
             let system = System::new(name);
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
-            let (node, sharding) = (app.node().cloned(), app.sharding().cloned());
+            let node = app.node().cloned();
+            let sharding = app.sharding().cloned();
             let stores = app.wiring.deployment.cluster().map(|it| it.stores.clone());
             let shared = app.wiring.shared.clone();
             let tree = Supervisor::one_for_one("test").child(app.child());
@@ -195,7 +197,8 @@ impl<T: Send + 'static> Running<T> {
 
     /// Hands the ranges to other nodes, closes the stores, and leaves the cluster.
     pub(super) async fn stop(self) {
-        let (tree, node) = (self.parts().tree.clone(), self.parts().node.clone());
+        let tree = self.parts().tree.clone();
+        let node = self.parts().node.clone();
         let stopping = self.runtime.handle().spawn(erased(async move {
             tree.shutdown().await;
             if let Some(node) = node {

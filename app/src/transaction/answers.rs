@@ -161,7 +161,8 @@ impl Recorder {
         if is_paused || batch.keys.is_empty() || batch.sent != progress.sent {
             return Ok(Admission::Repeated(progress.encode().into()));
         }
-        let (name, mut effects) = (activity.to_string(), Vec::new());
+        let name = activity.to_string();
+        let mut effects = Vec::new();
         for key in batch.keys {
             let address = ReturnAddress {
                 entity: entity.into(),

@@ -96,7 +96,8 @@ pub(super) fn admit_effects(
         }
         _ => (Lineage::default(), None),
     };
-    let (backlog, now) = (&messaging.backlog, tokio::time::Instant::now().into_std());
+    let backlog = &messaging.backlog;
+    let now = tokio::time::Instant::now().into_std();
     let mut messages = effects
         .iter()
         .filter(|it| matches!(it, Effect::Send { .. }));

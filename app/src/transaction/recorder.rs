@@ -152,7 +152,8 @@ impl Recorder {
     ) -> Result<bool, Refusal> {
         load(&self.state.receipts, &mut self.has_receipts).await?;
         self.state.receipts.view(self.writer, |receipts, marks| {
-            let (mut newest, mut uncounted) = (None, 0);
+            let mut newest = None;
+            let mut uncounted = 0;
             for mark in marks {
                 newest = newest.max((mark.from == from).then_some(mark.id));
                 uncounted += mark.sent;
@@ -222,9 +223,12 @@ impl Recorder {
         }: Handled<'_>,
         effects: Vec<Effect>,
     ) -> Result<Writes, Refusal> {
-        let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
+        let state = self.state.clone();
+        let writer = self.writer;
+        let now_ms = now_ms();
         let mut writes = Writes::default();
-        let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
+        let mut timers = BTreeMap::new();
+        let mut cancels_all = false;
         let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
         match origin {
             None | Some(Origin::Report { .. } | Origin::Declared { .. }) => {}
@@ -262,7 +266,9 @@ impl Recorder {
                 writes.add(&state.keys, writer, replied, Replied::NAME, record);
             }
             Some(Origin::Message(message) | Origin::Pipelined(message, _)) => {
-                let (from, id, progress) = (message.from, message.id, message.progress);
+                let from = message.from;
+                let id = message.id;
+                let progress = message.progress;
                 let is_sent =
                     |it: &&Effect| matches!(it, Effect::Send { .. } | Effect::Deliver(..));
                 let sent = effects.iter().filter(is_sent).count();

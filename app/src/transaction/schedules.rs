@@ -39,7 +39,9 @@ impl Recorder {
         tick: &Tick,
         command: &[u8],
     ) -> Result<Admission, Refusal> {
-        let (timer, now_ms, mut writes) = (&*tick.name, now_ms(), Writes::default());
+        let timer = &*tick.name;
+        let now_ms = now_ms();
+        let mut writes = Writes::default();
         let of_app = declared_name(timer);
         let declared = messaging.declared.schedules.declared(entity, timer);
         if declared.is_some_and(|it| it.cron != tick.cron || it.command != command) {

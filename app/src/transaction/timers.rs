@@ -135,7 +135,8 @@ impl Recorder {
         else {
             return Ok(Admission::Repeated(NO_REPLY));
         };
-        let (mut changes, mut writes) = (TimerChanges::new(), Writes::default());
+        let mut changes = TimerChanges::new();
+        let mut writes = Writes::default();
         match report {
             Report::Outcome(stage, _) if parsed.is_cleanup() => {
                 if stage != ActivityStage::Done {
@@ -182,7 +183,8 @@ impl Recorder {
 
     /// Clears the failures and the crashes of an activity.
     pub(super) fn note_progress(&self, messaging: &Messaging, activity: ActivityTimer<'_>) {
-        let (name, now) = (activity.queue(), tokio::time::Instant::now().into_std());
+        let name = activity.queue();
+        let now = tokio::time::Instant::now().into_std();
         let queue = self.state.added_queue(messaging, &name);
         if queue.with(|it, _| {
             it.id_of_key(activity.key)
@@ -248,10 +250,8 @@ impl Recorder {
             )));
         }
         for ((name, timer), replaces) in changes.into_iter().zip(were_pending) {
-            let (mark, entity) = (
-                Some((name.clone(), timer.clone().map(Box::new))),
-                entity.into(),
-            );
+            let mark = Some((name.clone(), timer.clone().map(Box::new)));
+            let entity = entity.into();
             let (event, record) = match timer {
                 None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
                 Some(timer) => (QUEUED, timer.queued(entity, name, replaces, now_ms)),

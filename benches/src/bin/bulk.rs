@@ -56,7 +56,8 @@ impl Job {
 
 /// Returns the median duration of a durable call in milliseconds.
 async fn latency(other: &JobClient, span: Duration) -> Result<f64, Failure> {
-    let (begun, mut times) = (Instant::now(), Vec::new());
+    let begun = Instant::now();
+    let mut times = Vec::new();
     while begun.elapsed() < span {
         sleep(SECOND / 140).await;
         let sent = Instant::now();
@@ -67,17 +68,18 @@ async fn latency(other: &JobClient, span: Duration) -> Result<f64, Failure> {
 }
 
 async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
-    let (system, is_first) = (System::new("bulk"), !dir.exists());
+    let system = System::new("bulk");
+    let is_first = !dir.exists();
     let mut app = App::open(&system, AppConfig::new("bulk").data_dir(dir)).await?;
-    let (accounts, jobs, admin) = (
-        app.entities::<Account>()?,
-        app.entities::<Job>()?,
-        app.admin(),
-    );
+    let accounts = app.entities::<Account>()?;
+    let jobs = app.entities::<Job>()?;
+    let admin = app.admin();
     app.bulk("billing", rate)?;
     let tree = Supervisor::one_for_one("main").child(app.child());
     let _tree = tree.start(&system).await?;
-    let (job, other, billing) = (jobs.of(0), jobs.of(1), Deliveries::to_activity("billing"));
+    let job = jobs.of(0);
+    let other = jobs.of(1);
+    let billing = Deliveries::to_activity("billing");
     if is_first {
         let calls = stream::iter(0..keys).map(|key| accounts.of(key).open().into_future());
         calls.buffer_unordered(1000).try_collect::<()>().await?;
@@ -85,7 +87,8 @@ async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
         exit(UNFINISHED);
     }
     let by_turns = async {
-        let (mut paused, mut running) = (Vec::new(), Vec::new());
+        let mut paused = Vec::new();
+        let mut running = Vec::new();
         for _ in 0..5 {
             admin.pause(&billing).await?;
             paused.push(latency(&other, 2 * SECOND).await?);
@@ -98,7 +101,8 @@ async fn round(keys: u64, rate: u32, dir: &Path) -> Result<(), Failure> {
     };
     tokio::select! {
         medians = by_turns => {
-            let ([paused, running], memory) = (medians?, memory::peak_resident_bytes() as f64 / 1e6);
+            let [paused, running] = medians?;
+            let memory = memory::peak_resident_bytes() as f64 / 1e6;
             println!("{paused:>10.2}{running:>13.2}{memory:>12.0}");
             exit(UNFINISHED);
         }
@@ -124,7 +128,8 @@ async fn main() -> Result<(), Failure> {
     if let Some(dir) = args.get(2) {
         return round(keys, rate, dir.as_ref()).await;
     }
-    let (program, begun) = (std::env::current_exe()?, Instant::now());
+    let program = std::env::current_exe()?;
+    let begun = Instant::now();
     let dir = tempfile::TempDir::with_prefix_in("bulk-", program.with_file_name(""))?;
     let mut command = Command::new(program);
     command

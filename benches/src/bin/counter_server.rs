@@ -116,7 +116,8 @@ async fn node(
     database: Database,
 ) -> Result<(Tree, Router), Failure> {
     let name = format!("n{number}");
-    let (system, dir) = (System::new(name.as_str()), dir.join(&name));
+    let system = System::new(name.as_str());
+    let dir = dir.join(&name);
     let others = (0..nodes).filter(|other| *other != number);
     let config = NodeConfig::new("bench", name)
         .listen(loopback(port + 10 + number))
@@ -153,7 +154,8 @@ async fn node(
         first.get_or_insert(counters);
     }
     let tree = tree.child(sharding.child()).start(&system).await?;
-    let (draining, reporting) = (sharding.clone(), sharding);
+    let draining = sharding.clone();
+    let reporting = sharding;
     let drain = async move || draining.drain(Duration::from_secs(60)).await.to_string();
     let owners = async move || {
         let report = reporting.report();
@@ -172,7 +174,9 @@ async fn main() -> Result<(), Failure> {
     let [dir, port, number, nodes, types, database @ ..] = &args[..] else {
         return Err(Failure::msg("the `counter` benchmark starts this program"));
     };
-    let (port, number, nodes) = (port.parse()?, number.parse()?, nodes.parse()?);
+    let port = port.parse()?;
+    let number = number.parse()?;
+    let nodes = nodes.parse()?;
     let database = match database {
         [url, schema] => Some((url.clone(), schema.clone())),
         _ => None,

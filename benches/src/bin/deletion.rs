@@ -35,13 +35,16 @@ fn size(path: &Path) -> std::io::Result<u64> {
 }
 
 async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
-    let (system, begun) = (System::new("deletion"), Instant::now());
+    let system = System::new("deletion");
+    let begun = Instant::now();
     let mut app = App::open(&system, AppConfig::new("deletion").data_dir(dir)).await?;
-    let (sessions, admin) = (app.entities::<Session>()?, app.admin());
+    let sessions = app.entities::<Session>()?;
+    let admin = app.admin();
     let tree = Supervisor::one_for_one("main").child(app.child());
     let _tree = tree.start(&system).await?;
     let started = begun.elapsed().as_secs_f64() * 1e3;
-    let (creates, deletes) = (phase.contains("create"), phase.contains("delete"));
+    let creates = phase.contains("create");
+    let deletes = phase.contains("delete");
     let calls = stream::iter(0..keys).map(async |key| {
         if creates {
             sessions.of(key).visit().await?;

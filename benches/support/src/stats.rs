@@ -16,7 +16,8 @@ impl Summary {
     pub fn of(values: &[f64]) -> Option<Summary> {
         let mut sorted = values.to_vec();
         sorted.sort_by(f64::total_cmp);
-        let (&min, &max) = (sorted.first()?, sorted.last()?);
+        let &min = sorted.first()?;
+        let &max = sorted.last()?;
         let median = sorted[(sorted.len() - 1) / 2].midpoint(sorted[sorted.len() / 2]);
         Some(Summary { median, min, max })
     }

@@ -51,7 +51,8 @@ pub(crate) fn follow_progress(
     value: &str,
     out: &mut dyn Write,
 ) -> Result<(), ActError> {
-    let (mut shown, mut lines) = (String::new(), ProgressLines::new());
+    let mut shown = String::new();
+    let mut lines = ProgressLines::new();
     while !shown.starts_with("done: ") {
         sleep(POLL_EVERY);
         let poll = || send(&start.addr, &start.by, (&start.path, "progress", value));

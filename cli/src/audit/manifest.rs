@@ -21,7 +21,8 @@ pub(super) fn query(file: &Path) -> Result<String, String> {
 
 fn of_text(text: &str) -> Result<String, String> {
     let documents = YamlLoader::load_from_str(text).map_err(|error| {
-        let (line, what) = (error.marker().line(), error.info());
+        let line = error.marker().line();
+        let what = error.info();
         format!("line {line}: {what}")
     })?;
     let pods = documents.iter().filter_map(pod);
@@ -35,7 +36,8 @@ fn of_text(text: &str) -> Result<String, String> {
         .ok_or(
             "no container in it has a probe for /livez, /startupz or /readyz; pass the file with this service's workload",
         )?;
-    let (liveness, readiness) = (&container["livenessProbe"], &container["readinessProbe"]);
+    let liveness = &container["livenessProbe"];
+    let readiness = &container["readinessProbe"];
     let number = |value: &Yaml, usual: i64| value.as_i64().unwrap_or(usual);
     let patience = |probe: &Yaml| {
         number(&probe["periodSeconds"], PERIOD) * number(&probe["failureThreshold"], FAILURES)

@@ -89,7 +89,8 @@ impl Report {
         findings.sort_by_key(risk);
         let mut unused = accepted.to_vec();
         for finding in &mut findings {
-            let (name, path) = (finding.text("name"), finding.text("path"));
+            let name = finding.text("name");
+            let path = finding.text("path");
             unused.retain(|accepted| !accepted.is_about(&name, &path));
             let about = accepted.iter().filter(|it| it.is_about(&name, &path));
             finding.accepted = about.max_by_key(|it| it.until).cloned();

@@ -128,7 +128,8 @@ impl Failure {
 
     /// Fails without a message if the command has already printed problems.
     fn unless(is_fine: bool) -> Result<(), Self> {
-        let (code, messages) = (FAILED, Vec::new());
+        let code = FAILED;
+        let messages = Vec::new();
         is_fine.then_some(()).ok_or(Self { code, messages })
     }
 }

@@ -241,7 +241,8 @@ pub(crate) struct Entities {
 impl Entities {
     pub(super) fn run(self) -> Result<(), Failure> {
         if let Some(kind) = self.kind.as_deref().filter(|_| self.keys || self.events) {
-            let (addr, key) = (&self.node.at, self.key.as_deref());
+            let addr = &self.node.at;
+            let key = self.key.as_deref();
             let done = entities::write_stored(addr, kind, key, &mut io::stdout().lock());
             return done.map_err(|error| Failure::of(error.is_usage(), error));
         }

@@ -24,7 +24,8 @@ pub(super) fn listen(events: Sender<Event>) -> Option<Terminal> {
         Some(Terminal(before))
     });
     std::thread::spawn(move || {
-        let (mut input, mut buffer) = (io::stdin(), [0; 64]);
+        let mut input = io::stdin();
+        let mut buffer = [0; 64];
         while let Ok(length @ 1..) = input.read(&mut buffer) {
             // A special key, such as F5, arrives as an escape sequence that contains digits.
             for &byte in buffer[..length].iter().take_while(|&&byte| byte != 0x1b) {

@@ -93,7 +93,8 @@ impl Layout {
         let first_new = self.nodes.len() + 1;
         while self.nodes.len() < nodes {
             let from = |offset| self.first_port.checked_add_signed(offset).unwrap_or(0);
-            let (operate, cluster) = (from(OPERATE_OFFSET), from(CLUSTER_OFFSET));
+            let operate = from(OPERATE_OFFSET);
+            let cluster = from(CLUSTER_OFFSET);
             let ports = Ports {
                 http: self.take_ports(self.first_port, 1)?,
                 operate: self.take_ports(operate.max(1024), 2)?,
@@ -177,7 +178,8 @@ impl Layout {
         for (number, (state, ports)) in states.iter().zip(&self.nodes).enumerate() {
             let state = format!("{state:?}").to_lowercase();
             let service = format!("http://127.0.0.1:{}", ports.http);
-            let (node, page) = (number + 1, ports.operate + 1);
+            let node = number + 1;
+            let page = ports.operate + 1;
             let dashboard = format!("http://127.0.0.1:{page}/");
             write!(
                 table,

@@ -106,7 +106,8 @@ async fn run(args: &Args) -> Result<(), DevError> {
         SignalKind::hangup(),
         SignalKind::quit(),
     ] {
-        let (mut signals, events) = (signal(kind)?, events.clone());
+        let mut signals = signal(kind)?;
+        let events = events.clone();
         tokio::spawn(async move {
             while signals.recv().await.is_some() && events.send(Event::Quit).await.is_ok() {}
         });

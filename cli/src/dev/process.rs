@@ -69,7 +69,8 @@ impl Process {
             tokio::spawn(forward(stderr, node, events.clone())),
         ];
         let probe = tokio::spawn(until_ready(layout.operate_port(node), node, events.clone()));
-        let (events, own) = (events.clone(), group.clone());
+        let events = events.clone();
+        let own = group.clone();
         tokio::spawn(async move {
             let status = child.wait().await;
             probe.abort();
@@ -107,7 +108,8 @@ impl Drop for Process {
 }
 
 async fn forward(output: impl AsyncRead + Unpin, node: usize, events: Sender<Event>) {
-    let (mut output, mut line) = (BufReader::new(output), Vec::new());
+    let mut output = BufReader::new(output);
+    let mut line = Vec::new();
     while let Ok(1..) = (&mut output)
         .take(LINE_BYTES_MAX)
         .read_until(b'\n', &mut line)

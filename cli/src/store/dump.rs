@@ -182,7 +182,8 @@ impl Line<'_> {
             Some(payload) => text::line(payload),
             None => format!("0x{}", text::hex(self.payload)),
         };
-        let (journal, name) = (text::line(self.journal), text::line(self.name));
+        let journal = text::line(self.journal);
+        let name = text::line(self.name);
         let Self {
             sequence,
             kind,

@@ -56,7 +56,8 @@ impl StoreLocation {
                 None => Self::new(url.into(), Some(printed), name),
             };
         }
-        let (schema, name) = (checked_schema(schema)?, name.unwrap_or_default());
+        let schema = checked_schema(schema)?;
+        let name = name.unwrap_or_default();
         if is_address(name.as_ref()) {
             return Err(StoreError::Usage("--name is an address".into()));
         }

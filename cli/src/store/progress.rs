@@ -28,7 +28,8 @@ impl Shown {
 
     /// Returns the callback that updates the line.
     pub(super) fn teller(&self) -> impl FnMut(Progress) + Send + 'static {
-        let (what, is_used) = (self.what, self.is_used.clone());
+        let what = self.what;
+        let is_used = self.is_used.clone();
         let is_seen = io::stderr().is_terminal();
         let mut last = Instant::now();
         move |progress| {

@@ -62,7 +62,8 @@ fn damages(all: &[Damage]) -> Value {
 
 pub(super) fn info(look: &StoreView) -> Answer {
     let journals = look.journals();
-    let (written, position) = (look.written_ms(), look.position());
+    let written = look.written_ms();
+    let position = look.position();
     let store = look.store().to_string();
     let files: Vec<_> = look.segments().collect();
     let mut text = format!("store       {store}\n");
@@ -96,7 +97,8 @@ pub(super) fn info_of_backup(info: &BackupInfo) -> Answer {
     let mut text = format!("backup of   {}\n", info.store);
     let _ = writeln!(text, "size        {size} in {}", text::files(info.files));
     for cut in info.cuts.iter().rev().take(10) {
-        let (at, position) = (time(cut.at_ms), cut.position);
+        let at = time(cut.at_ms);
+        let position = cut.position;
         let _ = writeln!(text, "made        {at}, up to position {position}");
     }
     if info.cuts.len() > 10 {
@@ -189,7 +191,8 @@ pub(super) fn check_of_rows(checked: &Checked) -> Answer {
 }
 
 pub(super) fn backup(report: &BackupReport) -> Answer {
-    let (new, all) = (text::size(report.bytes), text::size(report.bytes_all));
+    let new = text::size(report.bytes);
+    let all = text::size(report.bytes_all);
     let took = text::duration(report.took);
     let position = report.cut.position;
     let text = format!(
@@ -220,7 +223,8 @@ fn restored(report: &Restored) -> Value {
 }
 
 pub(super) fn restore(report: &Restored, directory: &Path) -> Answer {
-    let (size, took) = (text::size(report.bytes), text::duration(report.took));
+    let size = text::size(report.bytes);
+    let took = text::duration(report.took);
     let mut text = format!("restored {size} in {took} into {}\n", directory.display());
     let _ = writeln!(text, "last event  {}", time(report.written_ms));
     let _ = writeln!(text, "position    {}", report.position);

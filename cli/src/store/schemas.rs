@@ -54,7 +54,8 @@ pub(super) fn migrate(
     }
     for place in places {
         let migrated = place.postgres()?.migrate_blocking();
-        let (migrated, shown) = (migrated.map_err(failed(&place))?, place.shown().display());
+        let migrated = migrated.map_err(failed(&place))?;
+        let shown = place.shown().display();
         let line = match (json, migrated) {
             (true, _) => text::json(&json!({ "store": shown.to_string(), "migrated": migrated })),
             (false, true) => format!("{shown}: migrated to format 2"),

@@ -25,7 +25,8 @@ pub(super) fn has_nodes(service: &Value) -> bool {
 
 /// Names the nodes that the verdict and the tables cover.
 fn scope(text: &mut String, service: &Value) {
-    let (nodes, whole) = (list(&service["nodes"]).len(), &service["whole"]);
+    let nodes = list(&service["nodes"]).len();
+    let whole = &service["whole"];
     let _ = match list(&whole["answered"]).len() {
         _ if nodes < 2 => return,
         0 => writeln!(text, "\nThis view covers only this node."),
@@ -113,7 +114,8 @@ fn work(text: &mut String, service: &Value) {
                 "BACKGROUND WORK", "state", "backlog", "lag"
             );
         }
-        let (backlog, lag) = (number(backlog), duration(lag));
+        let backlog = number(backlog);
+        let lag = duration(lag);
         let _ = writeln!(text, "{title:<38} {state:<22} {backlog:>8} {lag:>8}");
     }
 }
@@ -141,11 +143,9 @@ fn cluster(text: &mut String, service: &Value) {
             (all, 0) => all.to_string(),
             (all, lost) => format!("{} of {all}", all.saturating_sub(lost)),
         };
-        let (state, ranges, led) = (
-            name(&node["state"]),
-            number(&node["ranges"]),
-            number(&node["volumes_led"]),
-        );
+        let state = name(&node["state"]);
+        let ranges = number(&node["ranges"]);
+        let led = number(&node["volumes_led"]);
         let _ = writeln!(
             text,
             "{title:<24} {state:<13} {role:<12} {ranges:>7} {replicas:>9} {led:>9}"
@@ -154,10 +154,12 @@ fn cluster(text: &mut String, service: &Value) {
     for it in list(&service["shardings"]) {
         let mut states = counts(it, &[("unowned", "without an owner"), ("stuck", "stuck")]);
         states.extend(list(&it["moves"]).iter().map(|it| {
-            let (from, to) = (name(&it["from"]), name(&it["to"]));
+            let from = name(&it["from"]);
+            let to = name(&it["to"]);
             format!("{} moving from {from} to {to}", number(&it["ranges"]))
         }));
-        let (all, states) = (list(&it["owners"]).len(), joined(states, "none moving"));
+        let all = list(&it["owners"]).len();
+        let states = joined(states, "none moving");
         let _ = writeln!(text, "  {all} ranges of {}: {states}", name(&it["name"]));
     }
     for it in list(&service["volumes"]) {
@@ -192,7 +194,9 @@ fn backups(text: &mut String, service: &Value) {
         if index == 0 {
             *text += "\nBACKUPS\n";
         }
-        let (title, newest, drilled) = (name(&it["name"]), ago(&it["newest"]), ago(&it["drilled"]));
+        let title = name(&it["name"]);
+        let newest = ago(&it["newest"]);
+        let drilled = ago(&it["drilled"]);
         let _ = writeln!(
             text,
             "  {title}: last backup {newest}, last restore drill {drilled}"

@@ -126,7 +126,8 @@ async fn minority_fails_fast_and_names_the_missing_voters() {
     let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     soon(parts[3].consensus.put("k", "v")).await.unwrap();
-    let (d, c) = (parts.pop().unwrap(), parts.pop().unwrap());
+    let d = parts.pop().unwrap();
+    let c = parts.pop().unwrap();
     c.stop().await;
     parts.pop().unwrap().stop().await;
     let a = &parts[0];

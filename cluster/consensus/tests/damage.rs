@@ -152,7 +152,8 @@ async fn recovers_from(kinds: &[fn(&Path)]) {
         parts.pop().unwrap().stop().await;
         let dir = scratch.path().join("c");
         damage(&dir);
-        let (system, events) = (System::new("c"), Arc::new(Events::default()));
+        let system = System::new("c");
+        let events = Arc::new(Events::default());
         system.event_sink_or(|| events.clone());
         let seeds = [&parts[0], &parts[1]];
         let c = Part::try_start(&system, Options::default(), "c", &ABC, &dir, &seeds).await;

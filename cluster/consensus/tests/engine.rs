@@ -192,10 +192,8 @@ async fn idle_leader_sends_heartbeats_and_writes_nothing() {
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;
     sleep(Duration::from_secs(10)).await;
-    let (applied, before) = (
-        engine.status().applied,
-        cluster.calls.load(Ordering::Relaxed),
-    );
+    let applied = engine.status().applied;
+    let before = cluster.calls.load(Ordering::Relaxed);
     sleep(Timing::default().heartbeat * BEATS).await;
     let calls = cluster.calls.load(Ordering::Relaxed) - before;
     let to_both = 2 * u64::from(BEATS);
@@ -436,7 +434,8 @@ async fn recovered_store_excludes_the_lost_voters() {
     for id in 1..=3 {
         cluster.stop(id).await;
     }
-    let (old, new) = (cluster.disk(2), cluster.disk(4));
+    let old = cluster.disk(2);
+    let new = cluster.disk(4);
     let recovered = recover(old.storage(), new.storage(), VoterId(4), "v4").unwrap();
     assert_eq!((recovered.leases, recovered.keys), (1, 1));
     assert_eq!(recovered.voters.len(), 3);

@@ -41,7 +41,8 @@ async fn watch_yields_entries_and_changes_across_a_leader_change() {
     let client = parts[3].consensus.clone();
     soon(client.put("w/a", "1")).await.unwrap();
     soon(client.put("x", "1")).await.unwrap();
-    let (mut watch, mut copy) = (client.watch("w/"), BTreeMap::new());
+    let mut watch = client.watch("w/");
+    let mut copy = BTreeMap::new();
     follow(&mut watch, &mut copy, &[("w/a", "1")]).await;
     soon(client.put("w/b", "2")).await.unwrap();
     soon(client.delete("w/a")).await.unwrap();
@@ -63,7 +64,8 @@ async fn watch_reports_a_cut_off_and_catches_up_afterwards() {
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
     soon(client.put("w", "1")).await.unwrap();
-    let (mut watch, mut copy) = (client.watch("w"), BTreeMap::new());
+    let mut watch = client.watch("w");
+    let mut copy = BTreeMap::new();
     follow(&mut watch, &mut copy, &[("w", "1")]).await;
     assert_eq!(soon(watch.next()).await, Change::Current);
     for part in parts.drain(..3) {

@@ -80,7 +80,8 @@ impl Access {
     /// Authenticates to etcd or ZooKeeper with a user name and a password, exactly as given.
     #[must_use]
     pub fn password(mut self, user: impl Into<String>, password: impl Into<String>) -> Self {
-        let (user, password) = (user.into(), password.into());
+        let user = user.into();
+        let password = password.into();
         self.secret = Secret::Password { user, password };
         self
     }

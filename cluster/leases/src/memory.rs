@@ -163,7 +163,8 @@ mod tests {
     async fn expired_leases_are_removed_from_memory() {
         let leases = Memory::new();
         for name in 0..10 * CLEAN_MIN {
-            let (name, second) = (name.to_string(), Duration::from_secs(1));
+            let name = name.to_string();
+            let second = Duration::from_secs(1);
             let taken = leases.acquire(&name, "a", second).await;
             taken.expect("nobody has it");
             tokio::time::advance(Duration::from_millis(100)).await;

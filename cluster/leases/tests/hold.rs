@@ -41,7 +41,8 @@ async fn next_owner_gets_a_higher_token_right_after_a_release() {
     });
     sleep(S(60)).await;
     assert!(!next.is_finished());
-    let (token, released_at) = (held.token(), Instant::now());
+    let token = held.token();
+    let released_at = Instant::now();
     held.release().await.unwrap();
     let next = next.await.unwrap();
     assert!(next.token() > token);

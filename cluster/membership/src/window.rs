@@ -79,7 +79,8 @@ mod tests {
     fn it_agrees_with_a_set_of_all_numbers() {
         let mut rng = crate::swim::Rng::new(5);
         let mut window = Window::starting_with(0);
-        let (mut seen, mut newest) = (std::collections::BTreeSet::from([0]), 0u64);
+        let mut seen = std::collections::BTreeSet::from([0]);
+        let mut newest = 0u64;
         for _ in 0..100_000 {
             let sequence = (newest + rng.below(40) as u64).saturating_sub(rng.below(1200) as u64);
             newest = newest.max(sequence);

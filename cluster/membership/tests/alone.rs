@@ -9,7 +9,8 @@ use treewarden_membership::datagram::Key;
 use treewarden_testkit::LogCapture;
 
 async fn start(node: &str, key: u8, seeds: Vec<Seed>) -> AgentHandle {
-    let (bind, key) = (([127, 0, 0, 1], 0).into(), Key::from_bytes([key; 32]));
+    let bind = ([127, 0, 0, 1], 0).into();
+    let key = Key::from_bytes([key; 32]);
     let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
     config.seeds = seeds;
     Agent::start(config).await.unwrap()

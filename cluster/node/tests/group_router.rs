@@ -226,7 +226,8 @@ async fn broadcast_waits_for_full_members_concurrently() {
         let group = format!("full-{makes_room}");
         let mut gates = Vec::new();
         for _ in 0..2 {
-            let (let_in, took) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
+            let let_in = Arc::new(Semaphore::new(0));
+            let took = Arc::new(Semaphore::new(0));
             gates.push((let_in.clone(), took.clone()));
             let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
             let actor = node.system().spawn_with(options, Gated { let_in, took });

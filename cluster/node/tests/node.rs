@@ -113,7 +113,8 @@ async fn gone(monitor: &mut treewarden_cluster::remote::RemoteMonitor) -> ExitRe
 async fn nodes_find_each_other_and_their_actors_talk() {
     let a = start("a", &[]).await;
     let b = start("b", &[&a]).await;
-    let (to_b, to_a) = (greeter(&a, &b.id()), greeter(&b, &a.id()));
+    let to_b = greeter(&a, &b.id());
+    let to_a = greeter(&b, &a.id());
     assert_eq!(soon(to_b.ask(Greet::Name)).await, Ok("b".into()));
     assert_eq!(soon(to_a.ask(Greet::Name)).await, Ok("a".into()));
     let to_itself = greeter(&a, &a.id());

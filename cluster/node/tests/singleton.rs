@@ -76,7 +76,8 @@ async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
         ..SingletonConfig::new(MARGIN)
     };
     let mut election = node.singleton("work", config.role("worker"));
-    let (name, log) = (name.to_owned(), log.clone());
+    let name = name.to_owned();
+    let log = log.clone();
     tokio::spawn(async move {
         while let Some(command) = election.next().await {
             match command {

@@ -114,7 +114,8 @@ pub enum Refusal {
 /// timeout, and are then rejected. A start that never finishes blocks the host, so give a [start
 /// timeout](Child::start_timeout) to children that wait for something when they start.
 pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
-    let (name, last_tree) = (name.into(), LastTree::default());
+    let name = name.into();
+    let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
         serve(
             cx,
@@ -206,7 +207,8 @@ impl Actor for HostActor {
 
     async fn handle(&mut self, order: Order, cx: &mut Context<Self>) -> Result<(), Infallible> {
         while self.orders.try_join_next().is_some() {}
-        let (books, starting) = (self.books.clone(), self.starting.clone());
+        let books = self.books.clone();
+        let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
         self.orders.spawn(async move {
             let is_over = || deadline.is_some_and(|deadline| deadline <= Instant::now());

@@ -54,11 +54,14 @@ async fn node() -> Arc<Node> {
 
 /// Starts a host with one kind. Each child signals `begun`, and then waits for `let_in`.
 async fn hosting(node: &Arc<Node>, begun: &Arc<Semaphore>, let_in: &Arc<Semaphore>) -> Tree {
-    let (begun, let_in) = (begun.clone(), let_in.clone());
+    let begun = begun.clone();
+    let let_in = let_in.clone();
     let kinds = Kinds::new().actor::<Nothing, ()>("idle", move |id, ()| {
-        let (begun, let_in) = (begun.clone(), let_in.clone());
+        let begun = begun.clone();
+        let let_in = let_in.clone();
         Child::actor(id, move |_| {
-            let (begun, let_in) = (begun.clone(), let_in.clone());
+            let begun = begun.clone();
+            let let_in = let_in.clone();
             async move {
                 begun.add_permits(1);
                 let _stays_open = let_in.acquire().await;
@@ -83,11 +86,13 @@ fn start(id: &str, epoch: u64) -> Start {
 #[tokio::test]
 async fn a_slow_start_is_waited_for_and_other_orders_are_refused_meanwhile() {
     let node = node().await;
-    let (begun, let_in) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
+    let begun = Arc::new(Semaphore::new(0));
+    let let_in = Arc::new(Semaphore::new(0));
     let _tree = hosting(&node, &begun, &let_in).await;
     let here = node.id();
     let slow = tokio::spawn({
-        let (node, here) = (node.clone(), here.clone());
+        let node = node.clone();
+        let here = here.clone();
         let limit = Duration::from_millis(100);
         async move { order_until_known(&node, &here, start("slow", 1), limit, LIMIT).await }
     });
@@ -110,7 +115,8 @@ async fn a_slow_start_is_waited_for_and_other_orders_are_refused_meanwhile() {
 #[tokio::test]
 async fn outdated_controller_cannot_stop_its_successors_children() {
     let node = node().await;
-    let (begun, let_in) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(1)));
+    let begun = Arc::new(Semaphore::new(0));
+    let let_in = Arc::new(Semaphore::new(1));
     let _tree = hosting(&node, &begun, &let_in).await;
     let here = node.id();
     order(&node, &here, start("x", 2), LIMIT).await.unwrap();

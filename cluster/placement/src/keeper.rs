@@ -134,7 +134,8 @@ pub fn keeper(
     config: impl Into<KeeperOptions>,
     items: Vec<Item>,
 ) -> Child {
-    let (name, config) = (name.into(), config.into());
+    let name = name.into();
+    let config = config.into();
     let items: Arc<[Item]> = items.into();
     Child::task(name.clone(), move |cx| {
         serve(
@@ -216,7 +217,9 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     loop {
         let commands = planner.observe(began.elapsed(), &sites(&groups), &placed(&groups, items));
         for command in commands {
-            let (node, items, within) = (node.clone(), items.clone(), pace.started_within);
+            let node = node.clone();
+            let items = items.clone();
+            let within = pace.started_within;
             let term = term.clone();
             orders.spawn(async move {
                 let succeeded = carry_out(&node, &items, term, within, &command).await;

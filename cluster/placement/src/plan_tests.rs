@@ -115,7 +115,8 @@ fn failed_start_is_never_retried_with_an_infinite_backoff() {
         retry_after: Duration::MAX,
         ..pace()
     };
-    let (sites, placed) = ([site("a1")], BTreeSet::new());
+    let sites = [site("a1")];
+    let placed = BTreeSet::new();
     let mut planner = Planner::new(vec![wanted], endless);
     let commands = planner.observe(SECOND, &sites, &placed);
     assert_eq!(commands.len(), 1);

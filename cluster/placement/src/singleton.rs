@@ -48,8 +48,10 @@ pub fn child(
     config: impl Into<SingletonOptions>,
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
-    let (name, config) = (name.into(), config.into());
-    let (make, last_tree) = (Arc::new(make), LastTree::default());
+    let name = name.into();
+    let config = config.into();
+    let make = Arc::new(make);
+    let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
         let election = node.singleton(&name, config.clone());
         serve(cx, election, make.clone(), last_tree.clone())
@@ -183,7 +185,8 @@ struct Held(Arc<AtomicBool>);
 impl Held {
     fn show(system: &System, election: &SingletonElection) -> Self {
         let held = Arc::new(AtomicBool::new(false));
-        let (weak, name) = (Arc::downgrade(&held), election.name().to_owned());
+        let weak = Arc::downgrade(&held);
+        let name = election.name().to_owned();
         let setup = Setup::new("singleton", format!("singleton/{name}"))
             .with("role", election.role().unwrap_or_default().to_owned());
         let singleton = weak.clone();

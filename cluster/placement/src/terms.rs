@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn stale_fencing_token_is_rejected_permanently() {
-        let (began, mut terms) = (Instant::now(), Terms::default());
+        let began = Instant::now();
+        let mut terms = Terms::default();
         let mut admits = |epoch, at_s| {
             let (who, epoch) = term_of_office("keeper", Term { epoch }, true);
             terms.admit(who, epoch, began + Duration::from_secs(at_s))

@@ -134,7 +134,8 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         Input(input): Self::Msg,
         cx: &mut EntityContext<Self>,
     ) -> Result<(), Failure> {
-        let (key, replica) = (cx.key(), Replica(self.journal().store().history()));
+        let key = cx.key();
+        let replica = Replica(self.journal().store().history());
         let mut change = Change {
             key,
             replica,

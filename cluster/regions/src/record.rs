@@ -88,7 +88,8 @@ impl Record {
 
     pub(crate) fn state<S: Replicated>(&self, nesting: Nesting) -> Result<S, Failure> {
         let (_, fields) = codec::take_from_bytes::<S::Key>(&self.bytes)?;
-        let (version, known) = (self.version, S::VERSION);
+        let version = self.version;
+        let known = S::VERSION;
         let decode = || match nesting {
             Nesting::Limited => codec::take_from_bytes(fields),
             Nesting::Unlimited => postcard::take_from_bytes(fields).map_err(codec::Error::Postcard),

@@ -90,7 +90,9 @@ impl Regions {
         let name = entities.kind().clone();
         let entities = ReplicatedEntities(entities);
         let senders = self.0.config.others().cloned().map(|region| {
-            let (shared, name, store) = (self.0.clone(), name.clone(), store.clone());
+            let shared = self.0.clone();
+            let name = name.clone();
+            let store = store.clone();
             Child::task(format!("to-{region}"), move |cx| {
                 let sending = Sender::new(&shared, &name, &region).run(store.clone());
                 async move {
@@ -126,7 +128,9 @@ impl Regions {
     ) -> Result<(ReplicatedEntities<S>, Child), NameError> {
         let entities = sharding.kind_with_stores(kind.at(Home::Cluster(stores.clone())), stores)?;
         for region in self.0.config.others() {
-            let (shared, name, region) = (self.0.clone(), entities.kind().clone(), region.clone());
+            let shared = self.0.clone();
+            let name = entities.kind().clone();
+            let region = region.clone();
             stores.for_each_range(format!("sending {name} to {region}"), move |_, store| {
                 Sender::new(&shared, &name, &region).run(store)
             });
@@ -137,7 +141,8 @@ impl Regions {
     }
 
     fn receiver<S: Replicated>(&self, entities: &ReplicatedEntities<S>) -> Child {
-        let (shared, entities) = (self.0.clone(), entities.0.clone());
+        let shared = self.0.clone();
+        let entities = entities.0.clone();
         Child::actor(format!("{}-from-regions", entities.kind()), move |_| {
             let receiver = Receiver::<S> {
                 shared: shared.clone(),

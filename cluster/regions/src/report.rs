@@ -167,7 +167,9 @@ pub(crate) fn report(shared: &Shared) -> Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (name, region) in &self.regions {
-            let (lag, nodes, sent) = (region.lag.as_secs_f64(), region.nodes, region.sent);
+            let lag = region.lag.as_secs_f64();
+            let nodes = region.nodes;
+            let sent = region.sent;
             write!(
                 f,
                 "{name}: {lag:.1} s behind, {nodes} of its nodes reached, {sent} states sent"

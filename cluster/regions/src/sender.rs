@@ -91,7 +91,8 @@ impl Sender {
     }
 
     async fn follow(&self, journal: &Journal, mut progress: Progress) -> Result<Infallible, Ended> {
-        let (store, config) = (journal.store(), &self.shared.config);
+        let store = journal.store();
+        let config = &self.shared.config;
         let cursor = progress.cursor.as_ref().and_then(|text| text.parse().ok());
         let follow = Follow::journals(format!("{}/", self.kind))
             .without_deleted()
@@ -152,7 +153,8 @@ impl Sender {
 
     /// Retries until all records are stored, and returns the replica of each.
     async fn send(&self, records: &[Record]) -> Vec<Replica> {
-        let (mut replicas, mut failures) = (Vec::new(), 0);
+        let mut replicas = Vec::new();
+        let mut failures = 0;
         while replicas.len() < records.len() {
             let mut bytes = 0;
             let has_room = |record: &&Record| {

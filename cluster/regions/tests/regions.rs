@@ -201,7 +201,8 @@ fn partitioned_regions_keep_serving_report_it_and_merge_later() {
 #[test]
 fn disconnected_regions_converge_through_a_third() {
     let eu = start("eu", &[]);
-    let (us, ap) = (start("us", &[&eu.regions]), start("ap", &[&eu.regions]));
+    let us = start("us", &[&eu.regions]);
+    let ap = start("ap", &[&eu.regions]);
     us.cut(&ap);
     us.add(1, "a");
     ap.gets(1, "a/1");
@@ -267,7 +268,8 @@ fn region_that_lags_beyond_the_log_gets_all_states() {
 
 #[test]
 fn restored_region_catches_up_and_its_new_changes_count() {
-    let (backup, restored) = (disk(), disk());
+    let backup = disk();
+    let restored = disk();
     let store = StoreOptions::new().open_blocking(disk().storage()).unwrap();
     let eu = start("eu", &[]);
     let us = Process::<1>::with("us", &[&eu.regions], async |regions, app| {
@@ -298,7 +300,9 @@ fn restored_region_catches_up_and_its_new_changes_count() {
 
 #[test]
 fn a_state_that_was_stored_in_format_1_is_read() {
-    let (key, items, changes) = (&[7][..], &[1, 1, b'a', 1, 1, 2, 1, 2, 1], &[1, 2, 5, 0]);
+    let key = &[7][..];
+    let items = &[1, 1, b'a', 1, 1, 2, 1, 2, 1];
+    let changes = &[1, 2, 5, 0];
     let bytes = [key, items, changes].concat();
     let disk = disk();
     let store = StoreOptions::new().open_blocking(disk.storage()).unwrap();
@@ -314,7 +318,8 @@ fn a_state_that_was_stored_in_format_1_is_read() {
 
 #[test]
 fn newer_states_wait_for_an_outdated_region_and_are_reported() {
-    let (of_eu, of_us) = (disk(), disk());
+    let of_eu = disk();
+    let of_us = disk();
     let eu = Process::<2>::start("eu", &of_eu, &[]);
     let us = Process::<1>::start("us", &of_us, &[&eu.regions]);
     eu.add(1, "a");
@@ -447,7 +452,8 @@ async fn stored_state_beyond_the_nesting_limit_stays_usable() {
         .await
         .unwrap();
 
-    let (system, config) = (System::new("eu"), RegionsConfig::new("eu", ["eu", "us"]));
+    let system = System::new("eu");
+    let config = RegionsConfig::new("eu", ["eu", "us"]);
     let regions = Regions::join(&system, node("world", "eu"), config)
         .await
         .unwrap();

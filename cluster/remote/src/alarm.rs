@@ -23,7 +23,8 @@ impl Alarm {
         limit: impl Fn() -> Instant,
         future: F,
     ) -> Option<F::Output> {
-        let (mut future, mut known) = (pin!(future), None);
+        let mut future = pin!(future);
+        let mut known = None;
         poll_fn(|cx| {
             if let Poll::Ready(outcome) = future.as_mut().poll(cx) {
                 return Poll::Ready(Some(outcome));
@@ -61,7 +62,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn each_wait_times_out_at_its_own_deadline() {
-        let (mut alarm, seconds) = (Alarm::default(), Duration::from_secs);
+        let mut alarm = Alarm::default();
+        let seconds = Duration::from_secs;
         for (limit, takes) in [(10, 1), (10, 12), (20, 1), (2, 5), (3, 2), (3, 2), (0, 1)] {
             let begun = Instant::now();
             let outcome = alarm.before(|| after(seconds(limit)), sleep(seconds(takes)));

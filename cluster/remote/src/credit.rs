@@ -170,7 +170,8 @@ mod tests {
             sender.add(extra.messages, extra.bytes);
         }
         let mut held = VecDeque::new();
-        let (mut messages_max, mut bytes_max) = (0, 0);
+        let mut messages_max = 0;
+        let mut bytes_max = 0;
         for size in sizes {
             while !sender.is_left() {
                 let taken = held

@@ -176,7 +176,8 @@ mod tests {
 
     #[test]
     fn duplicate_is_dropped_unless_the_earlier_attempt_failed() {
-        let (mut deliveries, now) = (Deliveries::default(), Instant::now());
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
         let deadline = now + Duration::from_secs(10);
         let me = sender("a");
         let arrive = |deliveries: &mut Deliveries<u32>, n, waits| {
@@ -205,7 +206,8 @@ mod tests {
 
     #[test]
     fn delivery_is_remembered_until_no_attempt_can_arrive() {
-        let (mut deliveries, now) = (Deliveries::default(), Instant::now());
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
         let deadline = now + Duration::from_secs(10);
         deliveries.arrive(now, &sender("a"), id(7), deadline, ());
         deliveries.settle(now, &sender("a"), id(7), true);
@@ -234,7 +236,8 @@ mod tests {
 
     #[test]
     fn delivery_handled_after_its_expiry_is_still_removed() {
-        let (mut deliveries, now) = (Deliveries::default(), Instant::now());
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
         let minutes = |minutes| now + REMEMBERED_AFTER * minutes;
         deliveries.arrive(now, &sender("a"), id(7), now, ());
         // This runs the expiry while delivery 7 is still pending.
@@ -246,7 +249,8 @@ mod tests {
 
     #[test]
     fn inactive_sender_is_removed_when_a_new_sender_appears() {
-        let (mut deliveries, now) = (Deliveries::default(), Instant::now());
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
         deliveries.arrive(now, &sender("a"), id(7), now, ());
         deliveries.settle(now, &sender("a"), id(7), true);
         let later = now + REMEMBERED_AFTER;
@@ -256,7 +260,8 @@ mod tests {
 
     #[test]
     fn remembered_deliveries_are_limited_per_sender() {
-        let (mut deliveries, now) = (Deliveries::default(), Instant::now());
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
         for number in 0..REMEMBERED_MAX as u64 {
             let arrived = deliveries.arrive(now, &sender("a"), id(number), now, ());
             assert_eq!(arrived, Attempt::Fresh);

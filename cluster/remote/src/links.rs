@@ -478,7 +478,9 @@ impl Shared {
 
     /// Starts a task that removes the name when the address is gone.
     fn withdraw_when_gone<M: Send + 'static>(self: &Arc<Self>, name: &str, target: &ActorRef<M>) {
-        let (links, target, name) = (Arc::downgrade(self), target.clone(), Arc::<str>::from(name));
+        let links = Arc::downgrade(self);
+        let target = target.clone();
+        let name = Arc::<str>::from(name);
         let mut stop = self.stop.subscribe();
         self.spawn(async move {
             tokio::select! {

@@ -273,7 +273,8 @@ impl Encoding {
         context: Option<MessageContext>,
         note: Option<Note>,
     ) -> Result<Outgoing, CodecError> {
-        let (replies, encoded) = (self.replies.take(), self.payload.take_encoded());
+        let replies = self.replies.take();
+        let encoded = self.payload.take_encoded();
         self.payload.give_back();
         match encoded.and_then(|bytes| written.map(|()| bytes)) {
             Ok(payload) => {

@@ -141,7 +141,8 @@ async fn write(
 ) -> LinkError {
     let mut batch = Batch::default();
     let mut coalescing = Coalescing::default();
-    let (mut alarm, silent) = (Alarm::default(), || after(silence_max));
+    let mut alarm = Alarm::default();
+    let silent = || after(silence_max);
     loop {
         batch.clear();
         let next = next_batch(&*of, &mut batch, &mut coalescing);
@@ -197,7 +198,8 @@ pub(crate) async fn run(
     stop: &mut StopReceiver,
     reading: impl Future<Output = LinkError>,
 ) -> LinkError {
-    let (ping_interval, silence_max) = (config.ping_interval, config.silence_max);
+    let ping_interval = config.ping_interval;
+    let silence_max = config.silence_max;
     let writing = write(of.clone(), half, ping_interval, silence_max, has_room);
     let mut writing = task::spawn(writing);
     let why = tokio::select! {

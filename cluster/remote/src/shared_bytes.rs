@@ -51,7 +51,8 @@ fn owner_of(slice: &[u8], place: &'static Owner, share_min: usize) -> Option<Byt
     }
     place.with_borrow(|owner| {
         let owner = owner.as_ref()?;
-        let (within, all) = (slice.as_ptr_range(), owner.as_ptr_range());
+        let within = slice.as_ptr_range();
+        let all = owner.as_ptr_range();
         let is_within = all.start <= within.start && within.end <= all.end;
         (is_within && slice.len() >= owner.len() / share_min).then(|| owner.slice_ref(slice))
     })

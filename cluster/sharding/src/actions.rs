@@ -89,7 +89,8 @@ fn overview(weak: &Weak<Shared>, path: &str) -> Action {
 }
 
 fn locate(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
-    let (weak, name) = (weak.clone(), kind.to_owned());
+    let weak = weak.clone();
+    let name = kind.to_owned();
     let effect = "Shows which node owns a key, and why. It changes nothing.";
     let locate = move |order: ActionOrder| {
         let result = upgrade(&weak).and_then(|shared| find(&shared, &name, &order.value));
@@ -108,11 +109,13 @@ fn find(shared: &Shared, kind: &str, key: &str) -> Result<String, Failure> {
 }
 
 fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
-    let (weak, name) = (weak.clone(), kind.to_owned());
+    let weak = weak.clone();
+    let name = kind.to_owned();
     let effect = "Gives up the missing store of a range that this node owns and refuses. \
                   The range continues empty or with the copy on this node. Acknowledged writes are lost.";
     let accept = move |order: ActionOrder| {
-        let (shared, name) = (upgrade(&weak), name.clone());
+        let shared = upgrade(&weak);
+        let name = name.clone();
         async move {
             let range = match order.value.trim() {
                 "all" => None,

@@ -74,7 +74,8 @@ fn long_waits(node: &Node) -> Vec<LongWait> {
 }
 
 async fn check(node: &Node, target: &str) {
-    let (began, own) = (Instant::now(), long_waits(node));
+    let began = Instant::now();
+    let own = long_waits(node);
     if own.is_empty() {
         return;
     }

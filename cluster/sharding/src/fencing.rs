@@ -42,7 +42,8 @@ mod tests {
     use super::*;
 
     fn token(term: u64, change: u64, version: u64) -> u64 {
-        let (term, drawn) = (Token(term), Token(term + change));
+        let drawn = Token(term + change);
+        let term = Token(term);
         within_term(term, change).unwrap_or_else(|| from_drawn(drawn, term, change, version))
     }
 

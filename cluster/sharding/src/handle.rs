@@ -203,14 +203,16 @@ impl Sharding {
     /// the public API.
     #[doc(hidden)]
     pub fn failover(&self, range: u16) -> Pin<Box<dyn Future<Output = ()> + Send>> {
-        let (state, range) = (self.shared.state.clone(), Range(range));
+        let state = self.shared.state.clone();
+        let range = Range(range);
         let mut tables = state.tables();
         let mut known = tables.borrow_and_update().clone();
         Box::pin(async move {
             let mut holders = SortedSet::new();
             while tables.changed().await.is_ok() {
                 let older = std::mem::replace(&mut known, tables.borrow_and_update().clone());
-                let (old, new) = (older.place(range), known.place(range));
+                let old = older.place(range);
+                let new = known.place(range);
                 holders.extend(old.owner.iter().chain(&old.from).cloned());
                 let is_replaced = old.owner.is_some() && new.token != old.token && new.was_lost();
                 if is_replaced || holders.iter().any(|it| state.is_lost(it)) {
@@ -225,7 +227,8 @@ impl Sharding {
     #[doc(hidden)]
     pub fn isolated_from(&self) -> Vec<String> {
         let state = &self.shared.state;
-        let (unreachable, owners) = (state.peers.unreachable(&state.node), state.table().nodes());
+        let unreachable = state.peers.unreachable(&state.node);
+        let owners = state.table().nodes();
         let others = owners.iter().filter(|it| it.name != state.name);
         let names = others.map(|other| {
             unreachable

@@ -190,7 +190,8 @@ mod tests {
 
     #[test]
     fn previous_owner_serves_until_the_next_one_requests_the_range() {
-        let (a, b) = (owner("a", 1), owner("b", 2));
+        let a = owner("a", 1);
+        let b = owner("b", 2);
         let mut holdings = with_open(&a, 10);
         let moving = given(&b, &[&a], 11);
         assert_eq!(holdings.follow(&moving, Some(&a)), []);
@@ -204,7 +205,8 @@ mod tests {
 
     #[test]
     fn range_closes_at_once_if_its_owner_is_lost_or_has_no_session() {
-        let (a, b) = (owner("a", 1), owner("b", 2));
+        let a = owner("a", 1);
+        let b = owner("b", 2);
         let close = Order::Close { range: R };
         let mut holdings = with_open(&a, 10);
         assert_eq!(holdings.follow(&given(&b, &[], 11), Some(&a)), [close]);

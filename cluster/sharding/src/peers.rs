@@ -64,7 +64,8 @@ pub(crate) async fn probe(shared: &Shared) {
     let mut last = state.name.clone();
     loop {
         let next_round = Instant::now() + INTERVAL;
-        let (owners, before) = (state.table().nodes(), state.peers.0.borrow().clone());
+        let owners = state.table().nodes();
+        let before = state.peers.0.borrow().clone();
         let mut members = state.node.members();
         members.retain(|member| {
             !matches!(member.state, State::Down(_))

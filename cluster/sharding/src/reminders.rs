@@ -98,9 +98,11 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
             check: ReminderCheck::new(entities),
             here: Mutex::default(),
         });
-        let (all, entities) = (schedulers.clone(), entities.clone());
+        let all = schedulers.clone();
+        let entities = entities.clone();
         stores.for_each_range(format!("the reminders of {kind}"), move |range, store| {
-            let (demand, (start, started)) = (Arc::new(Notify::new()), watch::channel(None));
+            let demand = Arc::new(Notify::new());
+            let (start, started) = watch::channel(None);
             let on_demand = OnDemand {
                 demand: demand.clone(),
                 started,
@@ -110,9 +112,11 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
             let is_first = here.is_empty();
             here.insert(Range(range), on_demand);
             drop(here);
-            let (entities, state) = (entities.clone(), all.state.clone());
+            let entities = entities.clone();
+            let state = all.state.clone();
             async move {
-                let (kind, system) = (entities.kind(), state.node.system());
+                let kind = entities.kind();
+                let system = state.node.system();
                 if !is_first && store.journal(format!("$reminders/{kind}")).last_sequence() == 0 {
                     demand.notified().await;
                 }
@@ -150,7 +154,8 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
         delay: Duration,
         message: R,
     ) -> Result<(), Failure> {
-        let (name, check) = (name.into(), &self.0.check);
+        let name = name.into();
+        let check = &self.0.check;
         let bytes = check.message(&check.key(key)?, &name, &message)?;
         let (format, version) = message.format();
         let command = Command::Set {
@@ -274,7 +279,8 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         range: Range,
         call: impl Fn(Reminders<K, R>) -> F,
     ) -> Result<(), Failure> {
-        let (started, mut failures) = (Instant::now(), 0);
+        let started = Instant::now();
+        let mut failures = 0;
         loop {
             let called = match self.scheduler(range).await {
                 Some(scheduler) => call(scheduler).await,

@@ -99,7 +99,9 @@ mod tests {
 
     #[test]
     fn messages_follow_a_move_in_order() {
-        let (a, b, me) = (owner("a", 1), owner("b", 2), owner("c", 3));
+        let a = owner("a", 1);
+        let b = owner("b", 2);
+        let me = owner("c", 3);
         let mut route = Route::default();
         let mut next = |place: &Ownership| {
             let next = route.next(place, Some(&me), Stage::Away);
@@ -120,7 +122,8 @@ mod tests {
 
     #[test]
     fn previous_owner_forwards_and_next_owner_waits_for_the_range() {
-        let (a, b) = (owner("a", 1), owner("b", 2));
+        let a = owner("a", 1);
+        let b = owner("b", 2);
         let moving = place(&b, &[&a], false);
         let next = |me, stage| Route::default().next(&moving, Some(me), stage);
         assert_eq!(next(&a, Stage::Open(1)), Next::Here);

@@ -168,7 +168,8 @@ async fn follow_session(shared: &Shared) {
 
 /// Asks each new owner for its message versions, before a caller that cannot wait needs them.
 async fn learn_versions(shared: &Shared) {
-    let (mut tables, kinds) = (shared.state.tables(), shared.kinds());
+    let mut tables = shared.state.tables();
+    let kinds = shared.kinds();
     loop {
         let table = tables.borrow_and_update().clone();
         let mut owners = table.owners();
@@ -275,7 +276,8 @@ async fn follow_assignment(shared: &Shared) {
 /// alive. Other nodes may not run this sharding, and would count the request as misdirected.
 async fn fetch_from_others(shared: &Shared) {
     let state = &shared.state;
-    let (owners, coordinator) = (state.table().nodes(), state.coordinator_or_self());
+    let owners = state.table().nodes();
+    let coordinator = state.coordinator_or_self();
     let mut members = others(&state.node);
     if owners.contains(&state.node.id()) || members.iter().any(|one| owners.contains(&one.id)) {
         members.retain(|member| owners.contains(&member.id) || member.id == coordinator);
@@ -299,7 +301,8 @@ pub(crate) async fn leave(shared: &Shared, limit: Duration) -> usize {
 }
 
 async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration) -> usize {
-    let (state, started) = (&shared.state, Instant::now());
+    let state = &shared.state;
+    let started = Instant::now();
     shared.is_leaving.store(true, Ordering::Relaxed);
     state.nudge();
     let Some(me) = state.session() else {
@@ -307,7 +310,8 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
     };
     let mut moved_at = started;
     let emptied = async {
-        let (mut tables, mut fewest) = (state.tables(), usize::MAX);
+        let mut tables = state.tables();
+        let mut fewest = usize::MAX;
         while tables.borrow_and_update().names(&me) {
             let is_here =
                 |place: &Ownership| place.owner.as_ref() == Some(&me) || place.from.contains(&me);
@@ -348,7 +352,8 @@ async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration)
 /// Returns whether another node takes ranges, and does not refuse all that are still here.
 async fn has_successor(shared: &Shared) -> bool {
     let state = &shared.state;
-    let (table, me) = (&state.table(), &state.session());
+    let table = &state.table();
+    let me = &state.session();
     let can_take = move |member: &Member| {
         let is_here = |place: &Ownership| place.owner == *me;
         let is_leaving = |place: &Ownership| me.as_ref().is_some_and(|me| place.from.contains(me));

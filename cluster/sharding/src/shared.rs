@@ -91,7 +91,8 @@ impl Shared {
         node: &NodeId,
         timeout: Duration,
     ) -> Result<(), RemoteAskError> {
-        let (control, than) = (self.state.control(node), self.state.table().version());
+        let control = self.state.control(node);
+        let than = self.state.table().version();
         let ask = control.ask(|reply| Control::Newer { than, reply });
         let newer = ask.context(MessageContext::new()).timeout(timeout).await?;
         if let Some(Ok(table)) = newer.map(|bytes| Table::decode(&bytes)) {

@@ -32,7 +32,8 @@ struct Cluster {
 
 impl Cluster {
     async fn new() -> Self {
-        let (raft, disks) = (Raft::start().await, [Disks::new(), Disks::new()]);
+        let raft = Raft::start().await;
+        let disks = [Disks::new(), Disks::new()];
         Self { raft, disks }
     }
 
@@ -42,7 +43,8 @@ impl Cluster {
         backups: Option<BackupConfig>,
         restore: Option<&RestoreSource>,
     ) -> Member {
-        let (system, seed) = (System::new(name), seed.map(|seed| seed.node.local_addr()));
+        let system = System::new(name);
+        let seed = seed.map(|seed| seed.node.local_addr());
         let config = treewarden_test_node::config(name).seeds(seed);
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let sharding = Sharding::new(node.clone(), self.raft.config.clone()).unwrap();
@@ -99,7 +101,9 @@ impl Member {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn interrupted_restore_serves_nothing_and_continues_without_its_setting() {
-    let (dir, old, new) = (temp_dir(), Cluster::new().await, Cluster::new().await);
+    let dir = temp_dir();
+    let old = Cluster::new().await;
+    let new = Cluster::new().await;
     let source = RestoreSource::new(dir.path());
     let member = old
         .start(("a", None), Some(BackupConfig::new(dir.path())), None)
@@ -146,7 +150,8 @@ async fn interrupted_restore_serves_nothing_and_continues_without_its_setting() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_node_starts_empty_while_another_is_set_to_restore() {
-    let (dir, cluster) = (temp_dir(), Cluster::new().await);
+    let dir = temp_dir();
+    let cluster = Cluster::new().await;
     let a = cluster
         .start(("a", None), None, Some(&RestoreSource::new(dir.path())))
         .await;

@@ -65,7 +65,8 @@ impl Entity for Asker {
 
 #[tokio::test]
 async fn one_ask_of_a_cycle_across_nodes_times_out_and_a_slow_ask_does_not() {
-    let (lab, log) = (Lab::calm(), LogCapture::start(tracing::Level::WARN));
+    let lab = Lab::calm();
+    let log = LogCapture::start(tracing::Level::WARN);
     let asker = Asker {
         barrier: Arc::new(Barrier::new(4)),
         release: Arc::default(),
@@ -95,7 +96,8 @@ async fn one_ask_of_a_cycle_across_nodes_times_out_and_a_slow_ask_does_not() {
         let keys = (0u64..).filter(|key| sharding.locate(key).owner.as_deref() == Some(node));
         keys.take(2).collect::<Vec<_>>()
     };
-    let (on_a, on_b) = (on("a"), on("b"));
+    let on_a = on("a");
+    let on_b = on("b");
     let ask = async |from: u64, to: u64| {
         let timed_out = askers.ask(&from, |reply| Msg::AskOther(to, reply));
         soon(timed_out).await.unwrap()

@@ -145,9 +145,11 @@ impl Part {
         let config = lab.config(&Arc::default()).hand_over_within(SAFETY_NET);
         let sharding = Sharding::new(node.clone(), config).unwrap();
         let stores = Stores::new(storage);
-        let (of_timers, locator) = (stores.clone(), sharding.clone());
+        let of_timers = stores.clone();
+        let locator = sharding.clone();
         let timers = move |key: u64, name: String, init: Init<Msg>| {
-            let (stores, token) = (of_timers.clone(), Token(locator.locate(&key).token));
+            let stores = of_timers.clone();
+            let token = Token(locator.locate(&key).token);
             async move {
                 let store = stores.store(ShardId::of(&key), token).await?;
                 let timers = Timers::load(&store, &name, init.myself(), |_| Msg::Crash);
@@ -333,7 +335,8 @@ fn has_bytes(path: &Path, text: &str) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn purge_removes_events_timers_and_reminders_from_the_volumes() {
     const SECRETS: [&str; 2] = ["a secret event", "a secret reminder"];
-    let (dir, node) = (temp_dir(), start_node("a", None).await);
+    let dir = temp_dir();
+    let node = start_node("a", None).await;
     let voters = ConsensusConfig::new(["a"], dir.path().join("voter"));
     let consensus = Consensus::new(node.clone(), voters).unwrap();
     let config = VolumesConfig::new("diaries", &consensus, dir.path().join("volumes"));

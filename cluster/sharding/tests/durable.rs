@@ -99,10 +99,12 @@ impl Storage for Placed {
 async fn range_moves_to_its_data_and_its_store_opens_in_advance() {
     // Without the preference for local data, the ranges would alternate between the two nodes.
     let home = |range: u16| if range % 4 < 2 { "b" } else { "c" };
-    let (lab, claims) = (Lab::calm(), Arc::new(Mutex::new(Vec::new())));
+    let lab = Lab::calm();
+    let claims = Arc::new(Mutex::new(Vec::new()));
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     let start = |name, seed| {
-        let (disks, claims) = (disks.clone(), claims.clone());
+        let disks = disks.clone();
+        let claims = claims.clone();
         let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
         start(config, name, seed, move |range| {
             let claims = claims.clone();

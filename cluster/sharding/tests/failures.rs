@@ -99,7 +99,8 @@ async fn try_tell_reaches_an_entity_that_has_moved() {
 async fn keys_stay_available_while_a_link_between_two_nodes_is_broken() {
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
-    let (b, c) = (lab.start("b", &[&a]).await, lab.start("c", &[&a]).await);
+    let b = lab.start("b", &[&a]).await;
+    let c = lab.start("c", &[&a]).await;
     a.sees(&["a", "b", "c"]).await;
     let keys = [&a, &b].map(|part| part.keys().next().unwrap());
     for key in keys {

@@ -65,7 +65,8 @@ async fn a_range_without_credit_delays_no_other_range_and_loses_no_reply() {
     soon(b.counters.tell(&0, CounterMsg::Hang)).await.unwrap();
 
     // The sender runs out of credit when the entity, its parking and its ingress are full.
-    let (mut sent, mut stalls) = (0, 0);
+    let mut sent = 0;
+    let mut stalls = 0;
     while stalls < 3 {
         let before = sent;
         while b.counters.try_tell(&0, CounterMsg::Nap).is_ok() {

@@ -31,7 +31,8 @@ async fn a_node_is_not_ready_while_its_entity_hosts_are_stopped() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stuck_ranges_and_misdirected_messages_degrade_health() {
     const STUCK: &str = "sharding_ranges_stuck";
-    let (lab, is_cut) = (Lab::with_short_sessions(), Arc::new(AtomicBool::new(true)));
+    let lab = Lab::with_short_sessions();
+    let is_cut = Arc::new(AtomicBool::new(true));
     let config = lab
         .config(&is_cut)
         .hand_over_within(Duration::from_millis(100));

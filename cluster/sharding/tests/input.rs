@@ -15,7 +15,8 @@ async fn a_message_whose_encoder_panics_is_refused_and_does_not_stop_a_move() {
     assert!(matches!(told, Err(TellError::TooHeavy(_))), "{told:?}");
 
     // On the owner, the message is encoded only when its range moves.
-    let (sender, number) = (0, 5);
+    let sender = 0;
+    let number = 5;
     let count = CounterMsg::Count { sender, number };
     for message in [CounterMsg::Hang, unencodable(), count] {
         soon(a.counters.tell(&7, message)).await.unwrap();

@@ -294,7 +294,8 @@ impl Lab {
         config: ShardingConfig,
         is_cut: Arc<AtomicBool>,
     ) -> Part {
-        let (log, gate) = (Log::default(), Gate::new());
+        let log = Log::default();
+        let gate = Gate::new();
         let subscriber = log.subscriber();
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .on_thread_start(move || std::mem::forget(dispatcher::set_default(&subscriber)))
@@ -303,7 +304,9 @@ impl Lab {
             .build()
             .unwrap();
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.node.local_addr()).collect();
-        let (record, kind, own_gate) = (self.record.clone(), self.kind, gate.clone());
+        let record = self.record.clone();
+        let kind = self.kind;
+        let own_gate = gate.clone();
         let node_config = test_node::config(name).gate(own_gate).seeds(seeds);
         let starting = runtime.spawn(async move {
             let system = System::new(name);

@@ -76,7 +76,8 @@ impl Part {
         seed: Option<&Part>,
         disks: &Disks,
     ) -> Self {
-        let (disks, seed) = (disks.clone(), seed.map(|seed| seed.node.local_addr()));
+        let disks = disks.clone();
+        let seed = seed.map(|seed| seed.node.local_addr());
         let storage = move |range| disks.get(range).storage();
         let (node, sharding, ledgers, tree) =
             ledger::start(config.clone(), name, seed, storage).await;
@@ -187,7 +188,8 @@ impl Raft {
 async fn a_range_returns_to_the_node_that_has_its_store() {
     // The next coordinator tries to get its lease several times per session.
     let config = by_leases().session(std::time::Duration::from_secs(5));
-    let (config, disks) = (config.balance_after(100 * SAFETY_NET), Disks::new());
+    let config = config.balance_after(100 * SAFETY_NET);
+    let disks = Disks::new();
     let a = Part::start(&config, "a", None, &disks).await;
     assert_eq!(a.write(0).await, [0]);
     let b = Part::start(&config, "b", Some(&a), &Disks::new()).await;
@@ -203,7 +205,8 @@ async fn a_range_returns_to_the_node_that_has_its_store() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_of_an_earlier_release_is_protected_before_it_is_opened() {
-    let (config, disks) = (by_leases().balance_after(100 * SAFETY_NET), Disks::new());
+    let config = by_leases().balance_after(100 * SAFETY_NET);
+    let disks = Disks::new();
     disks.write_unrecorded(KEY, 5).await.close().await.unwrap();
     let a = Part::start(&config, "a", None, &disks).await;
     let b = Part::start(&config, "b", Some(&a), &Disks::new()).await;
@@ -215,7 +218,9 @@ async fn a_store_of_an_earlier_release_is_protected_before_it_is_opened() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_store_is_refused_until_an_operator_accepts_the_loss() {
-    let (raft, disks, range) = (Raft::start().await, Disks::new(), range_of(&KEY));
+    let raft = Raft::start().await;
+    let disks = Disks::new();
+    let range = range_of(&KEY);
     assert_eq!(raft.write(&disks, 0).await, [0]);
     let empty = Disks::new();
     let a = Part::start(&raft.config, "a", None, &empty).await;
@@ -246,7 +251,9 @@ async fn a_lost_store_is_refused_until_an_operator_accepts_the_loss() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
-    let (raft, disks, range) = (Raft::start().await, Disks::new(), range_of(&KEY));
+    let raft = Raft::start().await;
+    let disks = Disks::new();
+    let range = range_of(&KEY);
     let a = Part::start(&raft.config, "a", None, &disks).await;
     assert_eq!(a.write(0).await, [0]);
     let token = a.sharding.locate(&KEY).token;
@@ -263,7 +270,8 @@ async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
     let a = Part::start(&raft.config, "a", None, &other).await;
     assert!(a.refusal().await.contains("another store"));
 
-    let (backup, restored) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let backup = SimulatedDisk::seeded(1);
+    let restored = SimulatedDisk::seeded(2);
     StoreFiles::on(disks.get(range).storage())
         .backup(Backup::on(backup.storage()))
         .unwrap();

@@ -19,7 +19,8 @@ fn count(
     sender: u32,
     ends: &Arc<AtomicBool>,
 ) -> JoinHandle<u64> {
-    let (counters, ends) = (counters.clone(), ends.clone());
+    let counters = counters.clone();
+    let ends = ends.clone();
     tokio::spawn(async move {
         let mut number = 0;
         while !ends.load(Ordering::Relaxed) {
@@ -109,7 +110,8 @@ async fn range_that_fails_to_open_moves_on_with_all_its_messages() {
         part
     };
     let a = start("a", &[]).await;
-    let (b, c) = (start("b", &[&a]).await, start("c", &[&a]).await);
+    let b = start("b", &[&a]).await;
+    let c = start("c", &[&a]).await;
     let d = start("d", &[&a]).await;
     soon(d.node.cordon("it only sends")).await.unwrap();
     let sharding = b.tree.supervisor("sharding-test").unwrap();
@@ -146,7 +148,8 @@ async fn callers_see_no_error_while_their_entities_move() {
     a.sees(&["a", "b", "c"]).await;
     let ends = Arc::new(AtomicBool::new(false));
     let asking = [&a, &b].map(|part| {
-        let (counters, ends) = (part.counters.clone(), ends.clone());
+        let counters = part.counters.clone();
+        let ends = ends.clone();
         tokio::spawn(async move {
             while !ends.load(Ordering::Relaxed) {
                 for key in 0..KEYS {
@@ -227,7 +230,8 @@ async fn overloaded_node_gives_busy_ranges_away() {
     let busy: Vec<u64> = a.keys().filter(stays).take(16).collect();
     let moved = until(async || {
         for key in busy.iter().cycle().take(320) {
-            let (sender, number) = (0, 0);
+            let sender = 0;
+            let number = 0;
             let told = a.counters.tell(key, CounterMsg::Count { sender, number });
             told.await.unwrap();
         }
@@ -258,7 +262,8 @@ async fn a_sender_that_is_held_up_for_a_whole_move_keeps_its_order() {
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     a.sees(&["a"]).await;
-    let (key, count) = (0, |number| CounterMsg::Count { sender: 0, number });
+    let key = 0;
+    let count = |number| CounterMsg::Count { sender: 0, number };
     assert_eq!(soon(owner(&a.counters, key)).await.as_deref(), Some("a"));
     let held_up = a.counters.ask::<(), _>(&key, |_| count(0));
     let b = lab.start("b", &[&a]).await;

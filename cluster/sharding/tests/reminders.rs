@@ -79,7 +79,8 @@ async fn reminders_and_remembered_entities_survive_a_cluster_restart() {
         let config = test_node::config(name).seeds(seed);
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         let sharding = Sharding::new(node.clone(), lab.config(&Arc::default())).unwrap();
-        let (disks, seen) = (disks.clone(), Trial::default());
+        let disks = disks.clone();
+        let seen = Trial::default();
         let stores = Stores::new(move |range| disks[usize::from(range)].storage());
         let trial = seen.clone();
         let trials = sharding

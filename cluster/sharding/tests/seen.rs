@@ -49,7 +49,9 @@ async fn metrics_and_reports_show_the_owners_of_ranges_and_keys() {
         "counters: 256 ranges, 4 messages",
     ];
     assert_eq!(Vec::from_iter(report.lines()), lines);
-    let (text, shard, place) = (key.to_string(), ShardId::of(&key), a.sharding.locate(&key));
+    let text = key.to_string();
+    let shard = ShardId::of(&key);
+    let place = a.sharding.locate(&key);
     let found = said(&b, "entities/counters", "find", &text).await;
     let elsewhere = format!(
         "/app/sharding-test/counters/{key}: shard {shard} of 4096, which is not in this process"

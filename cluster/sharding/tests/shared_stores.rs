@@ -139,11 +139,15 @@ impl Entity for Writer {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_moves_only_after_all_its_types_and_work_have_stopped() {
-    let (config, disks, range) = (by_leases(), Disks::new(), range_of(&KEY));
+    let config = by_leases();
+    let disks = Disks::new();
+    let range = range_of(&KEY);
     let gate: Arc<[Notify; 2]> = Arc::default();
     let log: Arc<Mutex<Vec<String>>> = Arc::default();
     let add = |node: &'static str| {
-        let (stores, gate, log) = (stores_on(&disks), gate.clone(), log.clone());
+        let stores = stores_on(&disks);
+        let gate = gate.clone();
+        let log = log.clone();
         move |sharding: &Sharding| {
             stores.for_each_range_gracefully("noting", move |own, store, leaving| {
                 let log = log.clone();
@@ -161,7 +165,8 @@ async fn a_store_moves_only_after_all_its_types_and_work_have_stopped() {
                     Ok(())
                 }
             });
-            let (quick, own) = (ledgers(sharding, "ledgers", &stores), stores.clone());
+            let quick = ledgers(sharding, "ledgers", &stores);
+            let own = stores.clone();
             let slow = Kind::new("writers", move |_| Writer(own.clone(), gate.clone()));
             (quick, sharding.kind_with_stores(slow, &stores).unwrap())
         }
@@ -203,7 +208,8 @@ async fn a_store_moves_only_after_all_its_types_and_work_have_stopped() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_store_is_refused_once_after_types_were_added_and_removed() {
-    let (raft, disks) = (Raft::start().await, Disks::new());
+    let raft = Raft::start().await;
+    let disks = Disks::new();
     let a = start(&raft.config, &[(&["old"], &disks)]).await;
     assert_eq!(write(&a.kinds["old"], 0).await, [0]);
     a.stop().await;
@@ -230,7 +236,8 @@ async fn a_lost_store_is_refused_once_after_types_were_added_and_removed() {
 async fn merging_or_splitting_stores_is_refused_until_the_loss_is_accepted() {
     let raft = Raft::start().await;
     for config in [raft.config.clone(), by_leases()] {
-        let (first, second) = (Disks::new(), Disks::new());
+        let first = Disks::new();
+        let second = Disks::new();
         let separate: [(&[_], _); 2] = [(&["ledgers"], &first), (&["carts"], &second)];
         let a = start(&config, &separate).await;
         assert_eq!(write(&a.kinds["ledgers"], 0).await, [0]);
@@ -261,7 +268,8 @@ async fn per_type_data_of_an_earlier_release_opens_only_with_per_type_stores() {
     raft.consensus.delete("sharding-stores/test").await.unwrap();
 
     for (config, has_raft) in [(raft.config.clone(), true), (by_leases(), false)] {
-        let (first, second) = (Disks::new(), Disks::new());
+        let first = Disks::new();
+        let second = Disks::new();
         for (kind, disks) in [("ledgers", &first), ("carts", &second)] {
             let store = disks.write_unrecorded_as(kind, KEY, 5).await;
             store.close().await.unwrap();
@@ -287,7 +295,8 @@ async fn per_type_data_of_an_earlier_release_opens_only_with_per_type_stores() {
 
 #[tokio::test]
 async fn journal_names_that_could_collide_are_refused() {
-    let (config, disks) = (by_leases(), Disks::new());
+    let config = by_leases();
+    let disks = Disks::new();
     let start = async |kinds: &[&str]| {
         let stores = stores_on(&disks);
         let add = |sharding: &Sharding| {

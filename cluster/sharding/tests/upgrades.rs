@@ -157,7 +157,8 @@ impl<M: Operation, const READS: u32> EventSourced for Account<M, READS> {
     }
 
     async fn handle(&mut self, msg: M, _: &u64, cx: &mut Effects<'_, Self>) -> Result<(), Failure> {
-        let ((amount, reply), version) = (msg.into_parts(), self.writes);
+        let (amount, reply) = msg.into_parts();
+        let version = self.writes;
         cx.persist(Added { version, amount });
         if let Some(reply) = reply {
             cx.reply_with(reply, |total| *total);
@@ -313,10 +314,8 @@ async fn roll(releases: &[Release]) {
     let (b, of_b) = start("b", releases[0], Some(&a)).await;
     // Like a load balancer, it waits for the requests of a node before it removes that node.
     let clients = [of_a, of_b].map(|client| RwLock::new(Some(client)));
-    let (is_done, rounds) = (
-        AtomicBool::new(false),
-        [const { AtomicU64::new(0) }; KEYS as usize],
-    );
+    let is_done = AtomicBool::new(false);
+    let rounds = [const { AtomicU64::new(0) }; KEYS as usize];
     let load = async |key: u64| {
         let mut expected = 0;
         for client in clients
@@ -338,7 +337,8 @@ async fn roll(releases: &[Release]) {
         until(async || rounds.iter().zip(&before).all(has_run).then_some(())).await;
     };
     let update = async {
-        let (mut next, mut other) = (a, b);
+        let mut next = a;
+        let mut other = b;
         for release in &releases[1..] {
             for (name, client) in ["a", "b"].into_iter().zip(&clients) {
                 each_key_is_served().await;
@@ -459,7 +459,8 @@ async fn queued_messages_move_to_an_older_version_that_has_their_variant() {
         to.kind(Kind::new("recorders", make)).unwrap()
     }
     let log = LogCapture::start(tracing::Level::WARN);
-    let (mut cluster, seen) = (Cluster::new(100 * SAFETY_NET), Arc::default());
+    let mut cluster = Cluster::new(100 * SAFETY_NET);
+    let seen = Arc::default();
     cluster.config = cluster.config.hand_over_within(Duration::from_millis(500));
     let (new, of_new) = cluster
         .start(("a", "2"), None, |to| recorder::<V2>(to.0, &seen))

@@ -117,7 +117,9 @@ impl Replica {
         config: impl Into<SingletonOptions>,
         make: impl Fn(&Store, Term) -> Supervisor + Send + Sync + 'static,
     ) -> Child {
-        let (replica, make, config) = (self.clone(), Arc::new(make), config.into());
+        let replica = self.clone();
+        let make = Arc::new(make);
+        let config = config.into();
         let is_exclusive = config.is_exclusive();
         let name: Arc<str> = self.inner.name.as_str().into();
         let root = name.clone();
@@ -126,7 +128,8 @@ impl Replica {
             self.inner.node.clone(),
             config,
             move |term| {
-                let (replica, make) = (replica.clone(), make.clone());
+                let replica = replica.clone();
+                let make = make.clone();
                 let serve = Child::task("store", move |cx| {
                     take_over::serve(cx, replica.clone(), (term, is_exclusive), make.clone())
                 });
@@ -201,7 +204,8 @@ impl Replica {
 
     /// Serves the requests of other replicas until the result is dropped.
     pub(crate) fn answer(&self) -> Result<ResponderGuard, Failure> {
-        let (system, responder) = (self.inner.node.system(), Responder(self.clone()));
+        let system = self.inner.node.system();
+        let responder = Responder(self.clone());
         let actor = treewarden_cluster::internal::spawn(system, "standby/responder", responder);
         let groups = self.inner.node.groups();
         groups.join(&self.group(), &actor)?;

@@ -172,7 +172,8 @@ impl Replica {
         put_aside(self, position)
             .await
             .map_err(TakeOverError::Copy)?;
-        let (beside, directory) = (self.beside(), self.inner.directory.clone());
+        let beside = self.beside();
+        let directory = self.inner.directory.clone();
         blocking(move || {
             let failed = |error| StorageError::io(format!("rename {}", beside.display()), error);
             std::fs::rename(&beside, &directory).map_err(failed)?;

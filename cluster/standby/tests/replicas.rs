@@ -38,7 +38,8 @@ async fn append(store: &Store, number: u8) {
 }
 
 async fn numbers(store: &Store) -> Vec<u8> {
-    let (mut replay, mut numbers) = (store.journal("numbers").replay(..), Vec::new());
+    let mut replay = store.journal("numbers").replay(..);
+    let mut numbers = Vec::new();
     while let Some(events) = replay.next().await.unwrap() {
         numbers.extend(events.iter().map(|event| event.payload[0]));
     }
@@ -201,7 +202,8 @@ async fn knows(node: &Node, replicas: usize) {
 async fn standby_that_knows_a_later_primary_confirms_no_older_writes() {
     let directory = temp_dir();
     let directories = ["a", "b", "c"].map(|name| directory.path().join(name));
-    let (gate_a, gate_b) = (Gate::new(), Gate::new());
+    let gate_a = Gate::new();
+    let gate_b = Gate::new();
     let a = node_behind(&gate_a, "a", &[]).await;
     let b = node_behind(&gate_b, "b", &[&a]).await;
     let c = node("c", &[&a]).await;
@@ -262,7 +264,8 @@ async fn failover_is_refused_without_data_that_another_replica_has() {
 /// any files that are set aside.
 async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
     let a = node("a", &[]).await;
-    let (b, c) = (node("b", &[&a]).await, node("c", &[&a]).await);
+    let b = node("b", &[&a]).await;
+    let c = node("c", &[&a]).await;
     let replicas = [(&a, "a"), (&b, "b"), (&c, "c")]
         .map(|(node, name)| Replica::new(node.clone(), "orders", directory.path().join(name)));
     ([a, b, c], replicas)

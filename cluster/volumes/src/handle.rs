@@ -46,7 +46,8 @@ impl Volumes {
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();
         let run = move |cx| {
-            let (shared, dir) = (shared.clone(), shared.config.dir.clone());
+            let dir = shared.config.dir.clone();
+            let shared = shared.clone();
             run_with_cleanup(cx, dir, |stop| service::run(stop, shared))
         };
         Child::task("volumes", run).shutdown(Shutdown::Timeout(Duration::from_secs(10)))

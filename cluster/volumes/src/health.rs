@@ -34,7 +34,10 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
 
 fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem> {
     let me = shared.node.id().name;
-    let (mut waiting, mut lost, mut damaged, mut stalled) = (0, 0, 0, 0);
+    let mut waiting = 0;
+    let mut lost = 0;
+    let mut damaged = 0;
+    let mut stalled = 0;
     let mut errors: Vec<String> = local.unopened.locked().values().cloned().collect();
     for volume in 0..shared.expected_volumes() {
         match shared.assignment(volume) {

@@ -15,8 +15,11 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
         let labels = || [("volumes", shared.config.name.clone().into())];
-        let (mut replicas, mut led, mut degraded) = (0, 0, 0);
-        let (mut damaged, mut unconfirmed) = (0, 0);
+        let mut replicas = 0;
+        let mut led = 0;
+        let mut degraded = 0;
+        let mut damaged = 0;
+        let mut unconfirmed = 0;
         if let Some(local) = shared.local() {
             let open = local.replicas.locked();
             replicas = open.len();

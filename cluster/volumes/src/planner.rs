@@ -471,7 +471,8 @@ mod tests {
 
     #[test]
     fn replicas_in_one_zone_spread_when_other_zones_appear() {
-        let (mut world, nodes) = (World::new(), uneven_zones());
+        let mut world = World::new();
+        let nodes = uneven_zones();
         world.settle(&nodes[..3]);
         world.settle(&nodes);
         assert_spread(&world);
@@ -479,7 +480,8 @@ mod tests {
 
     #[test]
     fn returning_zone_gets_its_replicas_back() {
-        let (mut world, nodes) = (World::new(), uneven_zones());
+        let mut world = World::new();
+        let nodes = uneven_zones();
         world.settle(&nodes);
         world.settle(&nodes[..4]);
         world.now += 60 * SECOND;
@@ -491,7 +493,8 @@ mod tests {
 
     #[test]
     fn no_replica_moves_while_another_of_its_volume_is_silent() {
-        let (mut world, nodes) = (World::new(), uneven_zones());
+        let mut world = World::new();
+        let nodes = uneven_zones();
         world.settle(&nodes[..3]);
         assert_eq!(world.plan(&nodes[1..]), 0);
     }
@@ -500,7 +503,8 @@ mod tests {
     fn replicas_end_up_in_all_zones_for_any_join_order() {
         for seed in 0..200 {
             let mut random = treewarden_base::random::Random::new(seed);
-            let (mut world, mut nodes) = (World::new(), Vec::new());
+            let mut world = World::new();
+            let mut nodes = Vec::new();
             for id in 1..=8 {
                 nodes.push(node(id, ["w", "x", "y", "z"][random.below(4)]));
                 world.settle(&nodes);

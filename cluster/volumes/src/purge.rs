@@ -45,7 +45,8 @@ pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(),
         )));
     }
     // Every acknowledged write has been applied by at least one replica.
-    let (mut reports, mut applied) = (Vec::new(), SortedMap::new());
+    let mut reports = Vec::new();
+    let mut applied = SortedMap::new();
     for node in &nodes {
         reports.push(statuses(shared, node));
     }

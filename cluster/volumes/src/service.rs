@@ -74,7 +74,8 @@ impl Stopped {
 /// Nothing relies on the bytes of a failed sync. Opening the log copies its last frame to a new
 /// file, and each replica rewrites its data files from its last durable checkpoint.
 pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
-    let (mut is_log_new, mut delay) = (false, RESTART_DELAY.0);
+    let mut is_log_new = false;
+    let mut delay = RESTART_DELAY.0;
     // It outlasts a disk error, or the requests of other nodes would count as misdirected.
     let mut exposed = None;
     let ended = loop {
@@ -134,7 +135,8 @@ async fn until_stopped(local: &LocalReplicas, delay: &mut Duration) -> Failure {
 
 /// [Sets the replicas aside](set_aside), so that this node starts again under a new ID.
 async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
-    let (dir, replicas) = (shared.config.dir.clone(), shared.config.replicas);
+    let dir = shared.config.dir.clone();
+    let replicas = shared.config.replicas;
     let what = format!(
         "the Raft log of the volumes in {} is damaged",
         dir.display()
@@ -271,7 +273,8 @@ async fn follow(
     let mut stopped = std::pin::pin!(until_stopped(local, restart_delay));
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
-    let (mut is_current, mut has_news) = (false, false);
+    let mut is_current = false;
+    let mut has_news = false;
     loop {
         let has_unopened = !local.unopened.locked().is_empty();
         let change = tokio::select! {
@@ -484,7 +487,8 @@ async fn reconcile(shared: Arc<Shared>, local: Arc<LocalReplicas>) {
     let mut reconciling = Vec::new();
     for volume in 0..shared.known_volumes().await {
         let table = shared.table.subscribe();
-        let (shared, local) = (shared.clone(), local.clone());
+        let shared = shared.clone();
+        let local = local.clone();
         let attempt = move |known| complete(shared.clone(), local.clone(), volume, known);
         reconciling.push(reconcile_volume(table, volume, attempt));
     }

@@ -80,7 +80,8 @@ pub(crate) fn replica_name(volume: u16, group: u64) -> String {
 /// Returns the volume and the group in such a name.
 pub(crate) fn parse_replica_name(name: &str) -> Option<(u16, u64)> {
     let (volume, group) = name.split_once('-')?;
-    let (volume, group) = (volume.parse().ok()?, u64::from_str_radix(group, 16).ok()?);
+    let volume = volume.parse().ok()?;
+    let group = u64::from_str_radix(group, 16).ok()?;
     (replica_name(volume, group) == name).then_some((volume, group))
 }
 

@@ -185,7 +185,8 @@ impl VolumeStorage {
             Served::Claimed(claimed) => claimed,
             other => return Err(self.shared.unexpected(what, &other)),
         };
-        let (epoch, mut files) = (claimed.epoch, views(claimed.files, claimed.seen));
+        let epoch = claimed.epoch;
+        let mut files = views(claimed.files, claimed.seen);
         for (name, bytes) in claimed.small {
             if let Some(view) = FileName::new(&name).and_then(|name| files.get_mut(&name)) {
                 view.prefetched = Some(bytes);
@@ -220,7 +221,8 @@ impl VolumeStorage {
         let mut seen = 0;
         while changes.peek().is_some() {
             // The replicas keep this vector in memory with their log, so it has no spare capacity.
-            let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
+            let mut group = Vec::with_capacity(1);
+            let mut bytes = 0;
             while let Some(change) = changes.next_if(|change| {
                 bytes += change.size();
                 group.is_empty() || bytes <= WRITE_BYTES
@@ -289,7 +291,8 @@ impl Folder {
     }
 
     fn failed(&self, what: What<'_>, cause: &dyn fmt::Display) -> StorageError {
-        let (folder, name) = (&self.folder, &self.name);
+        let folder = &self.folder;
+        let name = &self.name;
         let attempt = match self.volume() {
             Some(volume) => format!("{what} in {folder} of {name} (volume {volume}): {cause}"),
             None => format!("{what} in {folder} of {name}: {cause}"),
@@ -321,7 +324,8 @@ impl Folder {
     /// Lists the files linearizably. Later reads see at least this state, so a lagging or empty
     /// replica cannot serve them.
     async fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
-        let (folder, what) = (self.folder.clone(), &"list the files");
+        let folder = self.folder.clone();
+        let what = &"list the files";
         match self.call(Call::List { folder }, what).await? {
             Served::Files { files, seen } => {
                 self.seen.fetch_max(seen, Ordering::AcqRel);
@@ -651,7 +655,8 @@ mod tests {
             Ok(match call {
                 Call::Write(command) => {
                     steps.push(command);
-                    let (outcome, seen) = (after(&steps).1, steps.len() as u64);
+                    let outcome = after(&steps).1;
+                    let seen = steps.len() as u64;
                     Served::Written { outcome, seen }
                 }
                 Call::Claim { folder, floor } => {
@@ -704,7 +709,8 @@ mod tests {
     #[test]
     fn reader_sees_all_synced_data_and_does_not_fence_the_writer() {
         let steps = Arc::default();
-        let (mut writer, mut looker) = (storage(&steps), storage(&steps));
+        let mut writer = storage(&steps);
+        let mut looker = storage(&steps);
         assert!(looker.list().unwrap().is_empty());
         writer.claim(Epoch(0)).unwrap();
         let file = FileName::new("1.log").unwrap();
@@ -743,7 +749,8 @@ mod tests {
 
         let steps = Arc::default();
         let store = StoreOptions::new().inline().open_blocking(storage(&steps));
-        let (journal, payload) = (store.unwrap().journal("a"), vec![7; 1 << 20]);
+        let journal = store.unwrap().journal("a");
+        let payload = vec![7; 1 << 20];
         let opened = steps.locked().len();
         for _ in 0..5 {
             let event = [NewEvent::new("scanned", 1, &payload)];

@@ -45,7 +45,9 @@ pub(crate) fn help() -> String {
 pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Arguments, String> {
     let mut parser = Parser::from_iter(arguments);
     let mut words = Vec::new();
-    let (mut data, mut id, mut times) = (PathBuf::from("bank-data"), None, None);
+    let mut data = PathBuf::from("bank-data");
+    let mut id = None;
+    let mut times = None;
     let mut audience = Audience::Person;
     while let Some(argument) = parser.next().map_err(text)? {
         match argument {

@@ -31,7 +31,9 @@ pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Fail
     let answered = Arc::new(AtomicU64::new(0));
     let mut payers = tokio::task::JoinSet::new();
     for _ in 0..PAYERS {
-        let (bank, accounts, answered) = (bank.clone(), accounts.clone(), answered.clone());
+        let bank = bank.clone();
+        let accounts = accounts.clone();
+        let answered = answered.clone();
         payers.spawn(pay(bank, accounts, move |transfer| {
             answered.fetch_add(1, Ordering::Relaxed);
             match audience {

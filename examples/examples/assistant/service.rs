@@ -25,10 +25,8 @@ pub(crate) struct Service {
 }
 
 pub(crate) fn build(app: &mut App) -> Result<Service, Failure> {
-    let (users, office) = (
-        app.entities::<User>()?,
-        app.entities::<Office>()?.of("main"),
-    );
+    let users = app.entities::<User>()?;
+    let office = app.entities::<Office>()?.of("main");
     app.entities::<Name>()?;
     let active = app.view(&users, "active-users", |row, _, user: &User| {
         *row = (user.status == Status::Active).then(|| user.clone());

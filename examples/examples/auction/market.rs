@@ -15,7 +15,8 @@ pub(crate) struct Market {
 }
 
 pub(crate) fn build(app: &mut App) -> Result<Market, Failure> {
-    let (auctions, reports) = (app.entities()?, app.entities::<Report>()?);
+    let auctions = app.entities()?;
+    let reports = app.entities::<Report>()?;
     let open = app.view(&auctions, "open", list)?;
     let four_at_once = ActivityOptions::new().cluster_concurrency(4);
     app.activity_with("expert", four_at_once, ask_expert)?;

@@ -52,7 +52,8 @@ pub(crate) enum OrderEvent {
 }
 
 pub(crate) async fn charge(cx: ActivityContext, order: (u64, Purchase)) -> Result<bool, CallError> {
-    let ((id, purchase), key) = (order, cx.idempotency_key());
+    let (id, purchase) = order;
+    let key = cx.idempotency_key();
     let cents = CENTS_PER_ITEM * u64::from(purchase.quantity);
     let wallet = cx.of::<Wallet>(purchase.customer);
     let is_charged = wallet.charge(cents).idempotency_key(key).await?;

@@ -86,7 +86,8 @@ pub(crate) fn child(
         Peak(peak.clone())
     });
     Ok(Child::future("customers", move || {
-        let (shop, at_once) = (shop.clone(), at_once.clone());
+        let shop = shop.clone();
+        let at_once = at_once.clone();
         async move {
             loop {
                 for _ in 0..at_once.load(Ordering::Relaxed) {

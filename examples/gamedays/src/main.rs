@@ -120,7 +120,9 @@ async fn all(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
     tracing_subscriber::registry().with(logs.layer()).init();
     let program = std::env::current_exe()?;
     let nodes = ["a", "b", "c"].into_iter().zip(pages).map(|(name, page)| {
-        let (program, dir, page) = (program.clone(), dir.clone(), page.to_string());
+        let program = program.clone();
+        let dir = dir.clone();
+        let page = page.to_string();
         let process = Process::new(move || {
             let mut command = Command::new(&program);
             command

@@ -34,7 +34,8 @@ impl Drop for Neighbours {
 }
 
 pub(crate) fn offer(chaos: &Chaos, dir: &Path) -> Result<(), Failure> {
-    let (program, dir) = (std::env::current_exe()?, dir.to_owned());
+    let program = std::env::current_exe()?;
+    let dir = dir.to_owned();
     let effect = "merges another cluster that has the same name and key with this one";
     chaos.add("neighbours", effect, move || {
         // If no neighbor starts, no member joins, and the experiment reports that.

@@ -78,9 +78,11 @@ pub(crate) fn workers(system: &System, chaos: &Chaos) -> Result<Supervisor, Fail
         WrongSetting(setting.clone())
     });
     let worker = |number: usize| {
-        let (breaker, bank_time_max) = (breaker.clone(), bank_time_max.clone());
+        let breaker = breaker.clone();
+        let bank_time_max = bank_time_max.clone();
         Child::actor(number.to_string(), move |_| {
-            let (breaker, bank_time_max) = (breaker.clone(), bank_time_max.clone());
+            let breaker = breaker.clone();
+            let bank_time_max = bank_time_max.clone();
             async {
                 Ok(Payments {
                     breaker,

@@ -98,7 +98,8 @@ impl Catalogue {
         if stock.open >= OPEN_MAX {
             return Err(Refused::BUSY);
         }
-        let (mut products, mut cents) = (stock.products.clone(), 0);
+        let mut products = stock.products.clone();
+        let mut cents = 0;
         for &(id, amount) in &lines {
             let product = products.iter_mut().find(|product| product.id == id);
             let product = product.filter(|product| product.stock >= amount);

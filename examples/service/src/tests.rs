@@ -105,7 +105,8 @@ async fn paid_order_is_settled_despite_a_full_catalogue_mailbox() {
     let bank = Arc::new(Bank::new(Duration::from_millis(10)));
     let (tree, mut shop) = shop(&bank).await;
     with_tea(&shop, 1).await;
-    let (catalogue, goes_on) = (shop.catalogue.clone(), Arc::new(Semaphore::new(0)));
+    let catalogue = shop.catalogue.clone();
+    let goes_on = Arc::new(Semaphore::new(0));
     let busy = Busy {
         catalogue: catalogue.actor_ref().clone(),
         goes_on: goes_on.clone(),

@@ -47,7 +47,8 @@ pub async fn serve(
     let listener = TcpListener::bind(address).await?;
     println!("serving on http://{}", listener.local_addr()?);
     let (request_came, requests) = watch::channel(());
-    let (asked, answered) = (cx.clone(), cx.clone());
+    let asked = cx.clone();
+    let answered = cx.clone();
     let router = router
         .layer(from_fn(move |request: Request, next: Next| {
             request_came.send_replace(());

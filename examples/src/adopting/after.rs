@@ -18,7 +18,9 @@ pub async fn run(
     let tree = Supervisor::dynamic("shop")
         .start(&System::new("shop"))
         .await?;
-    let (carts, prices, mails) = (db.clone(), db.clone(), db.clone());
+    let carts = db.clone();
+    let prices = db.clone();
+    let mails = db.clone();
     tree.spawn("carts", move || expire_carts(carts.clone()))
         .shutdown(Shutdown::BrutalKill);
     tree.spawn("prices", move || refresh_prices(prices.clone()))

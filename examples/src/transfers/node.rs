@@ -202,7 +202,9 @@ async fn serve_customers(
         let from = random.up_to(accounts - 1);
         let to = (from + 1 + random.up_to(accounts - 2)) % accounts;
         let amount = 1 + random.up_to(99);
-        let (handle, slowest, began) = (handle.clone(), slowest.clone(), Instant::now());
+        let handle = handle.clone();
+        let slowest = slowest.clone();
+        let began = Instant::now();
         waiting.spawn(async move {
             // After an error, the outcome of the payment is unknown. The customer only waits until
             // the account replies again.
@@ -228,7 +230,9 @@ async fn read(handle: &Entities<Account>, account: u64) -> Account {
 
 /// Returns the total balance, and the numbers of the credits and of the payments.
 async fn total(handle: &Entities<Account>, accounts: impl Iterator<Item = u64>) -> String {
-    let (mut sum, mut credits, mut payments) = (0, 0, 0);
+    let mut sum = 0;
+    let mut credits = 0;
+    let mut payments = 0;
     let reads = stream::iter(accounts).map(|account| read(handle, account));
     let mut accounts = reads.buffer_unordered(WAITING_MAX);
     while let Some(account) = accounts.next().await {

@@ -88,7 +88,8 @@ impl Nodes {
 
     /// Waits until every node sees that all nodes own ranges and that no range is moving.
     pub fn wait_for_all(&mut self) -> Outcome {
-        let (begun, all) = (Instant::now(), self.running.len().to_string());
+        let begun = Instant::now();
+        let all = self.running.len().to_string();
         let names: Vec<_> = self.running.keys().copied().collect();
         for name in names {
             while self.node(name)?.ask("report", "nodes")? != all {
@@ -186,7 +187,8 @@ impl Nodes {
 
     /// Waits until the node `asked` sees that the `struck` nodes own no ranges.
     fn wait_until_replaced(&mut self, asked: &str, struck: [&str; 3]) -> Outcome {
-        let (begun, asked) = (Instant::now(), self.node(asked)?);
+        let begun = Instant::now();
+        let asked = self.node(asked)?;
         let is_struck = |owner: &str| struck.contains(&owner);
         while asked.ask("owners", "owners")?.split(' ').any(is_struck) {
             if begun.elapsed() > TIMEOUT {
@@ -264,7 +266,8 @@ impl Nodes {
     /// Waits until no money is in flight, and returns the total balance and the number of
     /// transfers.
     pub fn total(&mut self) -> Outcome<(u64, u64)> {
-        let (begun, mut before) = (Instant::now(), None);
+        let begun = Instant::now();
+        let mut before = None;
         loop {
             let sums = self.count()?;
             let [balance, credits, paid] = sums;

@@ -184,7 +184,8 @@ pub(crate) fn quoted(text: &str) -> String {
 /// Splits a line at white space outside of quotes.
 fn words(text: &str) -> Result<Vec<String>, FieldError> {
     let mut words = Vec::new();
-    let (mut word, mut quote) = (None::<String>, None);
+    let mut word = None::<String>;
+    let mut quote = None;
     for letter in text.chars() {
         match (letter, quote) {
             (letter, Some(open)) if letter == open => quote = None,

@@ -182,7 +182,8 @@ mod tests {
     #[test]
     fn experiments_run_about_hourly_within_the_window() {
         let mut schedule = Schedule::new(3, HOUR, 7);
-        let (mut ran, mut which) = (Vec::new(), [0; 3]);
+        let mut ran = Vec::new();
+        let mut which = [0; 3];
         for minute in 0..30 * 24 * 60 {
             let is_open = (9 * 60..16 * 60).contains(&(minute % (24 * 60)));
             if let Some(number) = schedule.look(minute * MINUTE, is_open) {

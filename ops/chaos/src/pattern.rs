@@ -14,7 +14,8 @@ impl Pattern {
     }
 
     pub(crate) fn matches(&self, path: &str) -> bool {
-        let (mut wanted, mut found) = (self.0.split('/'), path.split('/'));
+        let mut wanted = self.0.split('/');
+        let mut found = path.split('/');
         loop {
             match (wanted.next(), found.next()) {
                 (None, None) => return true,

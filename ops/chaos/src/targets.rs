@@ -87,10 +87,8 @@ pub(crate) fn choose(
 ) -> Result<Vec<Arc<str>>, NoTargets> {
     let all = candidates.len();
     let count = |state| candidates.iter().filter(|it| it.state == state).count();
-    let (healthy, broken) = (
-        count(CandidateState::Healthy),
-        count(CandidateState::Broken),
-    );
+    let healthy = count(CandidateState::Healthy);
+    let broken = count(CandidateState::Broken);
     if all == 0 {
         return Err(NoTargets::Nobody);
     }

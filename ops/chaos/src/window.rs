@@ -74,7 +74,8 @@ fn read(text: &str) -> Option<Window> {
     let mut words = text.split_whitespace();
     let days = days(words.next()?)?;
     let (from, to) = words.next()?.split_once('-')?;
-    let (from, to) = (minute(from)?, minute(to)?);
+    let from = minute(from)?;
+    let to = minute(to)?;
     let zone = match words.next() {
         Some(name) => Some(TimeZone::get(name).ok()?),
         None => None,
@@ -95,7 +96,8 @@ fn days(text: &str) -> Option<[bool; 7]> {
     let day = |name: &str| DAYS.iter().position(|day| day.eq_ignore_ascii_case(name));
     for part in text.split(',') {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
-        let (first, last) = (day(first)?, day(last)?);
+        let first = day(first)?;
+        let last = day(last)?;
         // A range such as `Sat-Mon` wraps around the end of the week.
         let count = (last + 7 - first) % 7;
         for number in first..=first + count {
@@ -107,7 +109,8 @@ fn days(text: &str) -> Option<[bool; 7]> {
 
 fn minute(text: &str) -> Option<u16> {
     let (hour, minute) = text.split_once(':')?;
-    let (hour, minute): (u16, u16) = (hour.parse().ok()?, minute.parse().ok()?);
+    let hour: u16 = hour.parse().ok()?;
+    let minute: u16 = minute.parse().ok()?;
     let minutes = hour.checked_mul(60)?.checked_add(minute)?;
     (hour <= 24 && minute < 60 && minutes <= 24 * 60).then_some(minutes)
 }

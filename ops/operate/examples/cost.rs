@@ -52,7 +52,8 @@ async fn tell(system: &System) -> f64 {
 /// Compares tells with and without monitoring. The rounds alternate, so that other load on the
 /// machine affects both equally.
 async fn compare_tells() -> Result<(), Failure> {
-    let (without, with) = (System::new("without"), System::new("with"));
+    let without = System::new("without");
+    let with = System::new("with");
     Operate::attach(&with).serve(SocketAddr::from(([127, 0, 0, 1], 0)))?;
     let mut rounds = [Vec::new(), Vec::new()];
     for _ in 0..ROUNDS {
@@ -109,7 +110,8 @@ async fn main() -> Result<(), Failure> {
     stream.set_read_timeout(Some(Duration::from_millis(100)))?;
     let mut bytes = 0;
     let mut read = |time: Duration| {
-        let (begin, before) = (Instant::now(), bytes);
+        let begin = Instant::now();
+        let before = bytes;
         while begin.elapsed() < time {
             bytes += stream.read(&mut [0; 65536]).unwrap_or(0);
         }

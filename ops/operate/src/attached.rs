@@ -228,7 +228,8 @@ impl Operate {
         if self.system.is_closed() {
             self.retire();
         }
-        let (mut problems, now) = (self.system.health().read(), Instant::now());
+        let mut problems = self.system.health().read();
+        let now = Instant::now();
         problems.extend(self.shared.misdirected.locked().problem(now));
         let mut report = self.shared.readiness.locked().ready(now);
         let mut known = self.shared.problems.locked();
@@ -250,7 +251,8 @@ impl Operate {
             is_due
         };
         if is_due {
-            let (system, shared) = (self.system.clone(), self.shared.clone());
+            let system = self.system.clone();
+            let shared = self.shared.clone();
             let look = task::spawn_blocking(move || {
                 let seen = system.protections().snapshot();
                 shared.note_guards(&seen);

@@ -31,7 +31,8 @@ async fn ask(stream: &mut TcpStream) -> String {
         .write_all(b"GET / HTTP/1.1\r\nhost: test\r\n\r\n")
         .await
         .unwrap();
-    let (mut answer, mut buffer) = (String::new(), [0; 1024]);
+    let mut answer = String::new();
+    let mut buffer = [0; 1024];
     while !answer.ends_with("done") {
         let read = timeout(DEADLINE, stream.read(&mut buffer))
             .await
@@ -46,7 +47,8 @@ async fn ask(stream: &mut TcpStream) -> String {
 #[tokio::test]
 async fn leaving_edge_keeps_serving_and_closes_after_each_response() {
     let told = Arc::new(Mutex::new(Vec::new()));
-    let (of_leaving, of_answers) = (told.clone(), told.clone());
+    let of_leaving = told.clone();
+    let of_answers = told.clone();
     let edge = Edge::new()
         .notice(Duration::from_secs(3600))
         .on_leave(move || of_leaving.lock().unwrap().push("leaves".to_owned()))
@@ -93,9 +95,11 @@ async fn drain_times_out_but_a_running_request_gets_its_response() {
         .drain_timeout(Duration::from_millis(300));
     let [arrived, goes_on] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
     let slow = {
-        let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+        let arrived = arrived.clone();
+        let goes_on = goes_on.clone();
         move || {
-            let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+            let arrived = arrived.clone();
+            let goes_on = goes_on.clone();
             async move {
                 arrived.add_permits(1);
                 goes_on.acquire().await.unwrap().forget();
@@ -147,11 +151,14 @@ async fn server_child_finishes_its_requests_before_the_tree_stops() {
     let edge = operate.edge("shop").notice(Duration::ZERO);
     let [arrived, goes_on] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
     let routes = {
-        let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+        let arrived = arrived.clone();
+        let goes_on = goes_on.clone();
         move |_: TaskContext| {
-            let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+            let arrived = arrived.clone();
+            let goes_on = goes_on.clone();
             let handler = move || {
-                let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+                let arrived = arrived.clone();
+                let goes_on = goes_on.clone();
                 async move {
                     arrived.add_permits(1);
                     goes_on.acquire().await.unwrap().forget();

@@ -144,7 +144,8 @@ async fn silent_clients_time_out_and_a_quiet_stream_does_not() {
 #[tokio::test]
 async fn at_the_limit_idle_connections_make_room_and_streams_stay() {
     let server = Server::start(|edge| edge.connections_max(2)).await;
-    let (first, silent) = (server.get("/events").await, server.send("").await);
+    let first = server.get("/events").await;
+    let silent = server.send("").await;
     let _second = server.get("/events").await;
     assert_eq!(rest(silent).await, "");
     let waiting = server.send("GET / HTTP/1.0\r\n\r\n").await;
@@ -160,7 +161,8 @@ async fn at_the_limit_idle_connections_make_room_and_streams_stay() {
 #[tokio::test]
 async fn streams_that_ignore_the_signal_end_without_a_kill() {
     let server = Server::start(|edge| edge.drain_timeout(Duration::from_secs(1))).await;
-    let (events, download) = (server.get("/events").await, server.get("/download").await);
+    let events = server.get("/events").await;
+    let download = server.get("/download").await;
     tokio::time::pause();
     let report = server.tree.shutdown().await;
     tokio::time::resume();

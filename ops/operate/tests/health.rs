@@ -123,7 +123,8 @@ async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
 
     let slow = HealthProblem::degraded("mail", "is slow").with_detail("s3cret 1");
     let lost = HealthProblem::not_ready("disk", "is lost").with_detail("s3cret 2");
-    let (degraded, not_ready) = ("is degraded: is slow", "is not ready: is lost");
+    let degraded = "is degraded: is slow";
+    let not_ready = "is not ready: is lost";
     for (found, code, status, findings) in [
         (vec![slow.clone()], 200, "degraded", vec![degraded]),
         (vec![slow, lost], 503, "down", vec![not_ready, degraded]),
@@ -154,7 +155,8 @@ async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
             assert_eq!(finding["error"].as_str(), problem.detail.as_deref());
         }
 
-        let (is_ready, is_degraded) = (u8::from(code == 200), found.len().min(1));
+        let is_ready = u8::from(code == 200);
+        let is_degraded = found.len().min(1);
         let series = [
             format!("\ntreewarden_ready {is_ready}\n"),
             format!(
@@ -253,8 +255,10 @@ async fn server_child_releases_its_addresses_when_its_tree_stops() {
 #[tokio::test]
 async fn problem_has_its_age_and_its_command_at_the_first_request() {
     let system = System::new("test");
-    let (operate, checks) = (Operate::attach(&system), Arc::new(Mutex::new(0)));
-    let (_server, counted) = (serve(&operate), checks.clone());
+    let operate = Operate::attach(&system);
+    let checks = Arc::new(Mutex::new(0));
+    let _server = serve(&operate);
+    let counted = checks.clone();
     system.health().add(move || {
         *counted.lock().unwrap() += 1;
         let problem = HealthProblem::degraded("app/shop/timers", "failing");

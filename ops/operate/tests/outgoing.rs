@@ -80,7 +80,8 @@ struct Recorder {
 impl Recorder {
     async fn start() -> Self {
         let dir = PathBuf::from(env::var_os("CERTS").unwrap());
-        let (certificate, key) = (&dir.join("cert.pem"), &dir.join("key.pem"));
+        let certificate = &dir.join("cert.pem");
+        let key = &dir.join("key.pem");
         let config = server(Identity { certificate, key }).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let recorder = Self {

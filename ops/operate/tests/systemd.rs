@@ -19,7 +19,8 @@ use crate::common::{is_child, run_child};
 /// Receives datagrams until one contains `wanted`, and returns all of them.
 async fn receive(socket: &tokio::net::UnixDatagram, wanted: &str) -> String {
     soon(async {
-        let (mut all, mut buffer) = (String::new(), [0; 4096]);
+        let mut all = String::new();
+        let mut buffer = [0; 4096];
         while !all.contains(wanted) {
             let length = socket.recv(&mut buffer).await.unwrap();
             all += std::str::from_utf8(&buffer[..length]).unwrap();

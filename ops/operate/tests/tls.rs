@@ -101,7 +101,9 @@ async fn actions_work_over_tls_and_plaintext_gets_no_response() {
 async fn replaced_certificate_is_used_once_its_key_matches() {
     let system = System::new("test");
     let _tree = shop(&system).await;
-    let (served, old, new) = (Files::new(), Files::new(), Files::new());
+    let served = Files::new();
+    let old = Files::new();
+    let new = Files::new();
     let copy = |from: &Files, file| {
         std::fs::copy(from.0.path().join(file), served.0.path().join(file)).unwrap()
     };

@@ -236,11 +236,9 @@ async fn ask_is_a_child_span_across_nodes_and_tell_is_linked() {
         span.unwrap_or_else(|| panic!("no {name} among {spans:#?}"))
     };
     let request = named("GET /find/{what}");
-    let (desk, shelf, audit) = (
-        named("Desk/find"),
-        named("Shelf/look"),
-        named("process Audit"),
-    );
+    let desk = named("Desk/find");
+    let shelf = named("Shelf/look");
+    let audit = named("process Audit");
 
     // The span of an ask is a child of its caller's span.
     assert_eq!(hex(&request.parent_span_id), "00f067aa0ba902b7");

@@ -71,7 +71,8 @@ async fn firing_and_resolved_alerts_are_sent_and_retried() {
     let received = pager.0.lock().unwrap().0.clone();
     assert_eq!(received.len(), 3);
     assert_eq!(received[0], received[1]);
-    let (begins, ends) = (&received[0]["alerts"][0], &received[2]["alerts"][0]);
+    let begins = &received[0]["alerts"][0];
+    let ends = &received[2]["alerts"][0];
     assert_eq!(
         (&begins["status"], &ends["status"]),
         (&"firing".into(), &"resolved".into())

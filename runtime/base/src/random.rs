@@ -132,7 +132,8 @@ mod tests {
 
     #[test]
     fn the_sequence_follows_from_the_seed_alone() {
-        let (mut own, shared) = (Random::new(0), SharedRandom::new(0));
+        let mut own = Random::new(0);
+        let shared = SharedRandom::new(0);
         // Published first value of SplitMix64 with seed 0.
         assert_eq!(own.next_u64(), 0xE220_A839_7B1D_CDAF);
         assert_eq!(shared.next_u64(), 0xE220_A839_7B1D_CDAF);
@@ -146,7 +147,8 @@ mod tests {
     #[test]
     fn bounds_are_kept_and_every_value_is_reached() {
         let mut random = Random::new(1);
-        let (mut below, mut up_to) = ([false; 5], [false; 5]);
+        let mut below = [false; 5];
+        let mut up_to = [false; 5];
         for _ in 0..200 {
             below[random.below(5)] = true;
             up_to[random.up_to(4) as usize] = true;

@@ -36,7 +36,8 @@ impl Identity<'_> {
     ///
     /// Returns an error if a file is unusable, or if the key does not match the certificate.
     pub fn load(self) -> Result<Arc<dyn ResolvesClientCert>, String> {
-        let (chain, key) = (certificates(self.certificate)?, private_key(self.key)?);
+        let chain = certificates(self.certificate)?;
+        let key = private_key(self.key)?;
         let key = ring::default_provider().key_provider.load_private_key(key);
         let certified = CertifiedKey::new(chain, key.map_err(|error| self.mismatch(&error))?);
         match certified.keys_match() {
@@ -49,7 +50,8 @@ impl Identity<'_> {
     }
 
     fn mismatch(self, error: &rustls::Error) -> String {
-        let (certificate, key) = (self.certificate.display(), self.key.display());
+        let certificate = self.certificate.display();
+        let key = self.key.display();
         format!("use the certificate in {certificate} with the key in {key}: {error}")
     }
 }
@@ -87,10 +89,8 @@ pub fn client_builder() -> ConfigBuilder<ClientConfig, WantsVerifier> {
 ///
 /// Returns an error if a file is unusable, or if the key does not match the certificate.
 pub fn server(identity: Identity<'_>) -> Result<ServerConfig, String> {
-    let (chain, key) = (
-        certificates(identity.certificate)?,
-        private_key(identity.key)?,
-    );
+    let chain = certificates(identity.certificate)?;
+    let key = private_key(identity.key)?;
     ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("ring supports the default TLS versions")

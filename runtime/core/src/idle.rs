@@ -223,7 +223,8 @@ mod tests {
     #[tokio::test]
     async fn exiting_sweeper_does_not_disable_its_successor() {
         let system = System::new("test");
-        let (list, actor) = (system.idle_list(), system.spawn(Idle));
+        let list = system.idle_list();
+        let actor = system.spawn(Idle);
         list.add(&actor.cell);
         let mut last = Sweeper {
             list: Arc::downgrade(list),

@@ -80,7 +80,8 @@ where
     }
 
     fn call(&mut self, request: Request) -> Self::Future {
-        let (target, question) = (self.target.clone(), self.question.clone());
+        let target = self.target.clone();
+        let question = self.question.clone();
         // Boxed, because an ask that waits for room may be moved, and a request need not be movable
         // when pinned.
         let request = Box::new(request);

@@ -195,7 +195,8 @@ impl<S: SharedState> Actor for Shared<S> {
     async fn handle(&mut self, message: Self::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
             Access::Read(message) => {
-                let (reading, failure) = (self.begin_read().await, cx.failure_handle());
+                let reading = self.begin_read().await;
+                let failure = cx.failure_handle();
                 let read = async move {
                     if let Err(error) = reading.handle(message).await {
                         failure.fail(error.into());

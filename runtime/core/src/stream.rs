@@ -144,10 +144,8 @@ async fn flow<M, S>(
         let message = match catch_unwind(AssertUnwindSafe(|| message(item))) {
             Ok(message) => message,
             Err(payload) => {
-                let (place, panic) = (
-                    "the mapping function of a stream",
-                    panics::describe(payload),
-                );
+                let place = "the mapping function of a stream";
+                let panic = panics::describe(payload);
                 return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
             }
         };

@@ -121,7 +121,8 @@ async fn cycle_of_waiting_tells_is_broken_by_rejecting_one() {
 #[tokio::test(start_paused = true)]
 async fn ask_that_completes_a_wait_cycle_is_refused() {
     let scene = Scene::new();
-    let (a, b) = (scene.talker("a"), scene.talker("b"));
+    let a = scene.talker("a");
+    let b = scene.talker("b");
     b.tell(Msg::Flood(a.clone(), 4)).await.unwrap();
     // These two fill the mailbox of `a`, so `b` waits for it. `a` then asks `b`, whose mailbox is
     // full too.
@@ -139,7 +140,8 @@ async fn ask_that_completes_a_wait_cycle_is_refused() {
 async fn long_wait_without_a_cycle_is_logged_and_continues() {
     let log = LogCapture::start(Level::WARN);
     let scene = Scene::new();
-    let (slow, fast) = (scene.talker("slow"), scene.talker("fast"));
+    let slow = scene.talker("slow");
+    let fast = scene.talker("fast");
     slow.tell(Msg::Sleep(Duration::from_secs(25)))
         .await
         .unwrap();

@@ -328,7 +328,8 @@ async fn an_incarnation_can_be_failed_from_outside_its_handlers() {
         type Error = Failure;
 
         async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
-            let (handle, failure) = (cx.failure_handle(), self.0.take());
+            let handle = cx.failure_handle();
+            let failure = self.0.take();
             tokio::spawn(async move { handle.fail(failure.expect("it starts once")) });
             Ok(())
         }

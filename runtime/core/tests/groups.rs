@@ -85,7 +85,8 @@ async fn joins_and_leaves_are_reported_to_subscribers() {
     let scene = Scene::new();
     let groups = scene.system.groups();
     let mut events = groups.subscribe("all");
-    let (a, b) = (scene.listener("a"), scene.listener("b"));
+    let a = scene.listener("a");
+    let b = scene.listener("b");
     assert_eq!(groups.join("all", &a), Ok(true));
     assert_eq!(groups.join("all", &a), Ok(false), "once");
     assert_eq!(groups.join("all", &b), Ok(true));
@@ -156,7 +157,8 @@ async fn an_actor_outside_any_tree_is_found_by_its_path() {
 async fn topic_delivers_until_a_subscriber_unsubscribes_or_exits() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();
-    let (a, b) = (scene.listener("a"), scene.listener("b"));
+    let a = scene.listener("a");
+    let b = scene.listener("b");
     let first = news.subscribe(a.recipient(), SlowSubscriber::Miss);
     news.subscribe(b.recipient(), SlowSubscriber::Wait);
     let published = news.publish("1".to_owned()).await;
@@ -225,7 +227,8 @@ async fn a_slow_subscriber_is_waited_for_misses_messages_or_is_unsubscribed() {
 async fn slow_subscribers_are_waited_for_at_the_same_time() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();
-    let (stuck, slow) = (Scene::new().listener("stuck"), scene.listener("slow"));
+    let stuck = Scene::new().listener("stuck");
+    let slow = scene.listener("slow");
     for listener in [&stuck, &slow] {
         news.subscribe(listener.recipient(), SlowSubscriber::Wait);
         listener.tell("wait".to_owned()).await.unwrap();

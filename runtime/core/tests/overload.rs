@@ -217,7 +217,8 @@ async fn tenfold_overload_keeps_goodput_and_critical_requests() {
         }
     }
     let [sheddable, default, critical] = *served_in_time.lock().unwrap();
-    let (capacity, critical_offered) = (1000 * SECONDS, 500 * SECONDS);
+    let capacity = 1000 * SECONDS;
+    let critical_offered = 500 * SECONDS;
     let goodput = sheddable + default + critical;
     assert!(goodput * 100 >= capacity * 95, "{goodput} of {capacity}");
     assert!(

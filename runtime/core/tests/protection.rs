@@ -38,7 +38,8 @@ fn show(system: &System, name: &'static str) -> Arc<AtomicU64> {
 fn system_snapshot_shows_only_degraded_protections() {
     let system = System::new("shop");
     assert_eq!(system.snapshot().to_string(), "shop (0 dead letters)\n");
-    let (database, provider) = (show(&system, "db/main"), show(&system, "provider"));
+    let database = show(&system, "db/main");
+    let provider = show(&system, "provider");
     assert!(system.snapshot().roots.is_empty(), "all is well");
     database.store(6, Ordering::Relaxed);
     assert_eq!(
@@ -156,7 +157,8 @@ mod published {
 
     #[test]
     fn metrics_are_published_on_demand_and_reset_after_drop() {
-        let (books, system) = (Books::default(), System::new("shop"));
+        let books = Books::default();
+        let system = System::new("shop");
         let publish = || metrics::with_local_recorder(&books, || system.protections().publish());
         let failures = show(&system, "provider");
         failures.store(6, Ordering::Relaxed);
@@ -195,8 +197,10 @@ mod published {
 
     #[test]
     fn metrics_show_the_worse_of_two_with_the_same_name() {
-        let (books, system) = (Books::default(), System::new("shop"));
-        let (open, closed) = (show(&system, "same"), show(&system, "same"));
+        let books = Books::default();
+        let system = System::new("shop");
+        let open = show(&system, "same");
+        let closed = show(&system, "same");
         open.store(8, Ordering::Relaxed);
         metrics::with_local_recorder(&books, || system.protections().publish());
         assert!(

@@ -130,7 +130,8 @@ async fn a_full_mailbox_holds_the_stream_back() {
     let counted = Counted {
         taken: count.clone(),
     };
-    let (first, second) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+    let first = Arc::new(Notify::new());
+    let second = Arc::new(Notify::new());
     pool.tell(attach(counted)).await.unwrap();
     pool.tell(Msg::Wait(first.clone())).await.unwrap();
     settle().await;
@@ -151,7 +152,8 @@ async fn a_full_mailbox_holds_the_stream_back() {
 #[tokio::test(start_paused = true)]
 async fn items_that_a_mailbox_refuses_or_drops_are_dead_letters() {
     for overflow in [Overflow::Refuse, Overflow::DropNewest] {
-        let (system, log) = (System::new("test"), Log::default());
+        let system = System::new("test");
+        let log = Log::default();
         let mailbox = Mailbox::bounded(2).overflow(overflow);
         let pool = system
             .spawn_with(SpawnOptions::new().mailbox(mailbox), Pool::new(&log))

@@ -39,7 +39,8 @@ async fn a_name_finds_its_actor_until_the_actor_is_gone() {
 
 #[tokio::test(start_paused = true)]
 async fn two_systems_know_nothing_of_each_other() {
-    let (one, other) = (System::new("one"), System::new("other"));
+    let one = System::new("one");
+    let other = System::new("other");
     one.spawn_named("puppet", Puppet::default()).unwrap();
     other.spawn_named("puppet", Puppet::default()).unwrap();
     assert_eq!(one.snapshot().roots.len(), 1);
@@ -142,7 +143,8 @@ async fn blocking_on_another_dispatcher_does_not_block_neighbors() {
 #[test]
 fn an_actor_on_a_thread_of_its_own_ends_with_its_runtime() {
     let runtime = || Runtime::new().unwrap();
-    let (its_own, other) = (runtime(), runtime());
+    let its_own = runtime();
+    let other = runtime();
     let actor = its_own.block_on(async {
         // This name is not a valid thread name.
         let options = SpawnOptions::new().name("own\0thread");

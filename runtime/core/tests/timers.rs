@@ -367,7 +367,8 @@ async fn the_function_of_a_timer_may_cancel_it() {
     let timer = std::sync::Arc::new(std::sync::OnceLock::<Timer>::new());
     clock
         .tell(set(move |cx| {
-            let (myself, mut ticks) = (timer.clone(), 0);
+            let myself = timer.clone();
+            let mut ticks = 0;
             let every = cx.send_every(SECOND, MissedTicks::Burst, move || {
                 ticks += 1;
                 if ticks == 3 {
@@ -432,7 +433,8 @@ async fn many_simultaneous_timers_yield_to_other_tasks() {
     clock.tell(Msg::Set(Box::new(set))).await.unwrap();
     tokio::time::sleep(SECOND / 2).await;
     tokio::time::advance(SECOND).await;
-    let (mut before, mut most_at_once) = (0, 0);
+    let mut before = 0;
+    let mut most_at_once = 0;
     while before < 10_000 {
         tokio::task::yield_now().await;
         let now = fired.load(std::sync::atomic::Ordering::Relaxed);

@@ -112,13 +112,15 @@ fn supervised(
     log: &Log,
     pause: Duration,
 ) -> ActorRef<Msg> {
-    let (queue, log) = (queue.clone(), log.clone());
+    let queue = queue.clone();
+    let log = log.clone();
     let (observer, mut lives): (Arc<Events>, _) = events();
     let (reference, host): (_, HostHandle) = system
         .host::<Worker, _, _>(
             HostSpec::new(format!("/{name}")),
             move |_| {
-                let (queue, log) = (queue.clone(), log.clone());
+                let queue = queue.clone();
+                let log = log.clone();
                 async move { Ok(Some(Worker { name, queue, log })) }
             },
             observer,
@@ -164,7 +166,8 @@ async fn producers_wait_while_the_queue_is_full() {
 
 #[tokio::test(start_paused = true)]
 async fn actors_take_work_when_they_are_free_and_a_slow_one_takes_less() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(4);
     let slow = supervised(&system, "slow", &queue, &log, SECOND);
     supervised(&system, "fast", &queue, &log, SECOND);
@@ -189,7 +192,8 @@ async fn actors_take_work_when_they_are_free_and_a_slow_one_takes_less() {
 
 #[tokio::test(start_paused = true)]
 async fn crashed_item_is_counted_and_not_redelivered_by_default() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let lost = Arc::<Mutex<Vec<Job>>>::default();
     let seen = lost.clone();
     let queue = WorkQueue::builder(8)
@@ -224,7 +228,8 @@ async fn crashed_item_is_counted_and_not_redelivered_by_default() {
 
 #[tokio::test(start_paused = true)]
 async fn redelivered_item_goes_last_and_to_another_worker() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::builder(8).redeliver(2).build();
     supervised(&system, "a", &queue, &log, SECOND);
     queue.push(Job::PanicOnce).await.unwrap();
@@ -249,7 +254,8 @@ async fn redelivered_item_goes_last_and_to_another_worker() {
 
 #[tokio::test(start_paused = true)]
 async fn redelivery_avoids_the_worker_that_crashed() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::builder(8).redeliver(1).build();
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
     settle().await;
@@ -266,7 +272,8 @@ async fn redelivery_avoids_the_worker_that_crashed() {
 
 #[tokio::test(start_paused = true)]
 async fn crashed_worker_gets_no_work_until_restarted() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
     settle().await;
@@ -281,7 +288,8 @@ async fn crashed_worker_gets_no_work_until_restarted() {
 
 #[tokio::test(start_paused = true)]
 async fn a_worker_has_one_pull_open_however_often_it_pulls() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     let a = supervised(&system, "a", &queue, &log, SECOND);
     a.tell(Msg::Pull).await.unwrap();
@@ -297,7 +305,8 @@ async fn a_worker_has_one_pull_open_however_often_it_pulls() {
 
 #[tokio::test(start_paused = true)]
 async fn kill_during_an_item_counts_as_a_crash() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::builder(8).redeliver(1).build();
     let a = supervised(&system, "a", &queue, &log, SECOND);
     supervised(&system, "b", &queue, &log, SECOND);
@@ -315,7 +324,8 @@ async fn kill_during_an_item_counts_as_a_crash() {
 
 #[tokio::test(start_paused = true)]
 async fn unhandled_item_of_an_exited_worker_is_requeued_not_crashed() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     let a = supervised(&system, "a", &queue, &log, 10 * SECOND);
     settle().await;
@@ -340,7 +350,8 @@ async fn unhandled_item_of_an_exited_worker_is_requeued_not_crashed() {
 
 #[tokio::test(start_paused = true)]
 async fn item_of_a_permanently_stopped_worker_is_requeued() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     let worker = |name| Worker {
         name,
@@ -363,7 +374,8 @@ async fn item_of_a_permanently_stopped_worker_is_requeued() {
 
 #[tokio::test(start_paused = true)]
 async fn work_reaches_a_worker_whose_mailbox_is_full() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     let worker = Worker {
         name: "a",
@@ -387,7 +399,8 @@ async fn work_reaches_a_worker_whose_mailbox_is_full() {
 
 #[tokio::test(start_paused = true)]
 async fn returned_item_goes_to_another_worker_without_counting() {
-    let (system, log) = (system(), Log::default());
+    let system = system();
+    let log = Log::default();
     let queue = WorkQueue::new(8);
     supervised(&system, "a", &queue, &log, SECOND);
     settle().await;
@@ -460,7 +473,8 @@ fn under_many_threads_every_item_is_done_or_lost_once() {
         .unwrap();
     runtime.block_on(async {
         const ITEMS: u64 = 4000;
-        let (system, log) = (system(), Log::default());
+        let system = system();
+        let log = Log::default();
         let queue = WorkQueue::builder(16).redeliver(1).build();
         for name in ["a", "b", "c"] {
             supervised(&system, name, &queue, &log, Duration::ZERO);

@@ -30,7 +30,8 @@ const KNOWN: &str = "the arguments of `actor` are `message = Name`, `client = Na
 impl Arguments {
     /// Returns the valid arguments, and the errors of the invalid ones.
     pub(crate) fn read(tokens: TokenStream) -> (Self, Errors) {
-        let (mut arguments, mut errors) = (Self::default(), Errors::default());
+        let mut arguments = Self::default();
+        let mut errors = Errors::default();
         read_list(tokens, &mut errors, |input| arguments.parse_one(input));
         (arguments, errors)
     }

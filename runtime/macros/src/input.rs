@@ -229,7 +229,8 @@ fn check_names(methods: Vec<Method>, errors: &mut Errors) -> Vec<Method> {
         .collect();
     let mut variants = HashMap::new();
     let kept = methods.into_iter().filter(|method| {
-        let (name, variant) = (&method.name, &method.variant);
+        let name = &method.name;
+        let variant = &method.variant;
         let what = if name == "actor_ref" {
             "the client has an `actor_ref` of its own: give the method another name".to_owned()
         } else if let Some(tell) = tries.get(name) {

@@ -28,10 +28,13 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
         return Err(Error::new(ident.span(), what));
     }
     let krate = facade(None);
-    let (app, parts) = (quote!(#krate::app), quote!(#krate::app::key_parts));
+    let app = quote!(#krate::app);
+    let parts = quote!(#krate::app::key_parts);
     let names = Vec::from_iter(fields.iter().map(|it| it.unraw().to_string()));
     let prefixes = (1..fields.len()).map(|count| {
-        let (fields, types, last) = (&fields[..count], &types[..count], &names[count - 1]);
+        let fields = &fields[..count];
+        let types = &types[..count];
+        let last = &names[count - 1];
         let function = format_ident!("{last}_prefix");
         let doc = format!(" Returns the start of all keys of one `{last}`.");
         quote! {

@@ -121,7 +121,8 @@ fn name_of_mark(path: &Path, errors: &mut Errors) -> Option<String> {
     if let Some(name) = path.get_ident() {
         return Some(name.to_string());
     }
-    let (first, last) = (path.segments.first()?, path.segments.last()?);
+    let first = path.segments.first()?;
+    let last = path.segments.last()?;
     let name = last.ident.to_string();
     let is_ours = first.ident == "treewarden" && ["tell", "ask", "hook"].contains(&&*name);
     if is_ours {

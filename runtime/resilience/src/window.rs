@@ -119,9 +119,10 @@ mod tests {
     fn take_back_undoes_a_count() {
         for_seeds(200, |random| {
             let epoch = Instant::now();
-            let (mut window, mut without) =
-                (Window::<1>::new(ms(1000)), Window::<1>::new(ms(1000)));
-            let (mut now_ms, mut to_take_back) = (0, VecDeque::new());
+            let mut window = Window::<1>::new(ms(1000));
+            let mut without = Window::<1>::new(ms(1000));
+            let mut now_ms = 0;
+            let mut to_take_back = VecDeque::new();
             for _ in 0..300 {
                 now_ms += random.below(100);
                 let now = epoch + ms(now_ms);

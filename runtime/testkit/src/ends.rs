@@ -49,12 +49,14 @@ pub fn expect_end<M: Send + 'static>(
     within: Duration,
 ) -> impl Future<Output = ExitReason> + use<M> {
     let call_site = CallSite::here();
-    let (mut monitor, subject) = (subject.monitor(), subject.clone());
+    let mut monitor = subject.monitor();
+    let subject = subject.clone();
     async move {
         match in_time(within, monitor.next()).await.flatten() {
             Some(event) => event.reason().clone(),
             None => {
-                let (path, state) = (subject.path(), subject.state().kind());
+                let path = subject.path();
+                let state = subject.state().kind();
                 let queued = subject.queue_depth();
                 call_site.fail(
                     &format!("{path} did not end within {within:?}; it is {state}, with {queued} messages queued"),

@@ -100,7 +100,8 @@
 //! async fn two_clerks(env: Env) {
 //!     let stock = Arc::new(AtomicU32::new(1));
 //!     let clerks = [1, 2].map(|_| {
-//!         let (stock, clerk_env) = (stock.clone(), env.clone());
+//!         let stock = stock.clone();
+//!         let clerk_env = env.clone();
 //!         env.spawn(async move {
 //!             if stock.load(Relaxed) > 0 {
 //!                 clerk_env.yield_now().await; // Anything that awaits.

@@ -258,7 +258,8 @@ async fn crashing_tree(env: Env) {
 fn a_tree_with_restarts_and_jitter_replays_too() {
     for seed in 0..20 {
         let mut twice = (0..2).flat_map(|_| Seeds::range(seed..seed + 1).runs(crashing_tree));
-        let (first, second) = (twice.next().unwrap(), twice.next().unwrap());
+        let first = twice.next().unwrap();
+        let second = twice.next().unwrap();
         assert_eq!(first, second);
         assert_eq!(first.failed, None);
     }

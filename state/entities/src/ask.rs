@@ -279,7 +279,8 @@ where
             let _ = answered.send(result);
         });
         let envelope = question(reply).into_envelope(Travelling::from(context));
-        let (entities, hash) = (self.entities, self.hash);
+        let entities = self.entities;
+        let hash = self.hash;
         self.asking = Some(Box::pin(async move {
             let Some(deadline) = deadline else {
                 entities.send(hash, envelope).await.map_err(not_sent)?;

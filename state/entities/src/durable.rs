@@ -163,7 +163,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
                 Err(failure) => return Box::pin(std::future::ready(Err(failure))),
             };
             let opening = stores(ShardId::of(&key), token);
-            let (options, making) = (options.clone(), factory(key.clone(), init));
+            let options = options.clone();
+            let making = factory(key.clone(), init);
             let check = check.clone();
             Box::pin(async move {
                 let store = opening.await?;

@@ -49,7 +49,8 @@ impl<M: Send + 'static> AnyPersistent<M> {
     ) -> Kind<WholeActor<String, Self>> {
         let factory = Arc::new(factory);
         let make = move |key: String, token, _| -> Making<Self> {
-            let (opening, factory) = (stores(ShardId::of(&key), token), factory.clone());
+            let opening = stores(ShardId::of(&key), token);
+            let factory = factory.clone();
             Box::pin(async move {
                 let journal = journal_name(name, &key)?;
                 factory(key, opening.await?.journal(journal))

@@ -219,7 +219,9 @@ mod tests {
     fn hit_rate_beats_fifo_with_skewed_keys() {
         let mut random = Random::new(7);
         let mut limited = Limited::to(200);
-        let (mut queue, mut found, mut found_by_queue) = (VecDeque::new(), 0, 0);
+        let mut queue = VecDeque::new();
+        let mut found = 0;
+        let mut found_by_queue = 0;
         for _ in 0..50_000 {
             // A few keys are hot, and most are cold.
             let key = (random.unit().powi(4) * 5000.0) as u64;

@@ -272,7 +272,8 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     ///
     /// See [`NotTaken`].
     pub async fn offer(&self, envelope: Envelope<K, M>) -> Result<(), NotTaken<K, M>> {
-        let (inner, hash) = (&self.0.inner, key::hash(&envelope.key));
+        let inner = &self.0.inner;
+        let hash = key::hash(&envelope.key);
         if !inner.is_here(hash) {
             inner.let_stragglers_pass(hash).await;
             return Err(NotTaken::NotHere(envelope));
@@ -298,7 +299,8 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
         envelope: Envelope<K, M>,
         context: Option<&MessageContext>,
     ) -> Result<(), NotTaken<K, M>> {
-        let (inner, hash) = (&self.0.inner, key::hash(&envelope.key));
+        let inner = &self.0.inner;
+        let hash = key::hash(&envelope.key);
         let Some(host) = inner.direct(hash) else {
             return Err(NotTaken::NotHere(envelope));
         };
@@ -340,7 +342,8 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
         &self,
         envelope: Envelope<K, M>,
     ) -> Result<(), Undelivered<K, M>> {
-        let (inner, hash) = (&self.0.inner, key::hash(&envelope.key));
+        let inner = &self.0.inner;
+        let hash = key::hash(&envelope.key);
         match inner.is_here(hash) {
             false => Err(Undelivered::NotHere(envelope)),
             true => inner

@@ -339,7 +339,8 @@ mod tests {
         for key in 0..100 * SHARDS as u64 {
             keys[ShardId::of(&key).index()] += 1;
         }
-        let (min, max) = (keys.iter().min(), keys.iter().max());
+        let min = keys.iter().min();
+        let max = keys.iter().max();
         assert!(min > Some(&50) && max < Some(&160), "{min:?} {max:?}");
     }
 

@@ -251,16 +251,21 @@ impl<E: Entity> Kind<E> {
         let entities = Entities::new(name.clone(), &config, remote);
         let shutdown = config.shutdown;
         let watchdog = callbacks.protection.and_then(|it| it.watchdog);
-        let (config, is_registered) = (Arc::new(config), Arc::new(AtomicBool::new(false)));
-        let (known, count) = (entities.clone(), config.hosts);
+        let config = Arc::new(config);
+        let is_registered = Arc::new(AtomicBool::new(false));
+        let known = entities.clone();
+        let count = config.hosts;
         let hosts = PartitionSupervisor::new(name, count, move |number| {
-            let (entities, callbacks) = (known.clone(), callbacks.clone());
-            let (config, is_registered) = (config.clone(), is_registered.clone());
+            let entities = known.clone();
+            let callbacks = callbacks.clone();
+            let config = config.clone();
+            let is_registered = is_registered.clone();
             let host = Child::actor(
                 number.to_string(),
                 move |init: Init<HostMessage<E::Key, E::Msg>>| {
                     let host = publish_host(&entities, number, &init).map(|()| {
-                        let (entities, config) = (entities.clone(), config.clone());
+                        let entities = entities.clone();
+                        let config = config.clone();
                         let place = (entities, number);
                         Host::new(run::<E>, init.myself(), place, config, callbacks.clone())
                     });

@@ -206,11 +206,14 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
             let reason = DeadLetterReason::Stale;
             return guest::discard(cx.system(), || cx.path(), msg, travelling, reason);
         }
-        let (recipe, address) = (&*self.recipe, OnceLock::new());
+        let recipe = &*self.recipe;
+        let address = OnceLock::new();
         let handled = {
             let entity = guest::current();
             let guest = Guest::new(entity, &travelling);
-            let (lineage, entities, key) = (&light.lineage, &cx.entities, &cx.key);
+            let lineage = &light.lineage;
+            let entities = &cx.entities;
+            let key = &cx.key;
             let new_address = || {
                 let address = lineage.address(entities, key);
                 address.started();
@@ -358,7 +361,9 @@ async fn incarnate<K: Key, A: Actor>(
     lineage: &Lineage,
     cx: &mut EntityContext<WholeActor<K, A>>,
 ) -> (DetachedAddress<A::Msg>, Result<(A, usize), ExitReason>) {
-    let (entities, key, token) = (&cx.entities, &cx.key, cx.token);
+    let entities = &cx.entities;
+    let key = &cx.key;
+    let token = cx.token;
     let new_address = || lineage.address(entities, key);
     let address = OnceLock::new();
     let init = address.get_or_init(new_address).init();

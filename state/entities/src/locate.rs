@@ -58,7 +58,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         let host = self.inner.host_of(shard).filter(|_| is_here);
         let state = match host {
             Some(host) => {
-                let (hash, key) = (key::hash(key), key.clone());
+                let hash = key::hash(key);
+                let key = key.clone();
                 let asking =
                     host.ask(|reply| HostMessage::control(Control::Inspect(hash, key, reply)));
                 asking.await.ok()
@@ -92,7 +93,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     ///
     /// The shares are estimated from a sample of the messages.
     pub async fn busiest(&self) -> Vec<BusyKey<K>> {
-        let (mut all, counted) = (0, Arc::new(Mutex::default()));
+        let mut all = 0;
+        let counted = Arc::new(Mutex::default());
         for shared_host in &self.inner.shared_hosts {
             let Some(host) = shared_host.host.get() else {
                 continue;

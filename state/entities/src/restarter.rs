@@ -181,7 +181,8 @@ impl Restarter {
             }
             Recovery::RetryAfter(pause) => {
                 host.mark(AddressState::Restarting);
-                let (host, mut phase) = (host.clone(), self.phase.subscribe());
+                let host = host.clone();
+                let mut phase = self.phase.subscribe();
                 self.system.spawn_task(
                     &Handle::current(),
                     erased(async move {

@@ -104,7 +104,9 @@ impl<M: Send + 'static> Running<M> {
         failures: Failures,
         cx: &EntityContext<WholeActor<K, A>>,
     ) -> Self {
-        let (entities, key, hash) = (cx.entities.clone(), cx.key.clone(), key::hash(&cx.key));
+        let entities = cx.entities.clone();
+        let key = cx.key.clone();
+        let hash = key::hash(&cx.key);
         let activity = Arc::new(Activity::new(entities.guest(hash)));
         let on_self_stop = move || {
             if let Some(host) = entities.inner.shared_host(hash).host.get() {
@@ -113,7 +115,8 @@ impl<M: Send + 'static> Running<M> {
                 let _ = host.try_tell(HostMessage::control(stopped));
             }
         };
-        let (system, host) = (cx.system().clone(), address.handle());
+        let system = cx.system().clone();
+        let host = address.handle();
         let restarter = Restarter::new(
             system,
             host,
@@ -138,13 +141,16 @@ impl<M: Send + 'static> Running<M> {
         actor: Option<A>,
         cx: &EntityContext<WholeActor<K, A>>,
     ) {
-        let (activity, memory_of) = (self.activity.clone(), recipe.memory_of);
+        let activity = self.activity.clone();
+        let memory_of = recipe.memory_of;
         let running = actor.map(|actor| Watched {
             actor,
             activity: activity.clone(),
             memory_of,
         });
-        let (recipe, key, token) = (recipe.clone(), cx.key.clone(), cx.token);
+        let recipe = recipe.clone();
+        let key = cx.key.clone();
+        let token = cx.token;
         let factory = move |init| {
             let mut making = (recipe.make)(key.clone(), token, init);
             let activity = activity.clone();
@@ -168,7 +174,8 @@ impl<M: Send + 'static> Running<M> {
         cx: &mut EntityContext<WholeActor<K, A>>,
     ) -> Result<(), Failure> {
         // The receipt moves with the message, and reports when the actor has handled it.
-        let (actor, travelling) = (&self.actor, mem::take(&mut cx.travelling));
+        let actor = &self.actor;
+        let travelling = mem::take(&mut cx.travelling);
         let can_move = cx.entities.inner.remote.is_some();
         let queued = || self.restarter.message_queued();
         // The host reads the memory use when this returns.
@@ -197,7 +204,8 @@ impl<M: Send + 'static> Running<M> {
                 let phase = self.phase.borrow().clone();
                 match phase {
                     Phase::Over(ExitReason::Normal) => {
-                        let (path, reason) = (|| cx.path(), DeadLetterReason::Stopped);
+                        let path = || cx.path();
+                        let reason = DeadLetterReason::Stopped;
                         guest::discard(cx.system(), path, msg, Travelling::default(), reason);
                         cx.stop();
                         Ok(())

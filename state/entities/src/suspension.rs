@@ -37,7 +37,8 @@ impl<K: Key, M: Send + 'static> Suspension<K, M> {
             id: NEXT_ID.fetch_add(1, Ordering::Relaxed),
             runtime: Handle::current(),
         };
-        let (hash, id) = (key::hash(key), suspension.id);
+        let hash = key::hash(key);
+        let id = suspension.id;
         let suspend = |reply| HostMessage::control(Control::Suspend(hash, key.clone(), id, reply));
         while !suspension.host.ask(suspend).await.ok()?? {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -51,7 +52,8 @@ impl<K: Key, M: Send + 'static> Suspension<K, M> {
         let Some(key) = self.key.clone() else {
             return false;
         };
-        let (hash, id) = (key::hash(&key), self.id);
+        let hash = key::hash(&key);
+        let id = self.id;
         let resume = |reply| HostMessage::control(Control::Resume(hash, key, id, Some(reply)));
         let Ok(was_suspended) = self.host.ask(resume).await else {
             return false;

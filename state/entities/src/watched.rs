@@ -147,7 +147,8 @@ impl<A: Actor> Actor for Watched<A> {
         activity.has_received.store(true, Ordering::Relaxed);
         if let Some(ticket) = Ticket::of(cx.message()) {
             if !ticket.start() {
-                let (travelling, reason) = (Travelling::take(cx), DeadLetterReason::Stale);
+                let travelling = Travelling::take(cx);
+                let reason = DeadLetterReason::Stale;
                 guest::discard(cx.system(), || cx.path(), msg, travelling, reason);
                 return Ok(());
             }

@@ -44,7 +44,8 @@ fn players(log: &Log) -> Kind<WholeActor<u32, Player>> {
 
 /// Starts sharded players, and opens the shard of the key 1 in this process.
 async fn movable() -> (Puppets, Others) {
-    let (log, others) = (Log::default(), Others::default());
+    let log = Log::default();
+    let others = Others::default();
     let (entities, child) = players(&log).child_with(Arc::new(others.clone()));
     let players = start(log, entities, child).await;
     let shards = players.entities.shards();

@@ -162,7 +162,8 @@ pub(crate) struct Puppets {
 }
 
 pub(crate) fn kind(log: &Log, failing_starts: u32) -> Kind<Puppet> {
-    let (log, failing_starts) = (log.clone(), Arc::new(Mutex::new(failing_starts)));
+    let log = log.clone();
+    let failing_starts = Arc::new(Mutex::new(failing_starts));
     Kind::new("puppets", move |key| Puppet {
         key: *key,
         log: log.clone(),

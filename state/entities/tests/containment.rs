@@ -147,7 +147,8 @@ fn plain(account: &Account) -> (Accounts, Child) {
 }
 
 async fn persistent(account: &Account) -> (Accounts, System, Tree) {
-    let (store, account) = (open(&SimulatedDisk::seeded(1)).await, account.clone());
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let account = account.clone();
     let factory = move |_, _| std::future::ready(Ok(account.clone()));
     let (accounts, child) = Kind::persistent("accounts", &store, factory).child();
     let (system, tree) = start([child]).await;
@@ -172,9 +173,11 @@ async fn one_ask_of_a_cycle_of_persistent_entities_times_out() {
     let (accounts, _system, _tree) = persistent(&Account::default()).await;
     let (others, child) = plain(&Account::default());
     let _others = start([child]).await;
-    let (alice, bob) = ((&accounts, "alice"), (&accounts, "bob"));
+    let alice = (&accounts, "alice");
+    let bob = (&accounts, "bob");
     for cycle in [&[alice, bob][..], &[alice, (&others, "eve"), bob]] {
-        let (log, began) = (LogCapture::start(tracing::Level::WARN), Instant::now());
+        let log = LogCapture::start(tracing::Level::WARN);
+        let began = Instant::now();
         assert_eq!(ask_in_a_cycle(cycle).await, [AskError::Timeout]);
         assert_eq!(began.elapsed().as_secs(), 10);
         assert!(format!("{log:?}").contains("deadlock"), "{log:?}");
@@ -274,19 +277,22 @@ async fn oversized_key_is_rejected_before_an_activation() {
 
 #[tokio::test(start_paused = true)]
 async fn killed_tree_releases_its_entities_tasks_and_store() {
-    let (directory, account) = (temp_dir(), Account::default());
+    let directory = temp_dir();
+    let account = Account::default();
     let open = || {
         StoreOptions::new()
             .inline()
             .open(Files::at(directory.path()))
     };
-    let (store, made) = (open().await.unwrap(), account.clone());
+    let store = open().await.unwrap();
+    let made = account.clone();
     let factory = move |_, _| std::future::ready(Ok(made.clone()));
     let (accounts, child) = Kind::persistent("accounts", &store, factory).child();
     let (reminders, scheduler) = Reminders::new("accounts", &store, &accounts);
     let (_system, tree) = start([child, scheduler]).await;
     // The handler never returns, and a reminder waits behind it.
-    let (alice, never) = ("alice".to_owned(), Arc::new(Barrier::new(2)));
+    let alice = "alice".to_owned();
+    let never = Arc::new(Barrier::new(2));
     let hang = Msg::AskOther(accounts.clone(), "bob".into(), never, Reply::from_fn(drop));
     accounts.tell(&alice, hang).await.unwrap();
     reminders.set(&alice, "n", SECOND, Paid(1)).await.unwrap();

@@ -95,7 +95,8 @@ async fn an_actor_can_be_an_entity_and_its_mailbox_outlives_its_crashes() {
 async fn factory_failure_takes_down_only_its_own_entity() {
     let (greeters, child) = greeters().child();
     let (_system, _tree) = start([child]).await;
-    let (nobody, alice) = ("nobody".to_owned(), "alice".to_owned());
+    let nobody = "nobody".to_owned();
+    let alice = "alice".to_owned();
     let asked = greeters.ask(&nobody, Greet::Hello).await;
     assert_eq!(asked, Err(AskError::Dead));
     let told = greeters.tell(&nobody, Greet::Stop).await;
@@ -329,7 +330,8 @@ async fn reminders_activate_their_entity_on_time_across_a_restart() {
     let take = || std::mem::take(&mut *heard.lock().unwrap());
     let trials = async || {
         let store = open(&disk).await;
-        let (heard, fails) = (heard.clone(), fails.clone());
+        let heard = heard.clone();
+        let fails = fails.clone();
         let trial = move |key: &u32| Trial {
             key: *key,
             heard: heard.clone(),

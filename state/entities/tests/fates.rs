@@ -123,9 +123,11 @@ const MESSAGES: u32 = 80;
 const KEYS: usize = 8;
 
 async fn run(env: Env) {
-    let (seed, system) = (env.seed(), env.system().clone());
+    let seed = env.seed();
+    let system = env.system().clone();
     let mut random = Random::new(seed);
-    let (handled, is_busy) = (Handled::default(), Arc::default());
+    let handled = Handled::default();
+    let is_busy = Arc::default();
     let away = Arc::new(Away::default());
     let seen = handled.clone();
     let (entities, child) = Kind::new("erratic", move |key: &u32| {
@@ -158,7 +160,8 @@ async fn run(env: Env) {
     let told = Arc::new(Mutex::new(Vec::new()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|sender| {
-            let (entities, told) = (entities.clone(), told.clone());
+            let entities = entities.clone();
+            let told = told.clone();
             let mut random = Random::new(seed ^ (1000 + u64::from(sender)));
             env.spawn(async move {
                 for number in 0..MESSAGES {

@@ -82,7 +82,8 @@ async fn entities_waiting_for_each_others_capacity_do_not_deadlock() {
     let puppets = puppets(|kind| kind.queue(1)).await;
     let held = [puppets.hold(1).await, puppets.hold(2).await];
     let tell = |key, other| {
-        let (entities, others) = (puppets.entities.clone(), puppets.entities.clone());
+        let entities = puppets.entities.clone();
+        let others = puppets.entities.clone();
         tokio::spawn(async move {
             let tell = |reply| Msg::TellOther(others, other, 5, reply);
             entities.ask(&key, tell).await
@@ -104,7 +105,8 @@ async fn cycle_of_asks_does_not_deadlock() {
     let puppets = puppets(|kind| kind).await;
     let held = [puppets.hold(1).await, puppets.hold(2).await];
     let ask = |key, other| {
-        let (entities, others) = (puppets.entities.clone(), puppets.entities.clone());
+        let entities = puppets.entities.clone();
+        let others = puppets.entities.clone();
         tokio::spawn(async move {
             let ask = |reply| Msg::AskOther(others, other, reply);
             entities.ask(&key, ask).await.expect("it goes on")

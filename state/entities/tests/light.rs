@@ -89,7 +89,8 @@ impl Bank {
 
     /// The factory passes its `Init` to `use_init`.
     async fn with(use_init: impl Fn(Init<Msg>) + Send + Sync + 'static) -> Self {
-        let (store, log) = (open(&SimulatedDisk::seeded(1)).await, Log::default());
+        let store = open(&SimulatedDisk::seeded(1)).await;
+        let log = Log::default();
         let starts = log.clone();
         let kind = Kind::persistent("accounts", &store, move |_, init: Init<Msg>| {
             let last_exit = init.last_exit().map_or("none", |exit| exit.kind());
@@ -139,10 +140,8 @@ impl Bank {
     /// Appends a payment behind the entity's back, so that its next write conflicts.
     async fn interfere(&self) {
         let cents = 100_u64.to_le_bytes();
-        let (journal, event) = (
-            self.store.journal("accounts/1"),
-            NewEvent::new("paid", 1, &cents),
-        );
+        let journal = self.store.journal("accounts/1");
+        let event = NewEvent::new("paid", 1, &cents);
         journal.append(Expected::Any, &[event]).await.unwrap();
     }
 }
@@ -331,7 +330,8 @@ async fn write_is_settled_while_the_next_handler_waits() {
         (false, Ok(2), 2),
         (true, Err(AskError::CrashedWhileHandling), 101),
     ] {
-        let (bank, release) = (Bank::new().await, Arc::new(Notify::new()));
+        let bank = Bank::new().await;
+        let release = Arc::new(Notify::new());
         assert_eq!(bank.pay().await, Ok(1));
         if conflicts {
             bank.interfere().await;

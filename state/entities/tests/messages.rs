@@ -87,9 +87,11 @@ async fn a_message_that_expires_in_the_queue_of_its_entity_is_not_handled() {
 async fn receipt_is_reported_only_after_the_message_is_handled() {
     let puppets = puppets(|kind| kind).await;
     let release = puppets.hold(1).await;
-    let (handled, failed) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicU32::new(0)));
+    let handled = Arc::new(AtomicU32::new(0));
+    let failed = Arc::new(AtomicU32::new(0));
     for msg in [Msg::Note(1), Msg::Fail] {
-        let (handled, failed) = (handled.clone(), failed.clone());
+        let handled = handled.clone();
+        let failed = failed.clone();
         let receipt = Receipt::new(move |was_handled| {
             let count = if was_handled { &handled } else { &failed };
             count.fetch_add(1, Ordering::SeqCst);

@@ -141,7 +141,8 @@ impl App {
     }
 
     async fn on(model: Model, disk: &SimulatedDisk) -> Self {
-        let (store, reader) = (open(disk).await, Reader::default());
+        let store = open(disk).await;
+        let reader = Reader::default();
         let made = reader.clone();
         let (entities, child) = match model {
             Model::Plain => Kind::new("readers", move |_| made.clone()).child(),
@@ -316,12 +317,14 @@ async fn restarted_scheduler_waits_for_the_deliveries_in_flight() {
 /// Uses the same calls as sharding, which has one scheduler for the store of each range.
 #[tokio::test(start_paused = true)]
 async fn moving_shard_takes_its_reminders_along_once() {
-    let (reader, others) = (Reader::default(), Others::default());
+    let reader = Reader::default();
+    let others = Others::default();
     let made = reader.clone();
     let kind = Kind::new("readers", move |_| made.clone());
     let (entities, child) = kind.child_with(Arc::new(others.clone()));
     let (system, _tree) = start([child]).await;
-    let (shards, shard) = (entities.shards(), ShardId::of(&1u32));
+    let shards = entities.shards();
+    let shard = ShardId::of(&1u32);
     let disk = SimulatedDisk::seeded(1);
     for (token, expected) in [(1, "brief"), (2, "queued")] {
         shards.open(shard, Token(token)).await.unwrap();

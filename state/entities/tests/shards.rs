@@ -76,7 +76,8 @@ async fn shared() -> (
     Shards<u32, Msg>,
     Arc<Mutex<Vec<ShardChange>>>,
 ) {
-    let (log, others) = (Log::default(), Others::default());
+    let log = Log::default();
+    let others = Others::default();
     let changes = Arc::new(Mutex::new(Vec::new()));
     let seen = changes.clone();
     let watched = kind(&log, 0).watch_shards(move |change| seen.lock().unwrap().push(change));
@@ -191,10 +192,12 @@ async fn closing_shard_hands_off_its_queues_and_waits_for_handlers() {
 /// If the message went through the host, the same sender's next message could overtake it.
 #[tokio::test(start_paused = true)]
 async fn waiting_sender_keeps_its_message_when_the_shard_closes() {
-    let (log, others) = (Log::default(), Others::default());
+    let log = Log::default();
+    let others = Others::default();
     let (entities, child) = kind(&log, 0).queue(2).child_with(Arc::new(others.clone()));
     let puppets = start(log, entities, child).await;
-    let (shards, shard) = (puppets.entities.shards(), ShardId::of(&1u32));
+    let shards = puppets.entities.shards();
+    let shard = ShardId::of(&1u32);
     shards.open(shard, TOKEN).await.unwrap();
     let _release = puppets.hold(1).await;
     for number in 0..2 {
@@ -216,7 +219,8 @@ async fn handler_is_cancelled_at_the_deadline_and_its_ask_fails() {
     let (puppets, _, shards, _) = shared().await;
     let shard = ShardId::of(&1u32);
     shards.open(shard, TOKEN).await.unwrap();
-    let (other, entities) = (4_000, puppets.entities.clone());
+    let other = 4_000;
+    let entities = puppets.entities.clone();
     // That key's shard is not open, so the ask gets no reply.
     let ask = puppets
         .entities
@@ -236,7 +240,8 @@ async fn handler_is_cancelled_at_the_deadline_and_its_ask_fails() {
 #[tokio::test(start_paused = true)]
 async fn an_earlier_failure_does_not_keep_a_shard_open_until_the_deadline() {
     let (puppets, _others, shards, _) = shared().await;
-    let (shard, finish) = (ShardId::of(&1u32), Arc::new(tokio::sync::Notify::new()));
+    let shard = ShardId::of(&1u32);
+    let finish = Arc::new(tokio::sync::Notify::new());
     shards.open(shard, TOKEN).await.unwrap();
     for message in [Msg::Fail, Msg::Wait(finish.clone())] {
         assert!(puppets.entities.tell(&1, message).await.is_ok());

@@ -105,7 +105,8 @@ async fn a_plain_persistent_actor_does_not_start_with_another_model() {
 }
 
 async fn events_to_state(journal: Journal) -> Result<(), Failure> {
-    let (mut balance, mut replay) = (0, journal.replay(..));
+    let mut balance = 0;
+    let mut replay = journal.replay(..);
     while let Some(events) = replay.next().await? {
         for event in events.iter() {
             let paid = Paid::decode(event.name, event.version, event.payload);

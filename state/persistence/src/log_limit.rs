@@ -20,7 +20,8 @@ pub(crate) struct LogPeriod(Mutex<Option<(Instant, u64)>>);
 impl LogPeriod {
     /// Counts a line, and returns how many more this period allows, or `None` above the limit.
     pub(crate) fn admit(&self) -> Option<u64> {
-        let (mut period, now) = (self.0.locked(), env::now());
+        let mut period = self.0.locked();
+        let now = env::now();
         period.take_if(|(started, _)| now - *started >= PERIOD);
         let (_, lines) = period.get_or_insert((now, 0));
         *lines += 1;

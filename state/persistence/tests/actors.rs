@@ -357,7 +357,8 @@ impl EventSourced for Scribe {
 async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2]) -> (u64, u64) {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
-    let (own, other) = (store.journal("own"), store.journal("other"));
+    let own = store.journal("own");
+    let other = store.journal("other");
     let scribe = PersistentOptions::new().actor(Scribe(other.clone()), &own);
     let scribe = System::new("test").spawn(scribe);
     tokio::time::sleep(Duration::from_secs(1)).await;

@@ -91,7 +91,8 @@ fn restore(backup: &SimulatedDisk, moment: Moment) -> Result<Store, BackupError>
 fn restored_store_has_acknowledged_writes_and_a_new_identity() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
-        let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
+        let disk = SimulatedDisk::seeded(seed);
+        let target = SimulatedDisk::seeded(seed + 1);
         let mut known = Known::default();
         let mut store = open(disk.storage());
         for _ in 0..1 + random.below(4) {
@@ -134,7 +135,8 @@ fn restored_store_has_acknowledged_writes_and_a_new_identity() {
 fn any_transaction_can_be_undone_by_restoring_to_its_position() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
-        let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
+        let disk = SimulatedDisk::seeded(seed);
+        let target = SimulatedDisk::seeded(seed + 1);
         let mut known = Known::default();
         let store = open(disk.storage());
         for _ in 0..3 {
@@ -174,7 +176,8 @@ fn next_ms() -> u64 {
 
 #[test]
 fn a_store_is_restored_to_a_time() {
-    let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let disk = SimulatedDisk::seeded(1);
+    let target = SimulatedDisk::seeded(2);
     let mut known = Known::default();
     let mut random = Random::new(1);
     let store = open(disk.storage());
@@ -201,7 +204,8 @@ fn a_store_is_restored_to_a_time() {
 
 #[test]
 fn backup_copies_only_new_data() {
-    let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let disk = SimulatedDisk::seeded(1);
+    let target = SimulatedDisk::seeded(2);
     let store = open(disk.storage());
     let mut known = Known::default();
     known.work(&store, &mut Random::new(1), 200);
@@ -227,7 +231,8 @@ fn backup_copies_only_new_data() {
 fn power_cut_during_a_backup_keeps_the_last_complete_one() {
     for_seeds(100, |seed| {
         let mut random = Random::new(seed);
-        let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
+        let disk = SimulatedDisk::seeded(seed);
+        let target = SimulatedDisk::seeded(seed + 1);
         let store = open(disk.storage());
         let mut known = Known::default();
         let mut last_whole = None;
@@ -322,7 +327,8 @@ fn damaged_backup_file_fails_the_drill_and_is_named() {
         let (file, bytes) = &files[seed as usize % files.len()];
         let at = random.below(bytes.len() as u64);
         target.flip(file, at, 1 << random.below(8));
-        let (checked, drill) = (Backup::on(target.storage()).check(), drill(&target));
+        let checked = Backup::on(target.storage()).check();
+        let drill = drill(&target);
         match drill {
             Err(error) => {
                 assert!(error.to_string().contains(file.as_str()), "{error}");
@@ -345,7 +351,8 @@ fn damaged_backup_file_fails_the_drill_and_is_named() {
 
 #[test]
 fn drill_reports_how_far_the_backup_is_behind() {
-    let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let disk = SimulatedDisk::seeded(1);
+    let target = SimulatedDisk::seeded(2);
     let store = open(disk.storage());
     let mut known = Known::default();
     let mut random = Random::new(1);
@@ -387,7 +394,8 @@ fn store_truncated_at_damage_cannot_continue_its_backup() {
     let mut refused = 0;
     for seed in 0..100 {
         let mut random = Random::new(seed);
-        let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
+        let disk = SimulatedDisk::seeded(seed);
+        let target = SimulatedDisk::seeded(seed + 1);
         let store = open(disk.storage());
         let mut known = Known::default();
         known.work(&store, &mut random, 30);
@@ -424,7 +432,8 @@ fn store_truncated_at_damage_cannot_continue_its_backup() {
 
 #[test]
 fn backup_and_store_cannot_be_used_as_each_other() {
-    let (disk, target) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let disk = SimulatedDisk::seeded(1);
+    let target = SimulatedDisk::seeded(2);
     let store = open(disk.storage());
     Known::default().work(&store, &mut Random::new(1), 20);
     store
@@ -448,7 +457,8 @@ fn backup_and_store_cannot_be_used_as_each_other() {
 #[test]
 fn backup_refuses_a_replica_that_reused_a_segment_number() {
     let [disk, other, target] = [1, 2, 3].map(SimulatedDisk::seeded);
-    let (mut known, mut random) = (Known::default(), Random::new(1));
+    let mut known = Known::default();
+    let mut random = Random::new(1);
     let store = open(disk.storage());
     known.work(&store, &mut random, 5);
     disk.kill();

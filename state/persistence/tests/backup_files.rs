@@ -29,15 +29,20 @@ fn count(store: &Store, journal: &str) -> u64 {
 
 #[test]
 fn backups_are_consistent_during_writes_and_compaction() {
-    let (directory, inside, outside) = (temp_dir(), temp_dir(), temp_dir());
+    let directory = temp_dir();
+    let inside = temp_dir();
+    let outside = temp_dir();
     let store = open(directory.path()).expect("it opens");
-    let (is_over, answered) = (AtomicBool::new(false), AtomicU64::new(0));
+    let is_over = AtomicBool::new(false);
+    let answered = AtomicU64::new(0);
     let has_first_file = || directory.path().join("log-0000000001").exists();
     std::thread::scope(|scope| {
         // Each transaction appends to both `a` and `b`. The events of `c` are deleted at once,
         // which causes compaction.
         scope.spawn(|| {
-            let (a, b, c) = (store.journal("a"), store.journal("b"), store.journal("c"));
+            let a = store.journal("a");
+            let b = store.journal("b");
+            let c = store.journal("c");
             for number in 1_u64.. {
                 if is_over.load(Ordering::Relaxed) {
                     return;
@@ -72,7 +77,8 @@ fn backups_are_consistent_during_writes_and_compaction() {
                 let restored = Backup::at(backup.path()).restore(copy.path(), Moment::Newest);
                 restored.expect("it is restored");
                 let copy = open(copy.path()).expect("it opens");
-                let (a, b) = (count(&copy, "a"), count(&copy, "b"));
+                let a = count(&copy, "a");
+                let b = count(&copy, "b");
                 assert!(a == b && a >= before, "{a}, {b}, {before}");
             }
         }
@@ -101,7 +107,8 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 #[cfg(unix)]
 #[test]
 fn copy_of_a_store_opens_only_if_the_original_is_not_running() {
-    let (directory, copied) = (temp_dir(), temp_dir());
+    let directory = temp_dir();
+    let copied = temp_dir();
     let store = open(directory.path()).expect("it opens");
     let payload = 1_u64.to_le_bytes();
     let event = [NewEvent::new("counted", 1, &payload)];

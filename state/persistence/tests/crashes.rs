@@ -343,7 +343,8 @@ fn corrupt_byte_is_dropped_with_the_tail_or_reported() {
 impl Known {
     /// Reads a journal, which must have a prefix of these events. Returns the events that it lacks.
     fn unread(&self, journal: &Journal) -> Result<&[u64], ReadError> {
-        let (mut replay, mut read) = (journal.replay(..), 0);
+        let mut replay = journal.replay(..);
+        let mut read = 0;
         while let Some(events) = replay.next_blocking()? {
             for event in events.iter() {
                 assert_eq!(event.payload[..8], self.events[read].to_le_bytes());

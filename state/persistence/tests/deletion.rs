@@ -30,7 +30,8 @@ fn append(journal: &Journal, text: &str) -> Appending {
 }
 
 fn notes(journal: &Journal) -> Vec<String> {
-    let (mut replay, mut notes) = (journal.replay(..), Vec::new());
+    let mut replay = journal.replay(..);
+    let mut notes = Vec::new();
     while let Some(events) = replay.next_blocking().unwrap() {
         let texts = events.iter().map(|it| String::from_utf8_lossy(it.payload));
         notes.extend(texts.map(String::from));
@@ -103,7 +104,8 @@ async fn a_deleted_journal_is_gone_and_its_name_starts_again() {
 #[tokio::test]
 async fn a_deletion_commits_with_its_transaction_or_not_at_all() {
     let store = open_inline(&disk(1));
-    let (a, b) = (store.journal("a"), store.journal("b"));
+    let a = store.journal("a");
+    let b = store.journal("b");
     append(&a, "old").await.unwrap();
     let transaction = |expected| {
         let transaction = store.transaction().delete(&a, Expected::At(1));
@@ -136,7 +138,8 @@ async fn appends_that_are_queued_behind_a_deletion_go_to_the_new_journal() {
 #[tokio::test]
 async fn a_stale_handle_does_not_mistake_the_new_journal_for_the_old_one() {
     let store = open_inline(&disk(1));
-    let (stale, other) = (store.journal("a"), store.journal("a"));
+    let stale = store.journal("a");
+    let other = store.journal("a");
     append(&stale, "old").await.unwrap();
     let mut replay = stale.replay(..);
     replay.next().await.unwrap();
@@ -174,7 +177,8 @@ async fn a_store_keeps_format_1_until_its_first_deletion() {
 
 #[tokio::test]
 async fn a_purge_removes_deleted_names_and_bytes_from_the_store_and_its_standby() {
-    let (here, there) = (disk(1), disk(2));
+    let here = disk(1);
+    let there = disk(2);
     let store = with_deleted_secret(&here).await;
     let source = Source::new(&store);
     let mut replica = StoreReplica::open(there.storage()).unwrap();
@@ -239,7 +243,8 @@ async fn a_follower_that_is_behind_reads_the_events_of_a_deleted_journal() {
 #[tokio::test]
 async fn a_journal_that_is_deleted_during_the_first_pass_is_skipped() {
     let store = open_inline(&disk(1));
-    let (a, b) = (store.journal("a"), store.journal("b"));
+    let a = store.journal("a");
+    let b = store.journal("b");
     // The first batch ends with these events.
     a.append(Expected::Any, &[note(""); 8192]).await.unwrap();
     append(&b, "old").await.unwrap();
@@ -254,9 +259,11 @@ async fn a_journal_that_is_deleted_during_the_first_pass_is_skipped() {
 
 #[tokio::test]
 async fn backups_restore_to_before_and_after_a_deletion() {
-    let (here, kept) = (disk(1), disk(2));
+    let here = disk(1);
+    let kept = disk(2);
     let store = open_inline(&here);
-    let (a, b) = (store.journal("a"), store.journal("b"));
+    let a = store.journal("a");
+    let b = store.journal("b");
     let backup = || Backup::on(kept.storage());
     append(&a, "old").await.unwrap();
     append(&b, "old").await.unwrap();
@@ -265,7 +272,8 @@ async fn backups_restore_to_before_and_after_a_deletion() {
     a.delete(Expected::Any).await.unwrap();
     b.delete(Expected::Any).await.unwrap();
     append(&b, "new").await.unwrap();
-    let (scratch, mut live) = (disk(3), StoreFiles::on(here.storage()));
+    let scratch = disk(3);
+    let mut live = StoreFiles::on(here.storage());
     let drill = backup().drill_on(|| scratch.storage(), Some(&mut live));
     drill.unwrap();
 
@@ -287,7 +295,8 @@ fn deletions_and_purges_survive_power_cuts_at_any_operation() {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
     let runtime = runtime.unwrap();
     for_seeds(100, |seed| {
-        let (mut random, disk) = (Random::new(seed), disk(seed));
+        let mut random = Random::new(seed);
+        let disk = disk(seed);
         // The contents before and after the last operation.
         let mut allowed = [BTreeMap::new(), BTreeMap::new()];
         for round in 0..8 {
@@ -303,7 +312,8 @@ fn deletions_and_purges_survive_power_cuts_at_any_operation() {
             assert!(allowed.contains(&model), "{model:?} {allowed:?}");
             for step in 0.. {
                 let name = format!("journal {}", random.below(5));
-                let (journal, before) = (store.journal(&*name), model.clone());
+                let journal = store.journal(&*name);
+                let before = model.clone();
                 let text = format!("{round} {step} {}", "x".repeat(random.below(900) as usize));
                 let is_done = match random.below(12) {
                     0 => runtime.block_on(store.purge(Duration::ZERO)).is_ok(),

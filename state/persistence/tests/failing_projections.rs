@@ -81,7 +81,8 @@ impl Model {
     }
 
     fn child(&self, id: &str, store: &Store) -> (Child, ProjectionHandle) {
-        let (model, follow) = (self.clone(), Follow::all().named("model"));
+        let model = self.clone();
+        let follow = Follow::all().named("model");
         ProjectionOptions::new().child(id, store, follow, move || {
             let mut table = model.table();
             table.instances += 1;
@@ -203,7 +204,8 @@ async fn a_bad_event_is_isolated_reported_and_can_be_skipped() {
         .into_iter()
         .flat_map(|cause| setups.map(|setup| (cause, setup)))
     {
-        let (store, model) = (new_store(), Model::new(is_in_memory));
+        let store = new_store();
+        let model = Model::new(is_in_memory);
         let events = [1, 2, bad, 3];
         append(&store, if is_at_start { &events } else { &[] });
         let (tree, handle) = model.start(&store).await;
@@ -227,7 +229,8 @@ async fn a_bad_event_is_isolated_reported_and_can_be_skipped() {
 
 #[tokio::test(start_paused = true)]
 async fn a_failure_a_skip_and_the_recovery_are_each_logged_once() {
-    let (store, model) = (new_store(), Model::new(true));
+    let store = new_store();
+    let model = Model::new(true);
     append(&store, &[1]);
     let (_tree, handle) = model.start(&store).await;
     let log = LogCapture::start(tracing::Level::INFO);
@@ -252,7 +255,8 @@ async fn a_failure_a_skip_and_the_recovery_are_each_logged_once() {
 
 #[tokio::test(start_paused = true)]
 async fn a_model_that_fails_in_many_stores_does_not_silence_another() {
-    let (model, stores) = (Model::new(true), [(); 6].map(|()| new_store()));
+    let model = Model::new(true);
+    let stores = [(); 6].map(|()| new_store());
     let log = LogCapture::start(tracing::Level::WARN);
     let children = (1..6).map(|index| model.child(&format!("part-{index}"), &stores[index]).0);
     let _many = start_strict(&System::new("test"), children.collect()).await;
@@ -269,7 +273,8 @@ async fn a_model_that_fails_in_many_stores_does_not_silence_another() {
 
 #[tokio::test(start_paused = true)]
 async fn a_skip_survives_a_power_cut_and_ends_with_a_rebuild() {
-    let (disk, model) = (SimulatedDisk::seeded(1), Model::new(true));
+    let disk = SimulatedDisk::seeded(1);
+    let model = Model::new(true);
     let store = open_inline(&disk);
     append(&store, &[REFUSED, 1]);
     let (tree, handle) = model.start(&store).await;
@@ -294,7 +299,8 @@ async fn a_skip_survives_a_power_cut_and_ends_with_a_rebuild() {
 #[tokio::test(start_paused = true)]
 async fn a_skip_does_not_apply_to_a_new_journal_with_the_same_name() {
     for skips_first in [true, false] {
-        let (store, model) = (new_store(), Model::new(false));
+        let store = new_store();
+        let model = Model::new(false);
         let (tree, handle) = model.start(&store).await;
         append(&store, &[1]);
         sleep(MINUTE).await;
@@ -316,7 +322,8 @@ async fn a_skip_does_not_apply_to_a_new_journal_with_the_same_name() {
 
 #[tokio::test(start_paused = true)]
 async fn a_rebuild_is_refused_if_followed_events_were_deleted() {
-    let (store, model) = (new_store(), Model::new(false));
+    let store = new_store();
+    let model = Model::new(false);
     append(&store, &[1, 2]);
     let (tree, handle) = model.start(&store).await;
     sleep(MINUTE).await;
@@ -333,7 +340,8 @@ async fn a_rebuild_is_refused_if_followed_events_were_deleted() {
 
 #[tokio::test(start_paused = true)]
 async fn an_operator_skips_and_rebuilds_through_actions() {
-    let (store, model) = (new_store(), Model::new(false));
+    let store = new_store();
+    let model = Model::new(false);
     let (tree, _) = model.start(&store).await;
     let action = |verb: &str| {
         let mut offered = tree.system().actions_at("/app/model").into_iter();
@@ -367,7 +375,8 @@ async fn an_operator_skips_and_rebuilds_through_actions() {
 
 #[tokio::test(start_paused = true)]
 async fn a_failure_before_the_first_event_does_not_fail_the_start() {
-    let (store, model) = (new_store(), Model::new(false));
+    let store = new_store();
+    let model = Model::new(false);
     append(&store, &[1]);
     model.table().factory_panics = true;
     let (tree, handle) = model.start(&store).await;
@@ -384,7 +393,8 @@ async fn a_failure_before_the_first_event_does_not_fail_the_start() {
 
 #[tokio::test(start_paused = true)]
 async fn failures_of_the_store_are_reported_and_retried() {
-    let (disk, model) = (SimulatedDisk::seeded(1), Model::new(true));
+    let disk = SimulatedDisk::seeded(1);
+    let model = Model::new(true);
     let store = open_inline(&disk);
     append(&store, &[1, 2]);
     disk.inject(Operation::Read, 0, Fault::Fails);
@@ -406,7 +416,8 @@ async fn failures_of_the_store_are_reported_and_retried() {
 
 #[tokio::test(start_paused = true)]
 async fn a_stalled_read_model_degrades_health_and_does_not_block_the_start() {
-    let (store, model) = (new_store(), Model::new(false));
+    let store = new_store();
+    let model = Model::new(false);
     model.table().resume_hangs = true;
     let (tree, handle) = model.start(&store).await;
     assert_failing(&tree, &["stalled", "Projection::resume"]);
@@ -455,11 +466,13 @@ fn isolation_delivers_each_good_event_once_in_whole_transactions() {
 }
 
 async fn isolate(mut random: Random) {
-    let (store, model) = (new_store(), Model::new(false));
+    let store = new_store();
+    let model = Model::new(false);
     // With a saved cursor, the retries read in commit order instead of journal by journal.
     append(&store, &[100]);
     let (tree, handle) = model.start(&store).await;
-    let (mut good, mut bad) = (vec![100], Vec::new());
+    let mut good = vec![100];
+    let mut bad = Vec::new();
     // The good events of a transaction have its number.
     for number in 0..12 {
         let mut events = Vec::new();

@@ -174,10 +174,12 @@ fn a_damaged_mark_and_unrelated_files_do_not_keep_a_store_from_opening() {
 #[cfg(unix)]
 #[test]
 fn a_symlinked_log_file_is_read_and_a_broken_link_is_named() {
-    let (directory, elsewhere) = (temp_dir(), temp_dir());
+    let directory = temp_dir();
+    let elsewhere = temp_dir();
     let newest = fill(&directory).pop().expect("there are some");
     fs::remove_file(directory.path().join("END")).expect("a removal");
-    let (moved, unmounted) = (elsewhere.path().join("a"), elsewhere.path().join("b"));
+    let moved = elsewhere.path().join("a");
+    let unmounted = elsewhere.path().join("b");
     fs::rename(&newest, &unmounted).expect("a rename");
     std::os::unix::fs::symlink(&moved, &newest).expect("a link");
     let message = open(&directory).unwrap_err().to_string();

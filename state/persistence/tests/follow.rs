@@ -155,7 +155,8 @@ async fn unread_deleted_events_are_an_error_that_names_the_journal() {
 
 #[tokio::test(start_paused = true)]
 async fn a_cursor_of_another_store_is_refused() {
-    let (one, other) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let one = SimulatedDisk::seeded(1);
+    let other = SimulatedDisk::seeded(2);
     let follower = Follow::all().open(&open(&one), Cursor::start()).unwrap();
     let error = Follow::all().open(&open(&other), follower.cursor().clone());
     assert!(matches!(error, Err(FollowError::OtherHistory { .. })));
@@ -380,7 +381,8 @@ fn each_event_comes_once_in_order_despite_crashes_and_compaction() {
                             *known = to.max(*known);
                         }
                         1 | 2 => {
-                            let (pages, is_saved) = (1 + random.below(4), !random.one_in(4));
+                            let pages = 1 + random.below(4);
+                            let is_saved = !random.one_in(4);
                             let reading = saved.read(&follow, &store, &deleted, pages, is_saved);
                             if !reading.await {
                                 assert!(keep < 1 << 30, "nothing was over the limit");

@@ -312,9 +312,11 @@ async fn projection_into_the_same_store_counts_once_after_power_cuts() {
 
 #[tokio::test(start_paused = true)]
 async fn an_interval_bounds_the_commits_and_an_idle_projection_writes_nothing() {
-    let (store, system) = (open(&SimulatedDisk::seeded(1)), System::new("test"));
+    let store = open(&SimulatedDisk::seeded(1));
+    let system = System::new("test");
     let options = ProjectionOptions::new().interval(Duration::from_millis(500));
-    let (follow, reader) = (Follow::journals("account/"), store.clone());
+    let follow = Follow::journals("account/");
+    let reader = store.clone();
     let sums = move || Sums(reader.clone());
     let (run, handle) = options.run(
         &system,
@@ -373,12 +375,15 @@ async fn a_read_model_is_not_cleared_if_deleted_events_prevent_its_rebuild() {
 
 #[tokio::test(start_paused = true)]
 async fn many_failing_projections_of_one_name_are_summarized_in_health() {
-    let (system, database) = (System::new("test"), Database::default());
+    let system = System::new("test");
+    let database = Database::default();
     database.0.lock().unwrap().is_away = true;
     for seed in 0..10 {
-        let (store, database) = (open(&SimulatedDisk::seeded(seed)), database.clone());
+        let store = open(&SimulatedDisk::seeded(seed));
+        let database = database.clone();
         pay(&store, "account/anna", 2, 5).await;
-        let (path, factory) = (format!("totals/{seed}").into(), move || database.clone());
+        let path = format!("totals/{seed}").into();
+        let factory = move || database.clone();
         let options = ProjectionOptions::new();
         tokio::spawn(
             options

@@ -78,7 +78,8 @@ fn files_and_backups_of_format_1_open() {
     }
     check(&copy(GOLDEN));
 
-    let (backup, restored) = (copy(BACKUP), temp_dir());
+    let backup = copy(BACKUP);
+    let restored = temp_dir();
     let written = Backup::at(backup.path()).restore(restored.path(), Moment::Newest);
     written.expect("it is restored");
     check(&restored);

@@ -102,10 +102,12 @@ async fn open(directory: &Path) -> Store {
 }
 
 async fn start(store: &Store, clock: fn() -> SystemTime, heard: &Heard) -> (Tree, ActorRef<Msg>) {
-    let (of_clerk, fired) = (store.clone(), heard.fired.clone());
+    let of_clerk = store.clone();
+    let fired = heard.fired.clone();
     let options = PersistentOptions::new();
     let clerk = options.child("clerk", &store.journal("clerk"), move |init| {
-        let (store, fired) = (of_clerk.clone(), fired.clone());
+        let store = of_clerk.clone();
+        let fired = fired.clone();
         async move {
             let timers = Timers::load_by(clock, &store, "clerk", init.myself(), Msg::Due);
             Ok(Clerk {

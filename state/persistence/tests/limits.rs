@@ -151,7 +151,8 @@ async fn a_rejected_message_leaves_the_timers_unchanged() {
     use Step::{Cancel, Persist, Timer};
     let (_store, _tree, writer) = start("writer").await;
     assert_eq!(run(&writer, vec![Timer("kept".into())]).await, Ok((0, 1)));
-    let (first, second) = (Timer("new".into()), Timer("newer".into()));
+    let first = Timer("new".into());
+    let second = Timer("newer".into());
     let rejected = vec![Cancel("kept"), first, second, Persist(usize::MAX)];
     assert_eq!(run(&writer, rejected).await, Err(AskError::NotEncoded));
     assert_eq!(run(&writer, Vec::new()).await, Ok((0, 1)));
@@ -183,7 +184,8 @@ async fn an_oversized_snapshot_is_not_saved_and_the_actor_keeps_running() {
         sleep(Duration::from_secs(1)).await;
     }
     assert_eq!(run(&writer, Vec::new()).await, Ok((18 * MIB, 0)));
-    let (journal, payload) = (store.journal("writer"), vec![0; 18 * MIB]);
+    let journal = store.journal("writer");
+    let payload = vec![0; 18 * MIB];
     let saved = journal
         .save_snapshot(2, NewEvent::new("blob", 1, &payload))
         .await;

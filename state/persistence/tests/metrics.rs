@@ -62,7 +62,8 @@ fn append(store: &Store) -> bool {
 
 #[test]
 fn stores_of_one_name_are_summed_and_their_counters_do_not_fall() {
-    let (system, other_system) = (System::new("test"), System::new("test"));
+    let system = System::new("test");
+    let other_system = System::new("test");
     let disks = [1, 2].map(SimulatedDisk::seeded);
     let [first, second] = disks.each_ref().map(open_inline);
     for store in [&first, &second, &second] {

@@ -72,7 +72,8 @@ fn append(store: &Store, journal: &str, payload: &[u8]) -> u64 {
 }
 
 fn count(store: &Store, journal: &str) -> Result<usize, ReadError> {
-    let (mut replay, mut count) = (store.journal(journal).replay(..), 0);
+    let mut replay = store.journal(journal).replay(..);
+    let mut count = 0;
     while let Some(events) = replay.next_blocking()? {
         count += events.iter().count();
     }
@@ -82,7 +83,8 @@ fn count(store: &Store, journal: &str) -> Result<usize, ReadError> {
 /// Returns a store with an event and a snapshot in a finished file. Each of its next three reads
 /// finds its file retired.
 fn racing() -> Store {
-    let (disk, before) = (disk(), Before::default());
+    let disk = disk();
+    let before = Before::default();
     let storage = Slow(disk.storage(), before.clone());
     let store = StoreOptions::new().inline().open_blocking(storage);
     let store = store.expect("it opens");
@@ -94,7 +96,8 @@ fn racing() -> Store {
         append(&store, "waste", &[7; 1000]);
     }
     for _ in 0..3 {
-        let (store, disk) = (store.clone(), disk.clone());
+        let store = store.clone();
+        let disk = disk.clone();
         let retire = move |file: &FileName| {
             while disk.contents().iter().any(|(name, _)| name == file) {
                 let last = append(&store, "waste", &[7; 1000]);

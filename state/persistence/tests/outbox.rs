@@ -117,7 +117,8 @@ async fn send(outbox: &Outbox<Number>, numbers: impl IntoIterator<Item = u64>) {
 #[tokio::test(start_paused = true)]
 async fn message_is_delivered_once_if_nothing_fails() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let first = outbox.send(Number(1)).await.expect("it is queued");
     let tree = start(vec![receiver.sender(&outbox)]).await;
     let second = outbox.send(Number(2)).await.expect("it is queued");
@@ -137,8 +138,10 @@ async fn message_is_delivered_once_if_nothing_fails() {
 async fn crash_before_the_record_repeats_delivery_with_the_same_key() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
-    let (power, got) = (disk.clone(), receiver.clone());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
+    let power = disk.clone();
+    let got = receiver.clone();
     let sender = outbox.sender("sender", move |delivery| {
         got.get(&delivery);
         power.cut_power();
@@ -200,7 +203,8 @@ impl EventSourced for Forwarder {
 async fn actor_messages_are_delivered_only_if_its_events_are_written() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let forwarder = outbox.clone();
     let actor = Child::persistent("forwarder", &store, move |_init| {
         let outbox = forwarder.clone();
@@ -229,7 +233,8 @@ async fn actor_messages_are_delivered_only_if_its_events_are_written() {
 #[tokio::test(start_paused = true)]
 async fn a_transaction_queues_messages_with_its_other_writes_or_not_at_all() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let carts = store.journal("carts");
     let event = [NewEvent::new("paid", 1, &[])];
     for (number, expected) in [(1, 0), (2, 0), (3, 1)] {
@@ -250,7 +255,8 @@ async fn a_transaction_queues_messages_with_its_other_writes_or_not_at_all() {
 #[tokio::test(start_paused = true)]
 async fn messages_wait_only_for_those_with_the_same_ordering_key() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let got = receiver.clone();
     let sender = outbox.sender("sender", move |delivery: Delivery<Number>| {
         let got = got.clone();
@@ -314,7 +320,8 @@ async fn delivery_starts_slowly_and_respects_the_concurrency_limit() {
 #[tokio::test(start_paused = true)]
 async fn dead_letters_are_listed_and_can_be_resent_or_discarded() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let options = SenderOptions::new().attempts_max(4);
     let sender = options.child("sender", &outbox, |delivery: Delivery<Number>| async move {
         match delivery.message.0 {
@@ -367,7 +374,8 @@ async fn undecodable_message_becomes_a_decodable_dead_letter() {
     }
     let newer = Outbox::new(&store, "numbers");
     newer.send(Newer).await.expect("it is queued");
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let tree = start(vec![receiver.sender(&outbox)]).await;
     send(&outbox, [1]).await;
     sleep(Duration::from_secs(1)).await;
@@ -385,12 +393,14 @@ async fn undecodable_message_becomes_a_decodable_dead_letter() {
 #[tokio::test(start_paused = true)]
 async fn an_open_breaker_holds_everything_back_and_costs_no_attempt() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let breaker = BreakerConfig::default()
         .min_calls(3)
         .open_for(Duration::from_secs(60));
     let breaker = Arc::new(breaker.build().expect("valid"));
-    let (got, began) = (receiver.clone(), Instant::now());
+    let got = receiver.clone();
+    let began = Instant::now();
     let options = SenderOptions::new().attempts_max(10).breaker(breaker);
     let calls = Arc::new(Mutex::new(0));
     let counting = calls.clone();
@@ -423,7 +433,8 @@ async fn an_open_breaker_holds_everything_back_and_costs_no_attempt() {
 #[tokio::test(start_paused = true)]
 async fn a_budget_slows_retries_down_and_loses_none() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let budget = BudgetConfig::default().ratio(0.0).reserve_per_second(1.0);
     let backoff = BackoffConfig::default().first(Duration::from_millis(1));
     let options = SenderOptions::new()
@@ -450,8 +461,10 @@ async fn a_budget_slows_retries_down_and_loses_none() {
 async fn a_full_disk_delays_the_record_and_repeats_no_call() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
-    let (filling, got) = (disk.clone(), receiver.clone());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
+    let filling = disk.clone();
+    let got = receiver.clone();
     let sender = outbox.sender("sender", move |delivery| {
         got.get(&delivery);
         filling.inject(Operation::Append, 0, Fault::IsFull);
@@ -489,7 +502,8 @@ async fn delivered_messages_are_deleted_while_an_old_one_is_pending() {
     assert!(gone.is_err(), "most of it is deleted");
     tree.shutdown().await;
 
-    let (outbox, receiver) = (Outbox::new(&open(&disk).await, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&open(&disk).await, "numbers");
+    let receiver = Receiver::new();
     let tree = start(vec![receiver.sender(&outbox)]).await;
     sleep(Duration::from_secs(1)).await;
     assert_eq!((receiver.numbers(), receiver.keys()), (vec![0], vec![key]));
@@ -499,7 +513,8 @@ async fn delivered_messages_are_deleted_while_an_old_one_is_pending() {
 #[tokio::test(start_paused = true)]
 async fn messages_beyond_the_memory_limit_are_delivered_in_order() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     send(&outbox, 0..300).await;
     let got = receiver.clone();
     let options = SenderOptions::new().concurrency(1).memory(1000);
@@ -517,7 +532,8 @@ async fn messages_beyond_the_memory_limit_are_delivered_in_order() {
 #[tokio::test(start_paused = true)]
 async fn second_sender_and_unencodable_message_are_refused() {
     let store = open(&SimulatedDisk::seeded(1)).await;
-    let (outbox, receiver) = (Outbox::new(&store, "numbers"), Receiver::new());
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
     let refused = outbox.send(Number(u64::MAX)).await;
     assert!(matches!(refused, Err(OutboxError::NotEncoded(_))));
     let tree = start(vec![receiver.sender(&outbox)]).await;
@@ -554,10 +570,12 @@ async fn survive(seed: u64) {
         let store = open(&disk).await;
         let outbox = Outbox::new(&store, "numbers");
         let trouble = if life == 4 { 0 } else { 1 + random.below(5) };
-        let (got, dice) = (receiver.clone(), Mutex::new(random.clone()));
+        let got = receiver.clone();
+        let dice = Mutex::new(random.clone());
         let options = SenderOptions::new().concurrency(4).attempts_max(1000);
         let sender = options.child("sender", &outbox, move |delivery: Delivery<Number>| {
-            let (got, roll) = (got.clone(), dice.lock().unwrap().below(20));
+            let got = got.clone();
+            let roll = dice.lock().unwrap().below(20);
             async move {
                 match roll {
                     0..5 if roll < trouble => Err(NotDelivered::transient("busy")),
@@ -616,7 +634,8 @@ async fn message_is_not_sent_until_the_standby_has_it() {
         .unwrap();
     let source = Source::new(&store);
     let mut copy = StoreReplica::open(SimulatedDisk::seeded(2).storage()).unwrap();
-    let (outbox, receiver) = (Outbox::new(&store, "out"), Receiver::new());
+    let outbox = Outbox::new(&store, "out");
+    let receiver = Receiver::new();
     let tree = start(vec![receiver.sender(&outbox)]).await;
     let queue = |number| {
         let added = outbox.add_to(store.transaction(), Number(number));

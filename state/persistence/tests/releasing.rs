@@ -78,7 +78,8 @@ impl<S: Storage> Storage for Pausing<S> {
 /// Cancels an open while its storage is paused. The storage continues when the first result is
 /// dropped, and has been dropped itself when the second has no other references.
 async fn cancel_open(inner: impl Storage, before_claim: bool) -> (impl Send, Arc<Notify>) {
-    let (has_paused, (resume, resumed)) = (Arc::new(Notify::new()), channel());
+    let has_paused = Arc::new(Notify::new());
+    let (resume, resumed) = channel();
     let storage = Pausing {
         inner,
         before_claim,
@@ -165,11 +166,15 @@ impl Projection for Hanging {
 
 #[tokio::test]
 async fn killed_children_release_their_store_tasks_and_reports() {
-    let (directory, system, hanging) = (temp_dir(), System::new("test"), Hanging::default());
+    let directory = temp_dir();
+    let system = System::new("test");
+    let hanging = Hanging::default();
     let store = Store::open(Files::at(directory.path())).await.unwrap();
     store.register_metrics(&system, "main");
     let outbox = Outbox::<Blob>::new(&store, "mail");
-    let (receiver, model, shared) = (hanging.clone(), hanging.clone(), store.clone());
+    let receiver = hanging.clone();
+    let model = hanging.clone();
+    let shared = store.clone();
     let children = vec![
         outbox.sender("mail", move |_| receiver.clone().hang()),
         Child::projection("model", &store, Follow::journal("a"), move || model.clone()),

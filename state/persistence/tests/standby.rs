@@ -27,7 +27,8 @@ fn append(journal: &Journal, number: u64) -> treewarden_persistence::Appending {
 }
 
 async fn numbers(journal: &Journal) -> Vec<u64> {
-    let (mut replay, mut numbers) = (journal.replay(..), Vec::new());
+    let mut replay = journal.replay(..);
+    let mut numbers = Vec::new();
     loop {
         match replay.next().await {
             Ok(Some(events)) => {
@@ -63,10 +64,8 @@ async fn lose_machines(seed: u64) {
         true => StoreOptions::new().standby(None),
         false => StoreOptions::new(),
     };
-    let (here, there) = (
-        SimulatedDisk::seeded(seed).file_length(16 << 10),
-        SimulatedDisk::seeded(!seed).file_length(16 << 10),
-    );
+    let here = SimulatedDisk::seeded(seed).file_length(16 << 10);
+    let there = SimulatedDisk::seeded(!seed).file_length(16 << 10);
     let mut store = open(&here, options()).await;
     let mut copy = StoreReplica::open(there.storage()).unwrap();
     let mut answered = vec![Vec::new(); JOURNALS.len()];
@@ -144,7 +143,8 @@ fn promoted_replica_has_all_fetched_and_synchronous_writes() {
 #[tokio::test(start_paused = true)]
 async fn former_source_becomes_a_replica_unless_it_has_diverged() {
     for went_on_alone in [false, true] {
-        let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+        let here = SimulatedDisk::seeded(1);
+        let there = SimulatedDisk::seeded(2);
         let store = open(&here, StoreOptions::new()).await;
         append(&store.journal("a"), 1).await.unwrap();
         let mut copy = StoreReplica::open(there.storage()).unwrap();
@@ -174,10 +174,8 @@ async fn former_source_becomes_a_replica_unless_it_has_diverged() {
 #[tokio::test(start_paused = true)]
 async fn replica_of_another_store_is_refused() {
     let disks = [1, 2, 3].map(SimulatedDisk::seeded);
-    let (one, other) = (
-        open(&disks[0], StoreOptions::new()).await,
-        open(&disks[1], StoreOptions::new()).await,
-    );
+    let one = open(&disks[0], StoreOptions::new()).await;
+    let other = open(&disks[1], StoreOptions::new()).await;
     let mut copy = StoreReplica::open(disks[2].storage()).unwrap();
     follow(&mut copy, &Source::new(&one)).await.unwrap();
     let followed = follow(&mut copy, &Source::new(&other)).await;
@@ -189,7 +187,8 @@ async fn replica_of_another_store_is_refused() {
 
 #[tokio::test(start_paused = true)]
 async fn source_responds_at_the_next_write_and_lag_is_reported() {
-    let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let here = SimulatedDisk::seeded(1);
+    let there = SimulatedDisk::seeded(2);
     let store = open(&here, StoreOptions::new()).await;
     let source = Source::new(&store);
     let mut copy = StoreReplica::open(there.storage()).unwrap();
@@ -235,7 +234,8 @@ async fn fenced_store_acknowledges_nothing() {
 /// This test uses real time, because the store's thread reads the real clock.
 #[tokio::test]
 async fn store_continues_alone_after_timeout_until_replica_catches_up() {
-    let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let here = SimulatedDisk::seeded(1);
+    let there = SimulatedDisk::seeded(2);
     let options = StoreOptions::new().standby(Duration::from_millis(50));
     let store = options.open(here.storage()).await.unwrap();
     let journal = store.journal("a");

@@ -71,7 +71,8 @@ async fn fenced_store_does_not_report_its_last_events_as_damaged() {
 async fn fenced_store_does_not_report_its_last_state_as_damaged() {
     let disk = SimulatedDisk::seeded(1);
     let first = open(&disk, 7).await.unwrap();
-    let (journal, state) = (first.journal("ada"), NewEvent::new("name", 1, b"Ada"));
+    let journal = first.journal("ada");
+    let state = NewEvent::new("name", 1, b"Ada");
     journal.put(Expected::Any, state).await.unwrap();
     let _second = open(&disk, 8).await.unwrap();
     let error = journal.snapshot(u64::MAX).await.unwrap_err();

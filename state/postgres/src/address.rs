@@ -100,7 +100,8 @@ impl Address {
         environment: Environment<'_>,
         home: Option<PathBuf>,
     ) -> Result<Self, AddressError> {
-        let (config, servers) = (config(parameters)?, servers(parameters)?);
+        let config = config(parameters)?;
+        let servers = servers(parameters)?;
         if !matches!(
             parameters.get("gssencmode"),
             None | Some("disable" | "prefer")
@@ -226,7 +227,8 @@ fn config(parameters: &Parameters) -> Result<Config, AddressError> {
 }
 
 fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
-    let (hosts, ips) = (parameters.list("host"), parameters.list("hostaddr"));
+    let hosts = parameters.list("host");
+    let ips = parameters.list("hostaddr");
     let count = hosts.len().max(ips.len());
     if count == 0 {
         return Err(AddressError::new(

@@ -54,7 +54,8 @@ impl Address {
             true => Random::new(fresh_seed()).shuffle(&mut servers),
             false => servers.rotate_left(self.first_server.load(Relaxed)),
         }
-        let (mut kind, mut causes) = (ConnectErrorKind::Other, Vec::new());
+        let mut kind = ConnectErrorKind::Other;
+        let mut causes = Vec::new();
         for (index, server) in servers {
             let mut turn = Turn {
                 first: &self.first_server,

@@ -24,7 +24,8 @@ pub(crate) fn password(file: &Path, server: &Server, config: &Config) -> Option<
     let user = user
         .or_else(|| std::env::var("USER").ok())
         .unwrap_or_default();
-    let (port, database) = (server.port.to_string(), config.get_dbname());
+    let port = server.port.to_string();
+    let database = config.get_dbname();
     let find = |host| find(&text, [host, &port, database.unwrap_or(&user), &user]);
     let alias = server.is_socket().then_some("localhost");
     let password = find(&server.host).or_else(|| find(alias?))?;
@@ -52,7 +53,8 @@ fn find(text: &str, wanted: [&str; 4]) -> Option<String> {
 
 /// Returns the first field without its backslash escapes, and the text after its colon.
 fn field(line: &str) -> (String, Option<&str>) {
-    let (mut field, mut rest) = (String::new(), line.chars());
+    let mut field = String::new();
+    let mut rest = line.chars();
     while let Some(next) = rest.next() {
         match next {
             ':' => return (field, Some(rest.as_str())),

@@ -108,7 +108,8 @@ impl Verifier {
         roots: &RootCertStore,
         now: UnixTime,
     ) -> Result<(), Error> {
-        let (certificate, all) = (ParsedCertificate::try_from(der)?, self.algorithms.all);
+        let certificate = ParsedCertificate::try_from(der)?;
+        let all = self.algorithms.all;
         verify_server_cert_signed_by_trust_anchor(&certificate, roots, intermediates, now, all)
     }
 

@@ -166,8 +166,10 @@ impl ChildKind for BlockingKind {
             last_exit: self.last_exit.locked().clone(),
         };
         let context = Arc::new(context);
-        let (function, killed) = (self.function.clone(), self.killed.clone());
-        let (last_exit, on_thread) = (self.last_exit.clone(), context.clone());
+        let function = self.function.clone();
+        let killed = self.killed.clone();
+        let last_exit = self.last_exit.clone();
+        let on_thread = context.clone();
         let spawned = thread_of(&self.child.path).spawn(move || {
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);

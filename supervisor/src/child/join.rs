@@ -47,7 +47,8 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
             Ok(runtime) => runtime,
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
-        let (spawner, orders) = (self.spawner.clone(), self.orders.renew());
+        let spawner = self.spawner.clone();
+        let orders = self.orders.renew();
         let ChildContext {
             system, path: name, ..
         } = &self.child;

@@ -193,7 +193,8 @@ impl Child {
         let state = Arc::new(tokio::sync::Mutex::new(state));
         let make = Arc::new(make);
         Self::actor(id, move |_| {
-            let (state, make) = (Kept::take(state.clone()), make.clone());
+            let state = Kept::take(state.clone());
+            let make = make.clone();
             async move { Ok(make(state.await)) }
         })
     }
@@ -486,7 +487,8 @@ impl Child {
     /// ```
     /// use treewarden_supervisor::{Child, Supervisor};
     ///
-    /// # let (connect, import) = (std::future::pending::<()>, std::future::pending::<()>);
+    /// # let connect = std::future::pending::<()>;
+    /// # let import = std::future::pending::<()>;
     /// let app = Supervisor::one_for_one("app")
     ///     .child(Child::future("database", connect))
     ///     .child(Child::future("importer", import).waits_for("database"));

@@ -230,7 +230,8 @@ impl ChildKind for TaskKind {
             last_exit: self.last_exit.clone(),
             style: self.style,
         };
-        let (factory, style) = (self.factory.clone(), self.style);
+        let factory = self.factory.clone();
+        let style = self.style;
         let ChildContext {
             system, path: name, ..
         } = &self.child;

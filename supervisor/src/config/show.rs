@@ -23,7 +23,8 @@ fn line(field: &str, value: &str, place: Option<&Origin>) -> String {
 
 /// Formats the program's own settings.
 pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
-    let (mut text, mut section) = (String::new(), Names::new());
+    let mut text = String::new();
+    let mut section = Names::new();
     for (names, value) in typed::fields(own) {
         let Some((name, sections)) = names.split_last() else {
             continue;

@@ -84,7 +84,8 @@ impl Tuner {
     /// Applies the rules to one specification. Returns the resulting settings and the indexes of
     /// the matching rules.
     fn set<T>(&self, path: &str, target: &mut T, fields: &[Field<T>]) -> (Vec<Shown>, Vec<usize>) {
-        let (mut shown, mut used) = (Vec::new(), Vec::new());
+        let mut shown = Vec::new();
+        let mut used = Vec::new();
         for field in fields {
             if !(field.is_there)(target) {
                 continue;

@@ -71,7 +71,8 @@ fn flip(
 }
 
 fn attempt<T: DeserializeOwned>(field: &Field, flipped: &[Place]) -> Attempt<T> {
-    let (mut track, mut ignored) = (Track::new(), Vec::new());
+    let mut track = Track::new();
+    let mut ignored = Vec::new();
     let fields = serde_path_to_error::Deserializer::new(Reader { field, flipped }, &mut track);
     let note = |path: IgnoredPath<'_>| ignored.push(names_of(&path));
     match serde_ignored::deserialize(fields, note) {

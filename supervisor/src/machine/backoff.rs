@@ -134,7 +134,8 @@ mod tests {
         let backoff = Backoff::exponential(MS(100), MS(1000)).jitter(0.5);
         let mut random = Random::new(7);
         for n in 1..200 {
-            let (full, delay) = (backoff.delay(n, 0), backoff.delay(n, random.next_u64()));
+            let full = backoff.delay(n, 0);
+            let delay = backoff.delay(n, random.next_u64());
             assert!(
                 delay <= full && delay >= full / 2,
                 "failure {n}: {delay:?} of {full:?}"

@@ -389,7 +389,8 @@ impl<H, R> Children<H, R> {
         let first_free = self.first_free;
         let slot = &mut self.slots[key.index()];
         let child = slot.child.take()?;
-        let (earlier, later) = (slot.earlier, slot.later);
+        let earlier = slot.earlier;
+        let later = slot.later;
         slot.serial = slot.serial.wrapping_add(1);
         slot.later = first_free;
         self.first_free = key.index;
@@ -450,7 +451,8 @@ impl<H, R> Children<H, R> {
         };
         let is_present = !child.status.is_without_instance();
         let before = std::mem::replace(&mut child.spec, Arc::new(spec));
-        let (role, significant) = (child.spec.role, child.spec.significant);
+        let role = child.spec.role;
+        let significant = child.spec.significant;
         let is_supervisor = |role| usize::from(role == ChildRole::Supervisor);
         self.supervisors = self.supervisors + is_supervisor(role) - is_supervisor(before.role);
         if is_present {

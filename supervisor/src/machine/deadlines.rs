@@ -46,7 +46,8 @@ impl<H, R: Reason> Machine<H, R> {
 
     fn kill_overdue(&mut self, key: ChildKey, deadline: Deadline, abandon: bool) {
         let Some(child) = self.visit(key) else { return };
-        let (id, generation) = (child.spec.id.clone(), child.generation);
+        let id = child.spec.id.clone();
+        let generation = child.generation;
         let starting = match deadline.purpose {
             DeadlinePurpose::Hung => {
                 if abandon {

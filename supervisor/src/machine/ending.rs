@@ -79,7 +79,8 @@ impl<H, R: Reason> Machine<H, R> {
             let Some(child) = self.visit(key) else {
                 continue;
             };
-            let (status, shutdown) = (child.status(), child.spec.shutdown);
+            let status = child.status();
+            let shutdown = child.spec.shutdown;
             let own_timeout = child.spec.timeout_together(Duration::MAX);
             let restart_after = self.restart_after_end(key, &cause);
             if !status.is_live() {

@@ -71,7 +71,8 @@ impl RestartLog {
     /// Logs a restart at `now`. Returns `false` if it exceeds the limit.
     pub(crate) fn admits(&mut self, now: Duration) -> bool {
         let Intensity { limit, period, .. } = self.intensity;
-        let (now, period) = (self.measured(now), self.measured(period));
+        let now = self.measured(now);
+        let period = self.measured(period);
         // No entry can expire until a whole period has passed since the epoch.
         if let Some(oldest_kept) = now.checked_sub(period) {
             let is_old = |at: &Duration| *at < oldest_kept;

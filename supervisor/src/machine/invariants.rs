@@ -33,7 +33,8 @@ impl<H, R: Reason> Machine<H, R> {
                 continue;
             };
             let holds = |what: &str, holds: bool| {
-                let (id, status) = (&child.spec.id, child.status());
+                let id = &child.spec.id;
+                let status = child.status();
                 assert!(holds, "{what}: {id} is {status:?} in {:?}", self.activity);
             };
             holds("it is linked in start order", self.children.is_linked(key));
@@ -191,7 +192,8 @@ mod tests {
             machine.activity = Activity::RestartOne { child: a };
         });
         check("a deadline belongs to", |machine, _| {
-            let (purpose, after) = (DeadlinePurpose::Stop, Duration::from_secs(1));
+            let purpose = DeadlinePurpose::Stop;
+            let after = Duration::from_secs(1);
             machine.set_deadline(purpose, after, Duration::ZERO);
         });
     }

@@ -154,7 +154,8 @@ impl<H, R: Reason> Machine<H, R> {
         let at = now.saturating_add(LOOK_EVERY.mul_f64(1.0 - random_share));
         self.pause(key, at, Some(missing.clone()), Until::Look);
         if waited_for.as_ref() != Some(&missing) {
-            let (id, need) = (self.id_of(key), missing);
+            let id = self.id_of(key);
+            let need = missing;
             self.report(key, Report::Waiting { id, need });
         }
         if waited_for.is_none() {

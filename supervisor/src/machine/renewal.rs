@@ -126,7 +126,8 @@ impl<H, R: Reason> Machine<H, R> {
         if watched.old_at.is_some_and(|at| at <= now) {
             watched.is_due.get_or_insert(Due::Age);
         }
-        let (generation, is_due) = (watched.generation, watched.is_due);
+        let generation = watched.generation;
+        let is_due = watched.is_due;
         let is_meant = |child: &super::Child<H, R>| {
             let is_current = child.generation == generation && child.status() == Status::Running;
             // A change of specification may have removed the setting.
@@ -212,7 +213,8 @@ impl<H, R: Reason> Machine<H, R> {
 
     fn renew_child(&mut self, key: ChildKey, due: Due) {
         let Some(child) = self.visit(key) else { return };
-        let (id, generation) = (child.spec.id.clone(), child.generation);
+        let id = child.spec.id.clone();
+        let generation = child.generation;
         self.renewals.watched.remove(&key);
         self.renewals.latest = Some((key, generation));
         self.report(

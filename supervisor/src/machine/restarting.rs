@@ -31,11 +31,9 @@ impl<H, R: Reason> Machine<H, R> {
         {
             child.record_failure(now, reason.clone());
         }
-        let (id, generation, significant) = (
-            child.spec.id.clone(),
-            child.generation,
-            child.spec.significant,
-        );
+        let id = child.spec.id.clone();
+        let generation = child.generation;
+        let significant = child.spec.significant;
         self.report(
             key,
             Report::Exited {

@@ -47,7 +47,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         child.generation += 1;
         child.is_start_overdue = false;
-        let (generation, timeout) = (child.generation, child.spec.start_timeout);
+        let generation = child.generation;
+        let timeout = child.spec.start_timeout;
         let restart = child.spec.restart;
         self.tell_own_restart(key, restart);
         self.command(Command::Start {
@@ -70,7 +71,8 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         }
         child.started_at = now;
-        let (id, has_extras) = (child.spec.id.clone(), child.spec.extras.is_some());
+        let id = child.spec.id.clone();
+        let has_extras = child.spec.extras.is_some();
         self.children.set_status(key, Status::Running);
         self.clear_deadline();
         if has_extras {
@@ -104,7 +106,8 @@ impl<H, R: Reason> Machine<H, R> {
             Status::Stopping => return self.handle_stopped_without_reason(key, now),
             _ => return,
         }
-        let (id, restart) = (child.spec.id.clone(), child.spec.restart);
+        let id = child.spec.id.clone();
+        let restart = child.spec.restart;
         let later = self.children.later(key);
         self.children.set_status(key, Status::Stopped);
         self.clear_deadline();
@@ -135,7 +138,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         child.record_failure(now, reason.clone());
         child.count_failure(now);
-        let (id, generation) = (child.spec.id.clone(), child.generation);
+        let id = child.spec.id.clone();
+        let generation = child.generation;
         self.report(
             key,
             Report::StartFailed {

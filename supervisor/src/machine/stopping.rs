@@ -29,7 +29,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else {
             return Stopping::Done;
         };
-        let (shutdown, status) = (child.spec.shutdown, child.status());
+        let shutdown = child.spec.shutdown;
+        let status = child.status();
         if matches!(status, Status::Running | Status::Ended) {
             self.forget_failures_if_healthy(key, now);
         }
@@ -103,7 +104,8 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.children.get(key) else {
             return;
         };
-        let (id, generation) = (child.spec.id.clone(), child.generation);
+        let id = child.spec.id.clone();
+        let generation = child.generation;
         let is_killed_with_all = matches!(
             self.activity,
             Activity::StopTogether {
@@ -138,7 +140,8 @@ impl<H, R: Reason> Machine<H, R> {
     /// A child that had been told to stop declined to start instead.
     pub(super) fn handle_stopped_without_reason(&mut self, key: ChildKey, now: Duration) {
         let Some(child) = self.visit(key) else { return };
-        let (id, generation) = (child.spec.id.clone(), child.generation);
+        let id = child.spec.id.clone();
+        let generation = child.generation;
         self.report(key, Report::Stopped { id, generation });
         self.proceed_after_stop(key, now);
     }

@@ -553,7 +553,8 @@ impl<H, R: Reason> Machine<H, R> {
         self.cancel_backoff(key);
         self.forget_renewal(key);
         if let Some(child) = self.children.remove(key) {
-            let (restarts, role) = (child.restarts, child.spec.role);
+            let restarts = child.restarts;
+            let role = child.spec.role;
             self.removed.push_back((key, child));
             self.command(Command::Remove {
                 child: key,

@@ -244,7 +244,8 @@ impl<M: Send + 'static> Workers<M> {
         let inner = self.inner.clone();
         let resizing = tokio::spawn(async move {
             let _turn = inner.resizing.lock().await;
-            let (before, after) = (inner.workers.locked().len(), workers.max(1));
+            let before = inner.workers.locked().len();
+            let after = workers.max(1);
             match after < before {
                 true => inner.shrink(before, after).await,
                 false => inner.grow(before, after).await,

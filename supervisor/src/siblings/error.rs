@@ -40,7 +40,8 @@ pub enum SiblingError {
 
 impl SiblingError {
     pub(super) fn missing(name: impl Into<Arc<str>>) -> Self {
-        let (name, present) = (name.into(), Vec::new());
+        let name = name.into();
+        let present = Vec::new();
         SiblingError::Missing { name, present }
     }
 }

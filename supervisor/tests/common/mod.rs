@@ -114,9 +114,11 @@ pub(crate) fn faulty(id: &'static str, log: &Log, plan: &FaultPlan<Order>) -> Ch
 
 /// Returns a puppet whose starts fail while the counter is above zero. Each failure decrements it.
 pub(crate) fn failing(id: &'static str, log: &Log, failures: &Arc<Mutex<u32>>) -> Child {
-    let (log, failures) = (log.clone(), failures.clone());
+    let log = log.clone();
+    let failures = failures.clone();
     Child::actor(id, move |_| {
-        let (log, failures) = (log.clone(), failures.clone());
+        let log = log.clone();
+        let failures = failures.clone();
         async move {
             let mut left = failures.lock().expect("no test panics while it counts");
             if *left > 0 {

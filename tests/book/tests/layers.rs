@@ -23,10 +23,12 @@ fn layers() -> Vec<String> {
 }
 
 fn sources() -> Sources {
-    let (mut sources, mut modules) = (Sources::new(), vec![Path::new()]);
+    let mut sources = Sources::new();
+    let mut modules = vec![Path::new()];
     while let Some(parent) = modules.pop() {
         for entry in fs::read_dir(root().join("app/src").join(parent.join("/"))).unwrap() {
-            let (file, mut module) = (entry.unwrap().path(), parent.clone());
+            let file = entry.unwrap().path();
+            let mut module = parent.clone();
             let name = file.file_stem().unwrap().to_str().unwrap();
             module.extend((!["lib", "mod"].contains(&name)).then(|| name.into()));
             match file.is_dir() {
@@ -100,9 +102,12 @@ fn read_tree<'a>(
 /// Returns the paths into the crate that a file has, in imports and elsewhere. The re-exports of
 /// its own modules are left out, because they are not uses.
 fn paths_in(sources: &Sources, module: &Path) -> Vec<Path> {
-    let (mut tokens, mut paths) = (&sources[module][..], Vec::new());
+    let mut tokens = &sources[module][..];
+    let mut paths = Vec::new();
     // The inline modules, each with the depth of its braces.
-    let (mut current, mut inline, mut depth) = (module.clone(), Vec::new(), 0);
+    let mut current = module.clone();
+    let mut inline = Vec::new();
+    let mut depth = 0;
     let mut previous = ["", ""];
     while let [token, rest @ ..] = tokens {
         let is_child = || sources.contains_key(&[&module[..], &tokens[..1]].concat());
@@ -188,7 +193,8 @@ fn upward_imports(sources: &Sources) -> Vec<String> {
 fn large_cycles(sources: &Sources) -> BTreeSet<Vec<String>> {
     let imports = imports(sources);
     let reachable = |start| {
-        let (mut seen, mut next) = (BTreeSet::new(), vec![start]);
+        let mut seen = BTreeSet::new();
+        let mut next = vec![start];
         while let Some(file) = next.pop() {
             let used = imports.get(file).into_iter().flatten();
             next.extend(used.filter(|it| seen.insert(**it)));

@@ -10,7 +10,8 @@ fn locked_prereleases() -> impl Iterator<Item = (&'static str, &'static str)> {
     let packages = include_str!("../../../Cargo.lock").split("[[package]]");
     packages.skip(1).filter_map(|package| {
         let mut quoted = package.split('"').skip(1).step_by(2);
-        let (name, version) = (quoted.next().unwrap(), quoted.next().unwrap());
+        let name = quoted.next().unwrap();
+        let version = quoted.next().unwrap();
         let without_build = version.split('+').next().unwrap();
         without_build.contains('-').then_some((name, version))
     })

@@ -136,7 +136,8 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
 /// Returns each Rust block of a page as its preceding line, its info string and its code.
 fn rust_blocks(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut blocks = Vec::new();
-    let (mut lines, mut previous) = (page.lines().map(str::trim), "");
+    let mut lines = page.lines().map(str::trim);
+    let mut previous = "";
     while let Some(line) = lines.next() {
         if let Some(info) = line.strip_prefix("```") {
             let code = lines.by_ref().take_while(|line| *line != "```").collect();
@@ -151,7 +152,8 @@ fn rust_blocks(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
 
 #[test]
 fn every_excerpt_in_the_book_matches_its_source_file() {
-    let (mut excerpts, mut stale) = (0, Vec::new());
+    let mut excerpts = 0;
+    let mut stale = Vec::new();
     for page in markdown_files(&root().join("docs")) {
         for (marker, _, code) in rust_blocks(&read(&page)) {
             let Some(file) = marker.strip_prefix("<!-- from: ") else {

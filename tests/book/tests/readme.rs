@@ -52,8 +52,10 @@ fn fetch(port: u16, method_and_path: &str) -> String {
 #[cfg(target_os = "linux")]
 #[test]
 fn cluster_of_three_counts_through_each_node() {
-    let (dir, port) = (temp_dir(), free_port().to_string());
-    let (command, counter) = (built("treewarden"), built("examples/counter"));
+    let dir = temp_dir();
+    let port = free_port().to_string();
+    let command = built("treewarden");
+    let counter = built("examples/counter");
     // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
     let arguments = ["TREEWARDEN__SESSION=30s", &command, "dev", "--nodes", "3"];
     let place = ["--port", &port, "--dir", dir.path().to_str().unwrap()];
@@ -73,7 +75,8 @@ fn cluster_of_three_counts_through_each_node() {
 #[cfg(target_os = "linux")]
 #[test]
 fn auction_serves_its_page() {
-    let (dir, port) = (temp_dir(), free_port());
+    let dir = temp_dir();
+    let port = free_port();
     let command = [
         format!("TREEWARDEN__DATA_DIR={}", dir.path().display()),
         format!("TREEWARDEN__LISTEN=127.0.0.1:{port}"),

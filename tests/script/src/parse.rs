@@ -196,7 +196,8 @@ fn parse_flags(words: Vec<&str>) -> Result<Step, String> {
         let mut next = || words.next().ok_or_else(|| format!("{word} needs a value"));
         match word {
             "intensity" => {
-                let (limit, period) = (parse_number(next()?)?, parse_time(next()?)?);
+                let limit = parse_number(next()?)?;
+                let period = parse_time(next()?)?;
                 flags.intensity = Intensity {
                     limit,
                     period,

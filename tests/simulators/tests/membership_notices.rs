@@ -117,7 +117,8 @@ struct Flood {
 /// Makes `nodes` of eight nodes each post 80 notices every 200 ms, for four seconds.
 fn flood(nodes: usize, seed: u64) -> Flood {
     let mut world = formed(8, seed);
-    let (mut refused, mut taken) = (0, Vec::new());
+    let mut refused = 0;
+    let mut taken = Vec::new();
     for _ in 0..20 {
         for node in 0..nodes {
             for _ in 0..80 {
@@ -258,7 +259,8 @@ fn notices_do_not_delay_the_news_of_a_crash() {
         times.sort();
         times[times.len() / 2]
     };
-    let (without, with) = (median(false), median(true));
+    let without = median(false);
+    let with = median(true);
     println!("all know of a crash after {without:?}, and among notices after {with:?}");
     assert!(with < without * 3 / 2, "{without:?} and {with:?}");
 }

@@ -124,7 +124,8 @@ fn all_know_of_a_crash_at_about_the_same_time() {
         world.commit(Fault::Crash(2));
         run_for(&mut world, SECOND * 5);
         let found = told(&world, killed_at, accused);
-        let (first, last) = (found[0].1, found[found.len() - 1].1);
+        let first = found[0].1;
+        let last = found[found.len() - 1].1;
         assert!(found.len() >= 63, "seed {seed}: {} know", found.len());
         println!("seed {seed}: the first after {first:?}, the last after {last:?}");
         if last - first >= MS * 500 {
@@ -292,7 +293,8 @@ fn health_counter_rises_in_a_partition_and_resets_on_rejoin() {
 
 #[test]
 fn missing_nacks_of_accused_helpers_barely_affect_local_health() {
-    let (mut doubts, mut looks) = (0, 0);
+    let mut doubts = 0;
+    let mut looks = 0;
     for seed in 0..soak(4, 20) {
         let mut world = formed(24, seed);
         for node in 0..8 {
@@ -451,7 +453,8 @@ fn the_packets_of_a_member_do_not_grow_in_number_with_the_cluster() {
         run_for(&mut world, SECOND * 20);
         (world.traffic().0 - before) as f64 / 20.0 / nodes as f64
     };
-    let (few, many) = (packets_per_node_s(8), packets_per_node_s(128));
+    let few = packets_per_node_s(8);
+    let many = packets_per_node_s(128);
     println!("{few:.1} packets for each node and second among 8, {many:.1} among 128");
     assert!(many < few * 1.1, "{few} and {many}");
 }

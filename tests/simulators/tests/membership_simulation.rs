@@ -18,10 +18,12 @@ use treewarden_test_support::soak;
 #[test]
 fn every_live_node_ends_with_the_true_view() {
     let seeds = treewarden_test_support::seeds::seeds(soak(30, 150));
-    let (first, count) = (seeds.start, seeds.end - seeds.start);
+    let first = seeds.start;
+    let count = seeds.end - seeds.start;
     let next = AtomicU64::new(first);
     let failures = Mutex::new(Vec::new());
-    let (steps, slowest) = (AtomicU64::new(0), Mutex::new((Duration::ZERO, 0)));
+    let steps = AtomicU64::new(0);
+    let slowest = Mutex::new((Duration::ZERO, 0));
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..threads {

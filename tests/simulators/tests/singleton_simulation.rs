@@ -152,8 +152,10 @@ impl History {
 
     fn look(&mut self, node: usize) {
         let gone = self.seen_gone_by(node);
-        let (contact, part) = (self.config.contact, &mut self.parts[node]);
-        let (looks, look_at) = (self.world.now() >= part.look_at, &mut part.look_at);
+        let contact = self.config.contact;
+        let part = &mut self.parts[node];
+        let looks = self.world.now() >= part.look_at;
+        let look_at = &mut part.look_at;
         let seen = self.world.ask(node, |machine, now| {
             let members: Vec<Voter> = machine
                 .members()

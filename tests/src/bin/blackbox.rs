@@ -98,7 +98,8 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     if !(1..=10).contains(&plan.slowdown) {
         return Err("--slowdown must be between 1 and 10".into());
     }
-    let (deployment, name) = (plan.deployment, "test_node");
+    let deployment = plan.deployment;
+    let name = "test_node";
     if plan.program.is_empty() {
         plan.program = this.with_file_name(name).display().to_string();
     }
@@ -182,7 +183,10 @@ fn run(plan: &Plan) -> io::Result<bool> {
 fn command(plan: &Plan) -> String {
     let this = std::env::args().next().unwrap_or_default();
     let faults: Vec<_> = plan.faults.iter().map(|fault| fault.name).collect();
-    let (seed, nodes, faults, program) = (plan.seed, plan.nodes, faults.join(","), &plan.program);
+    let seed = plan.seed;
+    let nodes = plan.nodes;
+    let faults = faults.join(",");
+    let program = &plan.program;
     let mut command =
         format!("{this} --seed {seed} --nodes {nodes} --faults {faults} --program {program}");
     command += &format!(" --slowdown {}", plan.slowdown);

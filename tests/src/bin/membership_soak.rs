@@ -82,7 +82,8 @@ fn events(text: &str) -> Result<u64, lexopt::Error> {
     let plain: Result<u64, _> = text.replace('_', "").parse();
     let number = plain.ok().or_else(|| {
         let (digits, zeros) = text.split_once('e')?;
-        let (digits, zeros): (u64, u32) = (digits.parse().ok()?, zeros.parse().ok()?);
+        let digits: u64 = digits.parse().ok()?;
+        let zeros: u32 = zeros.parse().ok()?;
         digits.checked_mul(10u64.checked_pow(zeros)?)
     });
     match number {
@@ -93,11 +94,9 @@ fn events(text: &str) -> Result<u64, lexopt::Error> {
 
 fn run(plan: &Plan) -> ExitCode {
     let begun = Instant::now();
-    let (next, events, histories) = (
-        AtomicU64::new(plan.seed),
-        AtomicU64::new(0),
-        AtomicU64::new(0),
-    );
+    let next = AtomicU64::new(plan.seed);
+    let events = AtomicU64::new(0);
+    let histories = AtomicU64::new(0);
     let over = AtomicBool::new(false);
     let failure: Mutex<Option<String>> = Mutex::new(None);
     let told_at = Mutex::new(begun);
@@ -130,7 +129,8 @@ fn run(plan: &Plan) -> ExitCode {
             scope.spawn(work);
         }
     });
-    let (events, histories) = (events.into_inner(), histories.into_inner());
+    let events = events.into_inner();
+    let histories = histories.into_inner();
     let last = next.into_inner();
     println!(
         "{events} events in {histories} histories (seeds {} to {}), {:.0} s",

@@ -429,8 +429,10 @@ fn wipe(driver: &mut Driver) -> io::Result<()> {
     driver.start(&[node])?;
     let other_voter = driver.dir().join(node_name((node + 1) % 3));
     let replacing = std::thread::spawn(move || {
-        let (old, new) = (node_name(node), node_name(node));
-        let (order, since) = (Order::Replace { old, new }, Instant::now());
+        let old = node_name(node);
+        let new = node_name(node);
+        let order = Order::Replace { old, new };
+        let since = Instant::now();
         loop {
             std::thread::sleep(Duration::from_secs(1));
             match control::order(&other_voter.join("consensus"), &order) {

@@ -223,7 +223,8 @@ impl Cluster {
             .spawn()?;
         let input = child.stdin.take();
         let output = child.stdout.take().expect("the output is piped");
-        let (sender, process) = (self.sender.clone(), self.started[node]);
+        let sender = self.sender.clone();
+        let process = self.started[node];
         thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
                 let Ok(Line { at_us, said }) = serde_json::from_str(&line) else {

@@ -142,7 +142,8 @@ impl Lease for Client {
         owner: &'l str,
         ttl: Duration,
     ) -> LeaseFuture<'l, Token> {
-        let (name, owner) = (name.to_owned(), owner.to_owned());
+        let name = name.to_owned();
+        let owner = owner.to_owned();
         Box::pin(self.ask(Question::Acquire { name, owner, ttl }))
     }
 
@@ -152,7 +153,8 @@ impl Lease for Client {
         owner: &'l str,
         Token(token): Token,
     ) -> LeaseFuture<'l, ()> {
-        let (name, owner) = (name.to_owned(), owner.to_owned());
+        let name = name.to_owned();
+        let owner = owner.to_owned();
         let question = Question::Release { name, owner, token };
         Box::pin(async move { self.ask(question).await.map(drop) })
     }
@@ -167,7 +169,8 @@ mod tests {
     #[tokio::test]
     async fn desk_grants_exclusive_leases_and_fails_once_dropped() {
         let desk = Desk::open(TcpListener::bind("127.0.0.1:0").unwrap()).unwrap();
-        let (a, b) = (Client(desk.address()), Client(desk.address()));
+        let a = Client(desk.address());
+        let b = Client(desk.address());
         let token = a.acquire("work", "a", TTL).await.unwrap();
         assert_eq!(a.acquire("work", "a", TTL).await, Ok(token));
         assert_eq!(b.acquire("work", "b", TTL).await, Err(LeaseError::Held));

@@ -85,7 +85,8 @@ async fn send(node: Arc<Node>, per_s: u32) {
             // A full link rejects the message. That is fine, because a tell may be lost.
             let _ = line.to.try_tell(Envelope(parcel.clone()));
             if let Ok(permit) = under_way.clone().try_acquire_owned() {
-                let (to, acknowledged) = (line.to.clone(), true);
+                let to = line.to.clone();
+                let acknowledged = true;
                 let parcel = Parcel {
                     acknowledged,
                     ..parcel

@@ -20,7 +20,8 @@ const LARGE_ENTRIES: (usize, usize) = (1100, 63 << 10);
 /// Fails if the cluster does not work, or its history is not linearizable.
 pub fn write(dir: &Path, program: &str) -> io::Result<()> {
     let mut driver = Driver::new(Deployment::Assembled, program, 3, 1)?;
-    let (nodes, keys) = (driver.nodes(), Driver::all_keys());
+    let nodes = driver.nodes();
+    let keys = Driver::all_keys();
     driver.start(&nodes)?;
     // The lists take a snapshot after 16 events.
     for _ in 0..18 {

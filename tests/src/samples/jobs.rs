@@ -90,7 +90,8 @@ fn has_index_manifest(data_dir: &Path) -> io::Result<bool> {
 
 fn back_up(driver: &mut Driver, kind: &str) -> io::Result<()> {
     let act = |driver: &mut Driver, verb: &str, value: &str| -> io::Result<String> {
-        let (verb, value) = (verb.to_owned(), value.to_owned());
+        let verb = verb.to_owned();
+        let value = value.to_owned();
         let reply = ask(driver, 0, Step::Backup { verb, value })?;
         Ok(serde_json::from_value(reply)?)
     };
@@ -180,7 +181,8 @@ fn run(driver: &mut Driver, steps: impl FnOnce(&mut Driver) -> io::Result<()>) -
 
 /// Repeats a step until it succeeds, and returns its reply.
 fn ask(driver: &mut Driver, node: usize, step: Step) -> io::Result<Value> {
-    let (request, mut value) = (Request::Jobs(step), Value::Null);
+    let request = Request::Jobs(step);
+    let mut value = Value::Null;
     driver.until_solved(|driver| {
         let reply: Option<Result<Value, String>> = driver.inquire(node, &request)?;
         let Some(Ok(reply)) = reply else {

@@ -51,7 +51,8 @@ impl Replicated for Cart {
         let items: String = self.items.iter().cloned().collect();
         let mut newest: Vec<_> = self.newest.get_all().cloned().collect();
         newest.sort();
-        let (changes, newest) = (self.changes.value(), newest.concat());
+        let changes = self.changes.value();
+        let newest = newest.concat();
         cx.reply(
             reply,
             format!("{items}, {changes} changes, newest {newest}"),

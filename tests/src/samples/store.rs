@@ -278,7 +278,8 @@ pub async fn write(store: &Store, backup: Option<&Path>) -> Result<(), Failure> 
         application.meter(amount % 2, amount).await;
     }
     application.account("without/snapshot", 7).await;
-    let (key, day) = ("reminded".to_owned(), Duration::from_secs(86_400));
+    let key = "reminded".to_owned();
+    let day = Duration::from_secs(86_400);
     let reminders = &application.reminders;
     reminders.set(&key, "interest", day, Amount(500)).await?;
     for amount in [30, 40] {

@@ -25,7 +25,8 @@ pub fn status(response: &str) -> Option<u16> {
 }
 
 fn send(address: impl ToSocketAddrs, request: &str) -> io::Result<String> {
-    let (mut stream, mut response) = (TcpStream::connect(address)?, String::new());
+    let mut stream = TcpStream::connect(address)?;
+    let mut response = String::new();
     stream.set_read_timeout(Some(DEADLINE))?;
     stream.write_all(request.as_bytes())?;
     stream.read_to_string(&mut response).map(|_| response)

@@ -76,7 +76,8 @@ impl Server {
     }
 
     fn grant(&self, name: &str, owner: &str, ttl: Duration) -> Result<Token, LeaseError> {
-        let (mut state, now) = (self.state.locked(), Instant::now());
+        let mut state = self.state.locked();
+        let now = Instant::now();
         let until = now + ttl;
         if let Some(grant) = state.grants.get_mut(name).filter(|grant| grant.until > now) {
             if grant.owner != owner {

@@ -52,7 +52,8 @@ impl Server {
     }
 
     fn launch(bin: PathBuf, prepare: &str) -> Self {
-        let (programs, port) = (quoted(&bin), free_port());
+        let programs = quoted(&bin);
+        let port = free_port();
         let server = format!(
             "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 100 -B 16MB"
         );
@@ -64,7 +65,8 @@ impl Server {
     /// Copies the server's files, as a standby has them whose replication stops now. The copy
     /// replaces an earlier one.
     pub fn take_copy(&self) {
-        let (programs, folder) = (quoted(&self.bin), quoted(self.directory()));
+        let programs = quoted(&self.bin);
+        let folder = quoted(self.directory());
         run(&format!(
             "rm -rf {folder}/copy
              {programs}/pg_basebackup -d '{}' -D {folder}/copy -c fast --no-sync",
@@ -96,7 +98,8 @@ impl Server {
 
     /// Returns a URL that uses the server's Unix socket and needs no password.
     pub fn url(&self) -> String {
-        let (directory, port) = (self.directory().display(), self.port);
+        let directory = self.directory().display();
+        let port = self.port;
         format!("postgres://app@/postgres?host={directory}&port={port}")
     }
 

@@ -37,7 +37,8 @@ pub fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
     let threads = std::thread::available_parallelism().map_or(1, |count| count.get() as u64);
     std::thread::scope(|scope| {
         for thread in 0..threads {
-            let (seeds, property) = (seeds.clone(), &property);
+            let seeds = seeds.clone();
+            let property = &property;
             scope.spawn(move || {
                 for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                     if let Err(panic) = catch_unwind(AssertUnwindSafe(|| property(seed))) {

@@ -9,14 +9,14 @@ async fn backup_is_restored_into_postgresql_and_out_of_it() {
     let Some(server) = postgres::Server::shared() else {
         return;
     };
-    let (first, second) = (temp_dir(), temp_dir());
+    let first = temp_dir();
+    let second = temp_dir();
     back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
     for nodes in soak(&[1][..], &[1, 3]) {
-        let (restore, url) = (from(first.path()), server.url());
-        let (schema, dir) = (
-            format!("restored{nodes}"),
-            second.path().join(nodes.to_string()),
-        );
+        let restore = from(first.path());
+        let url = server.url();
+        let schema = format!("restored{nodes}");
+        let dir = second.path().join(nodes.to_string());
         let back = from(&dir);
         let configure = move |it| {
             restore(it)

@@ -11,7 +11,8 @@ async fn schema_is_refused_by_the_other_deployment_on_postgres() {
     let Some(server) = treewarden_test_support::postgres::Server::shared() else {
         return;
     };
-    let (url, dirs) = (server.url(), [(); 3].map(|()| temp_dir()));
+    let url = server.url();
+    let dirs = [(); 3].map(|()| temp_dir());
     let node = node_file(dirs[2].path(), &format!("{NODE}{VOTERS}"));
     let settings = |schema| {
         [
@@ -39,13 +40,15 @@ async fn process_on_postgres_exits_once_another_has_taken_over() {
     let Some(server) = treewarden_test_support::postgres::Server::shared() else {
         return;
     };
-    let (url, dirs) = (server.url(), [(); 2].map(|()| temp_dir()));
+    let url = server.url();
+    let dirs = [(); 2].map(|()| temp_dir());
     let settings = [
         ("TREEWARDEN__DATABASE_URL", &*url),
         ("TREEWARDEN__DATABASE_SCHEMA", "taken_over"),
     ];
     let mut app = open("shop", dirs[0].path(), &settings).await.unwrap();
-    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
+    let counters = build(&mut app).unwrap();
+    let system = app.system().clone();
     let tree = Supervisor::one_for_one("mine").child(app.child());
     let tree = tree.start(&system).await.unwrap();
     add(&counters, 1, 1).await.unwrap();
@@ -62,13 +65,15 @@ async fn store_that_disappears_while_the_app_runs_is_not_created_again() {
     let Some(server) = treewarden_test_support::postgres::Server::shared() else {
         return;
     };
-    let (url, dir) = (server.url(), temp_dir());
+    let url = server.url();
+    let dir = temp_dir();
     let settings = [
         ("TREEWARDEN__DATABASE_URL", &*url),
         ("TREEWARDEN__DATABASE_SCHEMA", "disappearing"),
     ];
     let mut app = open("shop", dir.path(), &settings).await.unwrap();
-    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
+    let counters = build(&mut app).unwrap();
+    let system = app.system().clone();
     let tree = Supervisor::one_for_one("mine").child(app.child());
     let _tree = tree.start(&system).await.unwrap();
     add(&counters, 1, 1).await.unwrap();

@@ -93,7 +93,8 @@ struct Handles {
 type Bank = TestCluster<Handles>;
 
 fn build(app: &mut App) -> Result<Handles, Failure> {
-    let (accounts, barrier) = (app.entities::<Account>()?, Arc::new(Barrier::new(2)));
+    let accounts = app.entities::<Account>()?;
+    let barrier = Arc::new(Barrier::new(2));
     app.provide(barrier.clone());
     let view = app.view(
         &accounts,
@@ -193,12 +194,14 @@ async fn idle_app_forgets_everything_that_a_failover_has_lost() {
     };
     reports.sql("CREATE SCHEMA reports");
     let target = format!("{}&options=-csearch_path%3Dreports", reports.url());
-    let (url, dir) = (server.url(), temp_dir());
+    let url = server.url();
+    let dir = temp_dir();
     let backups = dir.path().to_owned();
     let bank = TestClusterBuilder::new(1)
         .configure(move |config| config.database_url(&url).backup_dir(&backups))
         .start(move |app| {
-            let (handles, target) = (build(app)?, PostgresTarget::new(&target)?);
+            let handles = build(app)?;
+            let target = PostgresTarget::new(&target)?;
             app.postgres_read_model(&handles.accounts, "credits", &target, Credits)?;
             Ok(handles)
         });
@@ -268,7 +271,8 @@ async fn app_waits_for_the_restore_of_a_dump_and_continues_with_it() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (bank, dir) = (start(1, &server).await, temp_dir());
+    let bank = start(1, &server).await;
+    let dir = temp_dir();
     let run = |program, args: &[&str]| {
         let output = server
             .program(program)
@@ -337,7 +341,8 @@ async fn process_of_another_app_is_refused() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (bank, dir) = (start(1, &server).await, temp_dir());
+    let bank = start(1, &server).await;
+    let dir = temp_dir();
     let config = AppConfig::new("other")
         .data_dir(dir.path())
         .database_url(server.url());
@@ -451,11 +456,13 @@ async fn upgrade_converts_the_log_under_load_and_read_models_continue() {
         return;
     };
     server.sql("CREATE TABLE credits (cents bigint)");
-    let (url, target) = (server.url(), server.url());
+    let url = server.url();
+    let target = server.url();
     let bank = TestClusterBuilder::new(1)
         .configure(move |config| config.database_url(&url).format_level(1))
         .start(move |app| {
-            let (handles, target) = (build(app)?, PostgresTarget::new(&target)?);
+            let handles = build(app)?;
+            let target = PostgresTarget::new(&target)?;
             app.postgres_read_model(&handles.accounts, "credits", &target, Credits)?;
             Ok(handles)
         });
@@ -474,7 +481,8 @@ async fn upgrade_converts_the_log_under_load_and_read_models_continue() {
     server.sql("INSERT INTO credits VALUES (1000); ALTER TABLE credits ADD CONSTRAINT stalled CHECK (cents <> 2)");
     pay(&bank, 1, 2, "second").await;
 
-    let (admin, mut total) = (&bank.node(0).admin, 3);
+    let admin = &bank.node(0).admin;
+    let mut total = 3;
     admin.upgrade_formats().await.unwrap();
     treewarden_test_support::soon(async {
         while !admin.formats().await.unwrap().is_complete() {

@@ -62,7 +62,8 @@ async fn run_node(dir: &Path, name: &str, ports: &[&str]) {
         .plaintext_links_on_loopback()
         .consensus(ConsensusSettings::new(NODES, data.join("consensus")).unwrap());
     let config = AppConfig::new("test").data_dir(data).node(node);
-    let (system, config) = (System::new("test"), config.session(Duration::from_secs(6)));
+    let system = System::new("test");
+    let config = config.session(Duration::from_secs(6));
     let mut app = App::open(&system, config).await.unwrap();
     let mines = app.entities::<Mine>().unwrap();
     let tree = Supervisor::one_for_one("main").child(app.child());
@@ -88,7 +89,8 @@ struct Node(Child);
 impl Node {
     fn start(dir: &Path, node: usize, ports: &[String; 3]) -> Self {
         let ports = [0, 1, 2].map(|next| &*ports[(node + next) % 3]).join("\n");
-        let (test, mut shell) = (this_test(), Command::new("sh"));
+        let test = this_test();
+        let mut shell = Command::new("sh");
         shell.args(["-c", "ulimit -c 0; exec \"$@\"", "sh"]);
         shell.arg(test.get_program()).args(test.get_args());
         shell.env(
@@ -121,7 +123,8 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
         let words = Vec::from_iter(arguments.lines());
         return run_node(words[0].as_ref(), words[1], &words[2..]).await;
     }
-    let (dir, ports) = (temp_dir(), NODES.map(|_| free_port().to_string()));
+    let dir = temp_dir();
+    let ports = NODES.map(|_| free_port().to_string());
     let read = |file| std::fs::read_to_string(dir.path().join(file)).unwrap_or_default();
     let health = || NODES.map(read);
     let mut nodes = [0, 1, 2].map(|node| Node::start(dir.path(), node, &ports));

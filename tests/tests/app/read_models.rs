@@ -79,7 +79,8 @@ impl<'s> Database<'s> {
     }
 
     fn url(&self) -> String {
-        let (url, schema) = (self.server.url(), self.schema);
+        let url = self.server.url();
+        let schema = self.schema;
         format!("{url}&application_name={schema}&options=-csearch_path%3D{schema}")
     }
 
@@ -127,7 +128,8 @@ async fn events_count_once_through_a_kill_and_a_database_crash() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (database, keys) = (Database::new(&server, "outage"), keys(5));
+    let database = Database::new(&server, "outage");
+    let keys = keys(5);
     let mut app = TestCluster::start(1, database.bank(1)).await.unwrap();
     deposit(&app.node(0).0, &keys, 1).await;
     assert_eq!(database.latest(app.node(0)).await, "5|1|1|1");
@@ -156,7 +158,8 @@ async fn sql_query_after_a_token_sees_the_write() {
     let database = Database::new(server, "tokens");
     let url = database.url();
     let build = move |app: &mut App| {
-        let (accounts, target) = (app.entities::<Account>()?, PostgresTarget::new(&url)?);
+        let accounts = app.entities::<Account>()?;
+        let target = PostgresTarget::new(&url)?;
         let options = ReadModelOptions::new("balances").interval(Duration::from_secs(3600));
         let balances = app.postgres_read_model(&accounts, options, &target, Balances)?;
         Ok((accounts, balances))
@@ -178,7 +181,8 @@ async fn hanging_batch_is_cancelled_without_an_effect() {
     let database = Database::new(server, "hanging_batch");
     let url = database.url();
     let app = TestCluster::start(1, move |app| {
-        let (accounts, target) = (app.entities()?, PostgresTarget::with_connections(&url, 2)?);
+        let accounts = app.entities()?;
+        let target = PostgresTarget::with_connections(&url, 2)?;
         let options = ReadModelOptions::new("balances").handler_timeout(Duration::from_millis(500));
         let balances = app.postgres_read_model(&accounts, options, &target, Balances)?;
         Ok((accounts, balances))
@@ -194,7 +198,8 @@ async fn read_model_continues_from_a_restored_database() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let (database, keys) = (Database::new(server, "older_database"), keys(2));
+    let database = Database::new(server, "older_database");
+    let keys = keys(2);
     let app = TestCluster::start(1, database.bank(1)).await.unwrap();
     let bank = app.node(0);
     deposit(&bank.0, &keys, 1).await;
@@ -279,7 +284,8 @@ async fn former_owner_does_not_apply_events_again() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let (database, keys) = (Database::new(server, "former_owner"), keys(1));
+    let database = Database::new(server, "former_owner");
+    let keys = keys(1);
     let process = || {
         let url = server.url();
         let builder = TestClusterBuilder::new(1);
@@ -289,9 +295,11 @@ async fn former_owner_does_not_apply_events_again() {
         entered: Arc::new(Semaphore::new(0)),
         release: Arc::new(Semaphore::new(0)),
     };
-    let (url, model) = (database.url(), blocker.clone());
+    let url = database.url();
+    let model = blocker.clone();
     let build = move |app: &mut App| {
-        let (target, profiles) = (PostgresTarget::with_connections(&url, 1)?, app.entities()?);
+        let target = PostgresTarget::with_connections(&url, 1)?;
+        let profiles = app.entities()?;
         let blocked = app.postgres_read_model(&profiles, "blocker", &target, model.clone())?;
         Ok((bank(app, &target, 1)?, profiles, blocked))
     };
@@ -321,14 +329,16 @@ async fn another_deployment_resets_the_shared_table_once() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let (database, keys) = (Database::new(server, "cluster"), keys(40));
+    let database = Database::new(server, "cluster");
+    let keys = keys(40);
     // The tables were filled by a deployment with one store.
     let single = TestCluster::start(1, database.bank(1)).await.unwrap();
     deposit(&single.node(0).0, &keys, 100).await;
     assert_eq!(database.latest(single.node(0)).await, "40|100|100|1");
     drop(single);
 
-    let (nodes, url) = (soak(1, 3), server.url());
+    let nodes = soak(1, 3);
+    let url = server.url();
     let cluster = TestClusterBuilder::new(nodes)
         .configure(move |config| config.database_url(&url).database_schema("cluster_stores"));
     let mut cluster = cluster.start(database.bank(1)).await.unwrap();
@@ -364,7 +374,8 @@ async fn deleted_entity_leaves_the_read_model_and_the_tables_of_the_store() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let (database, url) = (Database::new(server, "deleting"), server.url());
+    let database = Database::new(server, "deleting");
+    let url = server.url();
     let bank = database.bank(1);
     let app = TestClusterBuilder::new(1)
         .configure(move |config| config.database_url(&url).database_schema("deleting_app"))

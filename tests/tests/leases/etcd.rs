@@ -34,7 +34,10 @@ impl Server {
             skip("etcd");
             return None;
         };
-        let (etcd, port, tls_port, peers) = (quoted(&etcd), free_port(), free_port(), free_port());
+        let etcd = quoted(&etcd);
+        let port = free_port();
+        let tls_port = free_port();
+        let peers = free_port();
         let authority = Authority::new();
         let (certificate, key) = authority.issue("etcd");
         let files = [("ca", authority.file()), ("pem", certificate), ("key", key)];
@@ -82,7 +85,8 @@ impl Server {
     /// Sends an operator's request to the gateway, and returns the response.
     async fn post(&self, path: &str, token: &str, body: Value) -> Value {
         let body = body.to_string();
-        let (length, mut response) = (body.len(), String::new());
+        let length = body.len();
+        let mut response = String::new();
         let token = if token.is_empty() {
             ""
         } else {
@@ -104,10 +108,8 @@ impl Server {
     /// Creates the user `app` with the role from the book, and `guest` without a role.
     async fn enable_authentication(&self) {
         eventually(&leases(access(self.port)), "started").await;
-        let (key, end) = (
-            BASE64.encode("treewarden/leases/"),
-            BASE64.encode("treewarden/leases0"),
-        );
+        let key = BASE64.encode("treewarden/leases/");
+        let end = BASE64.encode("treewarden/leases0");
         let permission = json!({ "permType": "READWRITE", "key": key, "range_end": end });
         for (path, body) in [
             ("user/add", json!({ "name": "root", "password": "r00t" })),
@@ -182,7 +184,8 @@ async fn etcd_conforms() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (access, is_authenticated) = (access(server.port), false);
+    let access = access(server.port);
+    let is_authenticated = false;
     eventually(&leases(access.clone()), "started").await;
     conformance::run(&Configured {
         server,
@@ -198,7 +201,8 @@ async fn etcd_conforms_with_the_user_from_a_client_certificate() {
         return;
     };
     server.enable_authentication().await;
-    let (access, is_authenticated) = (server.certified(server.tls_port, "app"), true);
+    let access = server.certified(server.tls_port, "app");
+    let is_authenticated = true;
     conformance::run(&Configured {
         server,
         access,

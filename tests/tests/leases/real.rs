@@ -37,7 +37,8 @@ struct ConsulAgent {
 impl ConsulAgent {
     /// Starts a server, which is stopped as by a crash, or a client of `server`, which leaves.
     async fn start(server: Option<&Self>) -> Self {
-        let (http, gossip) = (free_port(), free_port());
+        let http = free_port();
+        let gossip = free_port();
         let config = json!({
             "node_name": format!("agent-{http}"),
             "bind_addr": "127.0.0.1",
@@ -123,7 +124,9 @@ async fn consul_conforms() {
 async fn longest_consul_lease_outlasts_the_departure_of_its_agent() {
     let server = ConsulAgent::start(None).await;
     let agent = ConsulAgent::start(Some(&server)).await;
-    let (holder, rival, ttl) = (agent.client(), server.client(), consul::TTL_MAX);
+    let holder = agent.client();
+    let rival = server.client();
+    let ttl = consul::TTL_MAX;
     let asked = Instant::now();
     let first = holder.acquire("a", "holder", ttl).await.expect("a lease");
     let kept = holder.acquire("a", "holder", ttl).await;

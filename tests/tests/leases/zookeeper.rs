@@ -99,7 +99,8 @@ impl Subject for Server {
     }
 
     fn delete<'s>(&'s self, name: &'s str) -> Coming<'s, bool> {
-        let (java, port) = (&self.java, self.port);
+        let java = &self.java;
+        let port = self.port;
         let node = name.replace('/', "%2F");
         let delete = format!(
             "exec {java}.ZooKeeperMain -server 127.0.0.1:{port} delete '/treewarden/leases/{node}'"

@@ -83,7 +83,8 @@ async fn browser_shows_the_progress_and_the_result_of_a_long_action() {
     let Some(browser) = Browser::start(1200).await else {
         return;
     };
-    let (system, finish) = (System::new("shop"), Arc::new(Notify::new()));
+    let system = System::new("shop");
+    let finish = Arc::new(Notify::new());
     let finished = finish.clone();
     let purge = Action::new("app/shop", "purge", "Takes long.", move |_| {
         let finished = finished.clone();

@@ -52,7 +52,8 @@ async fn persistent_entities_in_one_process_have_no_high_finding() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn durable_cluster_has_no_high_finding() {
-    let (system, dir) = (System::new("shop"), temp_dir());
+    let system = System::new("shop");
+    let dir = temp_dir();
     let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
     let config = ConsensusConfig::new(["a", "b", "c"], dir.path().join("consensus"));
     let consensus = Consensus::new(node.clone(), config).unwrap();

@@ -35,7 +35,8 @@ use crate::operate::common::{Order, app::build, counter::Totals, read, worker};
 /// Returns credentials like those that the cluster's certificate authority issues.
 fn credentials() -> Credentials {
     let key = || KeyPair::generate().expect("there is randomness");
-    let (authority_key, own_key) = (key(), key());
+    let authority_key = key();
+    let own_key = key();
     let mut authority = CertificateParams::default();
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority_pem = authority.self_signed(&authority_key).expect("it signs");
@@ -44,7 +45,9 @@ fn credentials() -> Credentials {
     let name = "treewarden://test/a".try_into().expect("it is ASCII");
     own.subject_alt_names = vec![SanType::URI(name)];
     let own = own.signed_by(&own_key, &issuer).expect("it signs");
-    let (authority, own, key) = (authority_pem.pem(), own.pem(), own_key.serialize_pem());
+    let authority = authority_pem.pem();
+    let own = own.pem();
+    let key = own_key.serialize_pem();
     Credentials::from_pem(authority.as_bytes(), own.as_bytes(), key.as_bytes())
         .expect("they belong together")
 }

@@ -54,10 +54,8 @@ impl Client {
 
     /// Sends the headers of `POST /`, in HPACK.
     async fn start_upload(&mut self, stream: u8, content_type: &str) {
-        let (start, length) = (
-            b"\x83\x86\x84\x01\x04shop\x0f\x10",
-            content_type.len() as u8,
-        );
+        let start = b"\x83\x86\x84\x01\x04shop\x0f\x10";
+        let length = content_type.len() as u8;
         let headers = [&start[..], &[length], content_type.as_bytes()].concat();
         self.send(HEADERS, END_HEADERS, stream, &headers).await;
     }
@@ -102,10 +100,8 @@ async fn stalled_upload_fails_alone_and_a_quiet_grpc_stream_stays() {
 #[tokio::test]
 async fn pings_keep_neither_an_idle_connection_nor_a_stalled_download() {
     let (_tree, edge) = serve(|edge| edge.idle_timeout(TIMEOUT)).await;
-    let (idle, mut stalled) = (
-        Client::connect(&edge, 255).await,
-        Client::connect(&edge, 0).await,
-    );
+    let idle = Client::connect(&edge, 255).await;
+    let mut stalled = Client::connect(&edge, 0).await;
     stalled.start_upload(1, "text/plain").await;
     stalled.send(DATA, END_STREAM, 1, b"never read").await;
     stalled.receive(HEADERS, 1).await.unwrap();

@@ -77,8 +77,10 @@ async fn open(front: &str, request: &str, status: &str) -> TcpStream {
 async fn check(program: &Path, file: &str, start: fn(&Path, &TempDir, &str) -> Running, last: u8) {
     let id = std::process::id();
     let net = format!("127.{}.{}.{last}", 1 + id / 250 % 250, id % 250);
-    let (system, sender) = (System::new("node"), broadcast::Sender::new(16));
-    let (operate, routes) = (Operate::attach(&system), routes(sender.clone()));
+    let system = System::new("node");
+    let sender = broadcast::Sender::new(16);
+    let operate = Operate::attach(&system);
+    let routes = routes(sender.clone());
     let http = (operate.edge("shop")).child("http", format!("{net}11:8080"), move |_| {
         std::future::ready(Ok(routes.clone()))
     });
@@ -87,7 +89,8 @@ async fn check(program: &Path, file: &str, start: fn(&Path, &TempDir, &str) -> R
         .child(treewarden_operate::child(Listen::from(probes).no_page()))
         .child(http);
     let _tree = tree.start(&system).await.unwrap();
-    let (folder, front) = (temp_dir(), format!("{net}11:8000"));
+    let folder = temp_dir();
+    let front = format!("{net}11:8000");
     // The timeouts of ordinary requests are shortened, so that the streams soon outlast them.
     let config = deployed(file, &net, &front).replace(" 60s", " 2s");
     let _proxy = start(program, &folder, &config);

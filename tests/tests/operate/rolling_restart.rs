@@ -162,7 +162,8 @@ fn ask(stream: &mut TcpStream, method: &str, keeps: bool) -> io::Result<(String,
         stream,
         "{method} /work HTTP/1.1\r\nhost: test\r\nconnection: {connection}\r\n{body}"
     )?;
-    let (mut answer, mut buffer) = (Vec::new(), [0; 1024]);
+    let mut answer = Vec::new();
+    let mut buffer = [0; 1024];
     loop {
         let text = String::from_utf8_lossy(&answer).to_lowercase();
         if let Some((head, body)) = text.split_once("\r\n\r\n") {
@@ -253,7 +254,9 @@ fn a_rolling_restart_behind_haproxy_and_nginx_loses_no_request() {
     // The loopback addresses depend on the process ID, so that concurrent runs do not collide.
     let number = id();
     let net = format!("127.{}.{}.", 1 + number / 250 % 250, number % 250);
-    let (mut running, mut proxies, folders) = (Vec::new(), Vec::new(), [temp_dir(), temp_dir()]);
+    let mut running = Vec::new();
+    let mut proxies = Vec::new();
+    let folders = [temp_dir(), temp_dir()];
     let addresses = ["11", "12", "13"].map(|last| format!("{net}{last}"));
     let mut nodes: Vec<_> = addresses
         .iter()
@@ -274,11 +277,13 @@ fn a_rolling_restart_behind_haproxy_and_nginx_loses_no_request() {
     for (_, address) in &proxies {
         until_blocking("the proxy listens", || TcpStream::connect(address).is_ok());
     }
-    let (load, began) = (Arc::new(Load::default()), Instant::now());
+    let load = Arc::new(Load::default());
+    let began = Instant::now();
     let mut clients = Vec::new();
     for (proxy, address) in proxies.clone() {
         for number in 0..12 {
-            let (load, method) = (load.clone(), ["POST", "GET", "POST"][number % 3]);
+            let load = load.clone();
+            let method = ["POST", "GET", "POST"][number % 3];
             clients.push(thread::spawn(move || {
                 load.client(proxy, address, method, number % 2 == 0, began)
             }));

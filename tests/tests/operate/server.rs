@@ -30,7 +30,9 @@ async fn kill(system: &System, path: &str) {
 
 #[tokio::test]
 async fn killed_operate_child_releases_its_ports_and_connections() {
-    let (system, probes, page) = (System::new("test"), reserved(), reserved());
+    let system = System::new("test");
+    let probes = reserved();
+    let page = reserved();
     let child = treewarden_operate::child(Listen::from(probes).page(page));
     // The default intensity allows no second attempt.
     let tree = Supervisor::one_for_one("app").child(child);
@@ -58,7 +60,8 @@ async fn killed_operate_child_releases_its_ports_and_connections() {
 
 #[tokio::test]
 async fn killed_edge_child_releases_its_port_connections_and_handlers() {
-    let (system, address) = (System::new("test"), reserved());
+    let system = System::new("test");
+    let address = reserved();
     let operate = Operate::attach(&system);
     let handlers = Arc::new(());
     let weak = Arc::downgrade(&handlers);
@@ -159,7 +162,8 @@ mod limits {
         }
         let (_server, probes, _) = serve(&Operate::attach(&System::new("test")));
         let sockets = [(); 10].map(|()| TcpSocket::new_v4().unwrap());
-        let (mut files, mut streams) = (Vec::new(), Vec::new());
+        let mut files = Vec::new();
+        let mut streams = Vec::new();
         files.extend(std::iter::from_fn(|| File::open("/dev/null").ok()));
         // There are more probes than reserved descriptors.
         for socket in sockets {

@@ -63,7 +63,8 @@ impl Entity for Slow {
 
 #[tokio::test]
 async fn cluster_assembled_by_hand_shows_its_entities_and_collapses_internal_actors() {
-    let (system, backups) = (System::new("shop"), temp_dir());
+    let system = System::new("shop");
+    let backups = temp_dir();
     let operate = Operate::attach(&system);
     let _unsupervised = system.spawn_named("a-helper", Worker).unwrap();
     let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
@@ -85,7 +86,8 @@ async fn cluster_assembled_by_hand_shows_its_entities_and_collapses_internal_act
         (has_keys && has_backups && service["nodes"][0]["ranges"] == 256).then_some(state)
     })
     .await;
-    let (service, slow) = (&state["service"], &state["service"]["entities"][0]);
+    let service = &state["service"];
+    let slow = &state["service"]["entities"][0];
     assert_eq!(
         (&slow["name"], &slow["active"]),
         (&json!("slow"), &json!(2))

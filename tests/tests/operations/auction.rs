@@ -25,7 +25,8 @@ async fn bid(page: &Browser, euros: u32) {
 
 /// `entity` is a type and a key.
 pub(super) fn owner(entity: &str, asked: &Counter) -> usize {
-    let (command, mut owner) = (format!("entity {entity} --at {}", asked.dashboard), None);
+    let command = format!("entity {entity} --at {}", asked.dashboard);
+    let mut owner = None;
     until_blocking("the entity has an owner", || {
         let report = treewarden(&command, &Vec::new()).1;
         owner = NAMES

@@ -79,7 +79,9 @@ impl Cluster {
     }
 
     pub(super) fn start(&self, node: usize) -> Counter {
-        let (name, own, seeds) = (NAMES[node], &self.gossip[node], &self.gossip);
+        let name = NAMES[node];
+        let own = &self.gossip[node];
+        let seeds = &self.gossip;
         let settings = format!(
             "cluster = 'test'\nnode = {name:?}\nlisten = {own:?}\nseeds = {seeds:?}\n\
              key_file = '{name}-secrets/gossip.key'\ncerts = '{name}-secrets'\n\

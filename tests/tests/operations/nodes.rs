@@ -14,7 +14,8 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
-        let (dir, addresses) = (temp_dir(), Vec::new());
+        let dir = temp_dir();
+        let addresses = Vec::new();
         let key = dir.path().join("gossip.key");
         fs::write(&key, "0123456789abcdef".repeat(4)).unwrap();
         fs::set_permissions(key, PermissionsExt::from_mode(0o600)).unwrap();
@@ -23,12 +24,11 @@ impl Cluster {
 
     /// Starts a node with an empty data directory. Each letter of `voters` is a name.
     fn start(&mut self, name: &str, voters: &str) -> Counter {
-        let (seeds, own) = (&self.addresses, format!("127.0.0.1:{}", free_port()));
+        let seeds = &self.addresses;
+        let own = format!("127.0.0.1:{}", free_port());
         let data_dir = self.dir.path().join(format!("{name}{}", seeds.len()));
-        let (file, voters) = (
-            data_dir.with_extension("toml"),
-            Vec::from_iter(voters.chars()),
-        );
+        let file = data_dir.with_extension("toml");
+        let voters = Vec::from_iter(voters.chars());
         let settings = format!(
             "cluster = 'test'\nnode = {name:?}\nlisten = {own:?}\nseeds = {seeds:?}\n\
              key_file = 'gossip.key'\nplaintext_links_on_loopback = true\n\

@@ -22,7 +22,8 @@ struct Server {
 
 /// Returns the status line of the response. A server that is starting may never finish a response.
 fn status(port: u16, request: &str) -> io::Result<String> {
-    let (mut stream, mut line) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
+    let mut stream = TcpStream::connect(("127.0.0.1", port))?;
+    let mut line = String::new();
     stream.set_read_timeout(Some(Duration::from_secs(10)))?;
     stream.write_all(request.as_bytes())?;
     BufReader::new(stream).read_line(&mut line).map(|_| line)
@@ -112,7 +113,8 @@ fn service_is_backed_up_to_s3_and_restored_from_it() {
     let (Some(server), dir) = (Server::start(), temp_dir()) else {
         return;
     };
-    let (old, new) = (dir.path().join("old"), dir.path().join("new"));
+    let old = dir.path().join("old");
+    let new = dir.path().join("new");
     let to_s3 = ("TREEWARDEN__BACKUP_DIR", URL);
     let counter = Counter::start(&old, &server.variables(&[to_s3]));
     server.expect("backup list URL", 2, "no finished backup");

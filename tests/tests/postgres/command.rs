@@ -41,7 +41,9 @@ fn a_store_in_postgresql_is_looked_at_backed_up_drilled_and_restored() {
     };
     let directory = temp_dir();
     let join = |name: &str| path_in(&directory, name);
-    let (backup, scratch, files) = (join("backup"), join("scratch"), join("files"));
+    let backup = join("backup");
+    let scratch = join("scratch");
+    let files = join("files");
     // With a password, which the command takes from its environment.
     let url = server
         .url_at(server.port)

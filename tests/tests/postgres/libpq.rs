@@ -53,7 +53,8 @@ struct Fixture {
 
 impl Fixture {
     fn start(certificate: &str, databases: &[&str]) -> Option<Self> {
-        let (home, server) = (create_certificates()?, Server::start()?);
+        let home = create_certificates()?;
+        let server = Server::start()?;
         for database in databases {
             server.sql(&format!("CREATE DATABASE {database}"));
         }
@@ -256,10 +257,8 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
         return;
     };
     let verified = "PGSSLMODE=verify-full PGSSLROOTCERT=~/ca.crt";
-    let (password, cert) = (
-        format!("{verified} {NAMED}/password"),
-        format!("{verified} {NAMED}/cert"),
-    );
+    let password = format!("{verified} {NAMED}/password");
+    let cert = format!("{verified} {NAMED}/cert");
     let error = f.same(&password, Refused).await;
     assert!(error.contains("PGPASSWORD"), "{error}");
     f.same(&format!("PGPASSWORD=wrong {password}"), Refused)
@@ -351,12 +350,11 @@ fn damaged_key_is_reported_without_its_contents() {
     let Some(home) = create_certificates() else {
         return;
     };
-    let (certificate, file) = (
-        home.path().join("client.crt"),
-        home.path().join("client.key"),
-    );
+    let certificate = home.path().join("client.crt");
+    let file = home.path().join("client.key");
     let key = fs::read_to_string(&file).expect("it was created");
-    let (certificate, shown) = (certificate.display(), file.display());
+    let certificate = certificate.display();
+    let shown = file.display();
     let url = format!("postgres://db/shop?sslcert={certificate}&sslkey={shown}");
     for (text, cause) in [
         (key.replace('\n', " "), "it is not valid PEM"),

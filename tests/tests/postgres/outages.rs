@@ -47,7 +47,8 @@ fn appends_wait_during_a_server_restart_and_then_resume() {
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for writer in 0..WRITERS {
-            let (store, is_over) = (&store, &is_over);
+            let store = &store;
+            let is_over = &is_over;
             scope.spawn(move || count(store, writer, || is_over.load(Ordering::Relaxed), |_| {}));
         }
         let wait_for_progress = || {

@@ -18,7 +18,8 @@ async fn open(storage: Postgres) -> Store {
 }
 
 async fn write(store: &Store, payload: &[u8]) -> Result<u64, AppendError> {
-    let (journal, events) = (store.journal("a"), [NewEvent::new("paid", 1, payload)]);
+    let journal = store.journal("a");
+    let events = [NewEvent::new("paid", 1, payload)];
     Ok(journal.append(Expected::Any, &events).await?.sequence)
 }
 
@@ -32,7 +33,8 @@ async fn silent_first_host_is_skipped() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let (silent, working) = (Proxy::to(server.port), Proxy::to(server.port));
+    let silent = Proxy::to(server.port);
+    let working = Proxy::to(server.port);
     silent.is_paused.store(true, Relaxed);
     let store = open(Postgres::at(url_of_both(&silent, &working)).schema("silent_host")).await;
     assert_eq!(write(&store, b"").await.unwrap(), 1);
@@ -43,7 +45,8 @@ async fn append_that_was_sent_to_a_frozen_primary_completes_on_the_promoted_stan
     let Some(server) = Server::start() else {
         return;
     };
-    let (primary, standby) = (Proxy::to(server.port), Proxy::to(server.port));
+    let primary = Proxy::to(server.port);
+    let standby = Proxy::to(server.port);
     let store = open(Postgres::at(url_of_both(&primary, &standby))).await;
     write(&store, b"").await.unwrap();
     server.take_copy();
@@ -87,10 +90,8 @@ async fn stores_share_the_old_connections_while_a_rotated_password_is_refused() 
         return;
     };
     let storage = |name: usize| Postgres::at(server.url_at(server.port)).store(name.to_string());
-    let (service, mut stores) = (
-        PostgresService::new(&storage(0), "shop", None).unwrap(),
-        vec![],
-    );
+    let service = PostgresService::new(&storage(0), "shop", None).unwrap();
+    let mut stores = vec![];
     for name in 0..4 {
         stores.push(open(storage(name)).await);
     }
@@ -132,7 +133,8 @@ async fn commit_is_not_confirmed_if_its_wait_for_replication_is_cancelled() {
         };
         let cancelling = async {
             until("a commit waits", || !waiting_process().is_empty()).await;
-            let (first, before) = (waiting_process(), store.journal("a").last_sequence());
+            let first = waiting_process();
+            let before = store.journal("a").last_sequence();
             server.sql(&format!("SELECT pg_cancel_backend(pid) {waiting}"));
             until("the commit waits again", || {
                 assert!(

@@ -77,7 +77,8 @@ async fn reads_fetch_little_more_than_their_data_and_a_takeover_almost_nothing()
         return;
     };
     let proxy = Proxy::to(server.port);
-    let (url, dir) = (server.trusted_url_at(proxy.port), temp_dir());
+    let url = server.trusted_url_at(proxy.port);
+    let dir = temp_dir();
     let check = |what: &str, bytes_max: u64, round_trips_max: u64| {
         let counts = (
             proxy.fetched.swap(0, Relaxed),
@@ -110,7 +111,8 @@ async fn reads_fetch_little_more_than_their_data_and_a_takeover_almost_nothing()
         assert_eq!(payloads(&store.journal(key.to_string())).len(), 20);
     }
     check("replays of 400 kB", 520_000, 50);
-    let (mut follower, mut events) = (Follow::all().open(&store, Cursor::start()).unwrap(), 0);
+    let mut follower = Follow::all().open(&store, Cursor::start()).unwrap();
+    let mut events = 0;
     while events < 4000 {
         events += follower.page().await.unwrap().len();
     }
@@ -176,7 +178,8 @@ async fn previous_owner_can_neither_write_nor_read() {
         return;
     };
     let start = || Process::new(server.url(), "rows_fenced").open();
-    let (reader, journal) = (start(), start().journal("a"));
+    let reader = start();
+    let journal = start().journal("a");
     append(&journal, Expected::At(0), b"kept").unwrap();
     let owner = start();
     assert!(matches!(
@@ -193,7 +196,8 @@ async fn replaced_process_never_takes_its_store_back() {
         return;
     };
     let process = || Process::new(server.url(), "replaced");
-    let (old, new) = (process(), process());
+    let old = process();
+    let new = process();
     // The conversion ends this opening, so the old process opens the store again.
     let converted = open(old.storage(false));
     converted.convert_to_rows().await.unwrap();
@@ -368,10 +372,8 @@ async fn long_transaction_is_followed_whole_and_purged_in_steps() {
     };
     let store = Process::new(server.url(), "rows_long").open();
     let hold = store.hold(u64::MAX);
-    let (journal, events) = (
-        store.journal("a"),
-        vec![NewEvent::new("added", 1, b""); 17_000],
-    );
+    let journal = store.journal("a");
+    let events = vec![NewEvent::new("added", 1, b""); 17_000];
     journal.append(Expected::Any, &events).await.unwrap();
     assert_eq!(payloads(&journal).len(), events.len());
     journal.delete(Expected::Any).await.unwrap();

@@ -72,8 +72,10 @@ async fn rollback_revokes_even_stores_that_lost_nothing_but_a_restart_does_not()
     let Some(server) = Server::start() else {
         return;
     };
-    let (a, b) = (Node::new(&server, "shop"), Node::new(&server, "shop"));
-    let (losing, intact) = (a.open(0).await, b.open(1).await);
+    let a = Node::new(&server, "shop");
+    let b = Node::new(&server, "shop");
+    let losing = a.open(0).await;
+    let intact = b.open(1).await;
     server.crash();
     server.resume();
     let written = tokio::try_join!(write(&losing), write(&intact));
@@ -89,7 +91,8 @@ async fn rollback_revokes_even_stores_that_lost_nothing_but_a_restart_does_not()
     assert_eq!((a.counts(), b.counts()), ((1, 1), (1, 0)));
 
     // This server looks as if it had only restarted.
-    let (losing, intact) = (a.open(0).await, b.open(1).await);
+    let losing = a.open(0).await;
+    let intact = b.open(1).await;
     server.take_copy();
     assert_eq!(write(&losing).await.unwrap(), 2);
     server.revert_to_copy();
@@ -106,8 +109,10 @@ async fn node_that_lost_nothing_does_not_write_to_a_restored_snapshot() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (a, b) = (Node::new(&server, "shop"), Node::new(&server, "shop"));
-    let (losing, intact) = (a.open(0).await, b.open(1).await);
+    let a = Node::new(&server, "shop");
+    let b = Node::new(&server, "shop");
+    let losing = a.open(0).await;
+    let intact = b.open(1).await;
     server.take_copy();
     write(&losing).await.unwrap();
     server.revert_to_copy();
@@ -162,10 +167,8 @@ async fn former_primary_is_refused_after_a_failover() {
     };
     let node = Node::new(&server, "shop");
     node.open(0).await.close().await.unwrap();
-    let (copy, former) = (
-        server.directory().join("copy"),
-        server.directory().join("former"),
-    );
+    let copy = server.directory().join("copy");
+    let former = server.directory().join("former");
     server.take_copy();
     std::fs::rename(&copy, &former).unwrap();
     server.take_copy();
@@ -186,7 +189,8 @@ async fn rows_that_vanish_on_a_running_server_start_a_new_timeline() {
         return;
     };
     let node = Node::new(server, "vanishing");
-    let (losing, intact) = (node.open(0).await, node.open(1).await);
+    let losing = node.open(0).await;
+    let intact = node.open(1).await;
     write(&losing).await.unwrap();
     server.sql("DELETE FROM vanishing.chunk WHERE at = (SELECT max(at) FROM vanishing.chunk)");
     write(&losing).await.unwrap_err();
@@ -202,10 +206,8 @@ async fn schema_refuses_other_clusters_until_an_explicit_takeover() {
     let node = |identity| Node::of(server.url(), "owned", identity);
     let owner = Node::new(server, "owned");
     let store = owner.open(0).await;
-    let (staging, namesake) = (
-        node(("staging", "2", "key")),
-        node(("production", "3", "other")),
-    );
+    let staging = node(("staging", "2", "key"));
+    let namesake = node(("production", "3", "other"));
     for other in [&staging, &namesake] {
         let refusal = other.refusal().await;
         assert!(
@@ -236,7 +238,8 @@ async fn cluster_that_lost_its_raft_store_inherits_only_from_a_stopped_owner() {
     let [running, stopped] = ["of_running", "of_stopped"].map(|schema| Node::new(server, schema));
     let stores = [running.open(0).await, stopped.open(0).await];
     let rebuilt = |schema| Node::of(server.url(), schema, ("production", "new", "key"));
-    let (clone, heir) = (rebuilt("of_running"), rebuilt("of_stopped"));
+    let clone = rebuilt("of_running");
+    let heir = rebuilt("of_stopped");
     let contend = async || {
         assert!(clone.refusal().await.contains("another Raft store"));
         running.service.check().await.unwrap();

@@ -88,7 +88,8 @@ async fn a_schema_for_each_range_shares_the_pool_and_keeps_its_tables() {
     let ranges = soak(36, 256);
     let tables = "SELECT count(*), max(c.oid) FROM pg_class c \
                   WHERE relkind = 'r' AND relnamespace::regnamespace::text ~ '^accounts_'";
-    let (mut open, mut seen) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut seen = Vec::new();
     for start in 0..2 {
         let run = async |range: u32| {
             let storage = Postgres::at(&url).schema(&format!("accounts_{range}"));
@@ -112,7 +113,8 @@ async fn a_writer_ignores_file_ids_from_before_its_claim() {
         return;
     };
     let storage = || super::in_schema(server, "replaced");
-    let (mut first, mut second) = (prepared([storage()].into_iter()).await.remove(0), storage());
+    let mut first = prepared([storage()].into_iter()).await.remove(0);
+    let mut second = storage();
     assert_eq!(length(&mut second).await, 0);
     first.remove(&file()).await.expect("a removal");
     first.create(&file()).await.expect("a new file");
@@ -156,7 +158,8 @@ async fn appends_of_many_stores_and_schemas_commit_together_and_once() {
         let schema = format!("together_{}", number % 2);
         storage.schema(&schema).store(number.to_string())
     };
-    let (mut storages, file) = (prepared((0..100).map(storage)).await, file());
+    let mut storages = prepared((0..100).map(storage)).await;
+    let file = file();
     for (offset, cut) in (0..).zip([None, Some(Cut::Before), Some(Cut::After)]) {
         proxy.is_paused.store(true, Relaxed);
         let appends = storages.iter_mut().map(|it| it.append(&file, offset, b"x"));
@@ -222,7 +225,8 @@ async fn a_fenced_failing_or_locked_store_does_not_affect_its_batch() {
     let errors = results
         .into_iter()
         .map(|it| it.err().map(|error| error.kind));
-    let (fenced, full) = (StorageErrorKind::Fenced, StorageErrorKind::Full);
+    let fenced = StorageErrorKind::Fenced;
+    let full = StorageErrorKind::Full;
     assert_eq!(
         Vec::from_iter(errors),
         [None, Some(fenced), Some(full), None]
@@ -254,7 +258,8 @@ async fn nodes_that_claim_the_same_stores_in_opposite_orders_all_finish() {
         join_all(names.into_iter().map(claim)).await
     };
     for round in 0..3 {
-        let (up, down) = ((0..50).collect(), (0..50).rev().collect());
+        let up = (0..50).collect();
+        let down = (0..50).rev().collect();
         let (up, down) = soon(async { tokio::join!(node("up", up), node("down", down)) }).await;
         for (up, down) in up.into_iter().zip(down.into_iter().rev()) {
             assert_eq!((up.min(down), up.max(down)), (2 * round + 1, 2 * round + 2));

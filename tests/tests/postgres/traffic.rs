@@ -107,7 +107,8 @@ async fn new_follower_fetches_many_journals_in_each_round_trip() {
         return;
     };
     let follower = Follow::journals("0/").open(&measured.store, Cursor::start());
-    let (mut follower, mut found) = (follower.expect("it opens"), Vec::new());
+    let mut follower = follower.expect("it opens");
+    let mut found = Vec::new();
     for _ in 0..2 {
         let batch = follower.page().await.expect("it reads");
         found.extend(batch.iter().map(|(_, event)| event.payload.to_vec()));
@@ -122,7 +123,8 @@ async fn backup_fetches_many_journals_in_each_round_trip() {
     let Some(measured) = Measured::interleaved("traffic_backup").await else {
         return;
     };
-    let (store, dir) = (measured.store.clone(), temp_dir());
+    let store = measured.store.clone();
+    let dir = temp_dir();
     let source = OneStore {
         store: Box::new(move || Some(store.clone())),
         stores: "all",
@@ -140,7 +142,8 @@ async fn many_small_states_do_not_take_a_round_trip_each() {
     let Some(measured) = Measured::empty("traffic_states").await else {
         return;
     };
-    let (store, mut transaction) = (&measured.store, measured.store.transaction());
+    let store = &measured.store;
+    let mut transaction = measured.store.transaction();
     for name in (0..1000).map(name) {
         let state = NewEvent::new("state", 1, name.as_bytes());
         transaction = transaction.put(&store.journal(&*name), Expected::Any, state);

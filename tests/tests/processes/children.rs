@@ -95,7 +95,8 @@ async fn missing_program_is_a_failed_start() {
 #[tokio::test]
 async fn siblings_wait_for_the_readiness_line() {
     let order = Arc::new(Mutex::new(Vec::new()));
-    let (first, second) = (order.clone(), order.clone());
+    let first = order.clone();
+    let second = order.clone();
     let process = shell("echo warming up; echo ready; sleep 1000").ready_when(move |line| {
         first
             .lock()

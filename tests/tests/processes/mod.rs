@@ -76,7 +76,8 @@ fn service_with_signals(options: &[&str]) -> Option<std::process::Command> {
         skip("`env` of GNU coreutils 8.31 or later");
         return None;
     }
-    let (mut command, test) = (env(), this_test());
+    let mut command = env();
+    let test = this_test();
     command.arg(test.get_program()).args(test.get_args());
     Some(command)
 }

@@ -86,7 +86,8 @@ async fn a_service_that_drains_before_it_stops() {
     assert_eq!(read.expect("it can be read"), 0);
     std::fs::write(folder.path().join("crash"), "").expect("it can be written");
     // Drain until all children have exited, and the crashed one has restarted.
-    let (mut ended, mut up_again) = (Vec::new(), false);
+    let mut ended = Vec::new();
+    let mut up_again = false;
     while ended.len() < 6 || !up_again {
         let event = tokio::time::timeout(DEADLINE, events.recv()).await;
         let event = event.expect("something happens").expect("the tree lives");

@@ -246,7 +246,8 @@ impl Schedule {
         &mut self,
         is_all_that_is_left: impl FnOnce(NodeIndex) -> bool,
     ) -> Option<(NodeIndex, Strike)> {
-        let (victim, strike) = (self.victim?, self.strike?);
+        let victim = self.victim?;
+        let strike = self.strike?;
         if self.is_struck || !self.is_holding {
             return None;
         }

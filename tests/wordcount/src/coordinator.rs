@@ -278,7 +278,8 @@ impl State {
             return;
         }
         let is_new = known.workers.is_none();
-        let (crew, epoch) = (known.crew.clone(), self.epoch);
+        let crew = known.crew.clone();
+        let epoch = self.epoch;
         known.asking = Some(self.work.spawn(async move {
             loop {
                 match enlist(&crew, epoch, is_new).await {
@@ -421,7 +422,8 @@ impl State {
             print,
         };
         let fault = self.schedule.fault(&delivery, held.input_bytes);
-        let (crew, text) = (known.crew.clone(), held.text.clone());
+        let crew = known.crew.clone();
+        let text = held.text.clone();
         self.work.spawn(async move {
             let number = delivery.worker.number;
             let answer = crew.count(number, ticket, text, fault).await;

@@ -79,8 +79,10 @@ impl Lab {
     }
 
     fn plug_in(&self, node: usize) -> io::Result<()> {
-        let (switch, home) = (self.switch(), self.home(node));
-        let (port, addr) = (port(node), format!("{}/24", self.addr(node)));
+        let switch = self.switch();
+        let home = self.home(node);
+        let port = port(node);
+        let addr = format!("{}/24", self.addr(node));
         ip(&["netns", "add", &home])?;
         ip(&[
             "-n", &switch, "link", "add", &port, "type", "veth", "peer", "name", "eth0", "netns",
@@ -179,7 +181,8 @@ impl Lab {
     /// Fails if an `ip` command fails.
     pub fn set_mute(&self, from: usize, to: usize, muted: bool) -> io::Result<()> {
         let deed = if muted { "add" } else { "del" };
-        let (home, to) = (self.home(from), format!("{}/32", self.addr(to)));
+        let home = self.home(from);
+        let to = format!("{}/32", self.addr(to));
         ip(&["-n", &home, "route", deed, "blackhole", &to])
     }
 

@@ -303,7 +303,8 @@ mod tests {
         for n in 0..words {
             let word = n.to_le_bytes();
             let part = part(tally.hasher.hash_one(&word[..]));
-            let (before, held) = (tally.parts[part].capacity(), tally.parts[part].len());
+            let before = tally.parts[part].capacity();
+            let held = tally.parts[part].len();
             tally.add(&word, 1);
             if tally.parts[part].capacity() != before {
                 moved_max = moved_max.max(held);

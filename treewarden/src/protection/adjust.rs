@@ -57,7 +57,9 @@ struct Limit<P> {
 impl<P: Clone + Send + Sync + 'static> Limit<P> {
     fn action(&self) -> Option<Action> {
         let now = (self.now)(&self.policy)?;
-        let (policy, set, label) = (self.policy.clone(), self.set, self.label);
+        let policy = self.policy.clone();
+        let set = self.set;
+        let label = self.label;
         let change = move |order: ActionOrder| {
             let value = order.value.trim();
             let wrong = || Failure::msg(format!("the value is {value:?}; it has to be {label}"));
@@ -108,7 +110,8 @@ impl Adjust for Arc<Breaker> {
                 Breaker::release,
             ),
         ];
-        let (breaker, path) = (Arc::downgrade(self), format!("breaker/{name}"));
+        let breaker = Arc::downgrade(self);
+        let path = format!("breaker/{name}");
         let threshold = Limit::<Weak<Breaker>> {
             path: path.clone(),
             verb: "threshold",

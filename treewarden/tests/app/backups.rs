@@ -16,7 +16,8 @@ fn backups_during_moves_and_a_crash_have_the_exact_total() {
     simulate_small(async || {
         let dir = temp_dir();
         let mut bank = start_and_back_up_to(3, dir.path()).await;
-        let (system, is_moving) = (bank.system(0).clone(), AtomicBool::new(true));
+        let system = bank.system(0).clone();
+        let is_moving = AtomicBool::new(true);
         let taking = async {
             back_up(&system).await;
             while is_moving.load(Relaxed) {
@@ -73,9 +74,11 @@ fn backups_during_moves_and_a_crash_have_the_exact_total() {
 #[test]
 fn one_process_moves_to_a_cluster_and_back() {
     simulate_small(async || {
-        let (first, second) = (temp_dir(), temp_dir());
+        let first = temp_dir();
+        let second = temp_dir();
         back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
-        let (restore, dir) = (from(first.path()), second.path().to_owned());
+        let restore = from(first.path());
+        let dir = second.path().to_owned();
         let nodes = soak(3, 5);
         let cluster = start((nodes, false), move |it| restore(it).backup_dir(&dir))
             .await
@@ -96,11 +99,13 @@ fn one_process_moves_to_a_cluster_and_back() {
 
 #[tokio::test]
 async fn requested_or_unfinished_restore_needs_no_setting_and_data_is_never_overwritten() {
-    let (dir, data) = (temp_dir(), temp_dir());
+    let dir = temp_dir();
+    let data = temp_dir();
     let mut bank = start_and_back_up_to(1, dir.path()).await;
     back_up(bank.system(0)).await;
     bank.stop(0).await;
-    let (restore, used) = (from(dir.path()), bank.data_dir(0));
+    let restore = from(dir.path());
+    let used = bank.data_dir(0);
     let source = RestoreSource::new(dir.path());
     source.request_in(&used).unwrap_err();
     let error = start((1, false), move |it| restore(it).data_dir(&used))

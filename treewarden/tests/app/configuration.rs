@@ -40,7 +40,8 @@ async fn incomplete_or_misspelled_settings_are_refused() {
 
 #[tokio::test]
 async fn data_dir_with_shell_syntax_is_refused_unless_it_is_in_use() {
-    let (dir, system) = (temp_dir(), System::new("test"));
+    let dir = temp_dir();
+    let system = System::new("test");
     let open = async |path: &Path| App::open(&system, AppConfig::new("shop").data_dir(path)).await;
     for typed in [
         "\"/data\"",

@@ -186,7 +186,8 @@ fn messages_and_repeated_calls_take_effect_once_around_a_deletion() {
 fn keys_and_events_are_listed_in_pages() {
     simulate_small(async || {
         let app = TestCluster::start(1, build).await.unwrap();
-        let (service, notes) = (app.node(0), &app.node(0).notes);
+        let service = app.node(0);
+        let notes = &app.node(0).notes;
         for key in ["b", "", "a/\n", "gone", "é", "b", "b"] {
             service.note(key, "hi").await;
         }

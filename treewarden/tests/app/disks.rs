@@ -55,10 +55,8 @@ fn full_node_gives_up_its_work_and_gets_it_back() {
 async fn process_is_unready_while_its_disk_hangs() {
     let app = TestCluster::start(1, build).await.unwrap();
     // Opening a named pipe blocks until it has a reader.
-    let (pipe, probe) = (
-        app.data_dir(0).join("pipe"),
-        app.data_dir(0).join("disk.probe"),
-    );
+    let pipe = app.data_dir(0).join("pipe");
+    let probe = app.data_dir(0).join("disk.probe");
     assert!(
         Program::new("mkfifo")
             .arg(&pipe)

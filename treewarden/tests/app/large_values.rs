@@ -26,7 +26,8 @@ fn largest_state_is_replicated_purged_and_restored() {
     crate::app::simulate_small(async || {
         let build = |app: &mut App| Ok((app.entities::<Text>()?, app.admin()));
         let dir = temp_dir();
-        let (to, from) = (dir.path().to_owned(), dir.path().to_owned());
+        let to = dir.path().to_owned();
+        let from = dir.path().to_owned();
         let cluster = TestClusterBuilder::new(3).configure(move |config| config.backup_dir(&to));
         let mut cluster = cluster.start(build).await.unwrap();
 

@@ -69,7 +69,8 @@ fn release(is_new: bool) -> impl Fn(&mut App) -> Result<Service, Failure> {
         true => ("new", "0-58/2 * * * * *"),
     };
     move |app| {
-        let (jobs, clock) = (app.entities::<Job>()?, app.entities::<Clock>()?.of(0));
+        let jobs = app.entities::<Job>()?;
+        let clock = app.entities::<Clock>()?.of(0);
         app.activity("export", export)?;
         app.schedule("tick", &Schedule::cron(cron, "UTC")?, clock.tick())?;
         let view = app.view(&jobs, "all", |row, _, job| *row = Some(job.clone()))?;
@@ -103,7 +104,9 @@ async fn check_jobs(service: &Service, count: u64) {
 fn running_work_survives_an_upgrade_and_its_rollback() {
     Simulation::new().ranges(&[8]).seeds(1).run(async || {
         let mut cluster = TestCluster::start(3, release(false)).await.unwrap();
-        let (mut jobs, mut position, mut ticks) = (0, Position::default(), Vec::new());
+        let mut jobs = 0;
+        let mut position = Position::default();
+        let mut ticks = Vec::new();
         for is_new in [true, false] {
             for node in 0..3 {
                 let other = (node + 1) % 3;

@@ -60,7 +60,8 @@ impl Work for MessageWork {
             else {
                 return Ok(());
             };
-            let (entity, timer) = (answer.to.entity.clone(), internal(&answer.to.timer));
+            let entity = answer.to.entity.clone();
+            let timer = internal(&answer.to.timer);
             let report = Report::Answer(answer).encode().into();
             ask_or_fail(shared, &entity, report, &Origin::Report { timer }).await
         })

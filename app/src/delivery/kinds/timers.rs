@@ -75,13 +75,14 @@ fn activity_of(request: &EntityRequest) -> Option<ActivityTimer<'_>> {
 }
 
 fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
-    let (record, id, timeline) = (
-        envelope(&attempt.queued)?,
-        attempt.begin.id,
-        attempt.timeline,
-    );
-    let (timer, due_ms) = (TimerSet::of_envelope(&record)?, record.queued_ms);
-    let (command, name, trace) = (timer.command(), timer.name, timer.trace);
+    let record = envelope(&attempt.queued)?;
+    let id = attempt.begin.id;
+    let timeline = attempt.timeline;
+    let timer = TimerSet::of_envelope(&record)?;
+    let due_ms = record.queued_ms;
+    let command = timer.command();
+    let name = timer.name;
+    let trace = timer.trace;
     let of_record = CauseId::of_timer(attempt.holds.range, id, due_ms);
     let cause = timer.cause.or((!timer.is_absolute).then_some(of_record));
     let origin = match timer.schedule {

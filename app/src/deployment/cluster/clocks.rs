@@ -97,7 +97,8 @@ impl Clocks {
 
     /// Returns `None` if the peer is unreachable, which sharding reports, or runs an older release.
     async fn measure(&self, peer: &NodeId) -> Option<(String, f64)> {
-        let (started, sent) = (Instant::now(), wall_clock());
+        let started = Instant::now();
+        let sent = wall_clock();
         let server = self.peers.node.remote(peer, &self.name);
         let read = server.ask(ReadClock).timeout(MEASURE_EVERY).await.ok()?;
         Some((

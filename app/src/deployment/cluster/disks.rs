@@ -19,7 +19,8 @@ const PROBATION: (Duration, Duration) = (Duration::from_secs(3), Duration::from_
 const FORGET_AFTER: Duration = Duration::from_secs(300);
 
 pub(super) async fn share(peers: Arc<Peers>, raft: Consensus, disk: Arc<Disk>) -> Infallible {
-    let (mut probation, mut triage) = (Probation::default(), Triage::default());
+    let mut probation = Probation::default();
+    let mut triage = Triage::default();
     let mut has_failed = false;
     loop {
         let now = env::now();
@@ -89,7 +90,8 @@ mod tests {
 
     #[test]
     fn writes_are_rejected_only_if_their_majority_needs_a_full_disk() {
-        let (nodes, full) = (["a", "b", "c"].map(String::from), Some(DiskFault::Full));
+        let nodes = ["a", "b", "c"].map(String::from);
+        let full = Some(DiskFault::Full);
         for (faults, is_rejected) in [
             (&[full, None, None][..], false),
             (&[full, full, None], true),
@@ -103,7 +105,8 @@ mod tests {
 
     #[test]
     fn node_whose_disk_keeps_failing_stops_returning() {
-        let (mut probation, start) = (Probation::default(), Instant::now());
+        let mut probation = Probation::default();
+        let start = Instant::now();
         let returns = (0..200).filter(|&second| {
             let fault = (second % 10 == 0).then_some(DiskFault::Failing);
             probation

@@ -112,7 +112,8 @@ impl Peers {
     /// Returns the voters and members that may not read the newest formats, with the reasons.
     fn obstacles(&self, voters: Vec<String>) -> SortedMap<String, &'static str> {
         let mut obstacles = SortedMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
-        let (members, own) = (self.node.members(), self.node.agent().metadata());
+        let members = self.node.members();
+        let own = self.node.agent().metadata();
         let others = members
             .iter()
             .map(|it| (it.id.name.to_string(), it.state, &it.record.metadata));

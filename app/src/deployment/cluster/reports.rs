@@ -58,7 +58,8 @@ pub(super) fn child(system: &System, peers: Arc<Peers>) -> Child {
     });
     let offered = Arc::downgrade(&reports);
     system.actions().add(move || {
-        let (path, reports) = (offered.upgrade()?.name.clone(), offered.clone());
+        let path = offered.upgrade()?.name.clone();
+        let reports = offered.clone();
         let action = Action::new(path, PEERS, "", move |_| collect(reports.clone()));
         Some(vec![action.for_programs()])
     });

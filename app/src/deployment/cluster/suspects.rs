@@ -33,7 +33,8 @@ impl Peers {
 
     pub(crate) fn suspects_child(self: Arc<Self>, on_start: fn() -> io::Result<()>) -> Child {
         Child::task("$quarantine", move |cx| {
-            let (peers, name) = (self.clone(), self.quarantine_name());
+            let peers = self.clone();
+            let name = self.quarantine_name();
             async move {
                 let announced = peers.announced.clone();
                 let server = Server::new(move |notice| receive(&announced, notice));
@@ -56,7 +57,8 @@ impl Peers {
     }
 
     pub(super) async fn release_lease(&self, token: Token) {
-        let (leases, me) = (self.authority.leases(), self.node.id().name);
+        let leases = self.authority.leases();
+        let me = self.node.id().name;
         let _ = leases
             .release(&self.quarantine_name(), me.as_str(), token)
             .await;
@@ -68,7 +70,8 @@ impl Peers {
                 "the cluster cannot risk another node until {node} is back or removed"
             ));
         }
-        let (leases, me) = (self.authority.leases(), self.node.id().name);
+        let leases = self.authority.leases();
+        let me = self.node.id().name;
         let name = self.quarantine_name();
         let acquired = leases.acquire(&name, me.as_str(), TURN_MAX).await;
         acquired.map_err(|error| match error {
@@ -97,7 +100,8 @@ impl Peers {
     }
 
     pub(super) async fn send_notice(&self, range: Range, suspect: &Suspect) {
-        let (mut peers, suspect) = (self.node.members(), &Bytes::from(suspect.encode()));
+        let mut peers = self.node.members();
+        let suspect = &Bytes::from(suspect.encode());
         peers.retain(|peer| peer.state.is_reachable());
         let name = &self.quarantine_name();
         let asks = peers.into_iter().map(|peer| async move {

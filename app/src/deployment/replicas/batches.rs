@@ -45,7 +45,8 @@ impl Batches {
 
     /// Sends a request with the next statement, or after `delay`.
     pub(super) async fn send_within(&self, delay: Duration, request: Request) -> Reply {
-        let ((reply, replied), due) = (oneshot::channel(), Instant::now() + delay);
+        let (reply, replied) = oneshot::channel();
+        let due = Instant::now() + delay;
         let replied = timeout(REQUEST_TIMEOUT, async {
             self.0
                 .send(Waiting {
@@ -66,7 +67,8 @@ impl Batches {
 async fn run(schema: Arc<dyn Schema>, mut queue: mpsc::Receiver<Waiting>) {
     let mut highest = 0;
     while let Some(first) = queue.recv().await {
-        let (mut due, mut batch) = (first.due, vec![first]);
+        let mut due = first.due;
+        let mut batch = vec![first];
         while batch.len() < REQUESTS_MAX
             && let Ok(Some(next)) = timeout_at(due, queue.recv()).await
         {

@@ -75,7 +75,8 @@ pub(super) async fn start(
 ) -> Result<Foundation, AppError> {
     check(config)?;
     given.as_ref().map(check_node).transpose()?;
-    let (name, mode) = (&*config.name, Mode::ClusterOnPostgres);
+    let name = &*config.name;
+    let mode = Mode::ClusterOnPostgres;
     let dir = DataDir::check(config.dir(), name, mode, None)?;
     let database = Database::of(config, Some(ON_POSTGRES))?.expect("the settings were checked");
     database.check(mode, &dir).await?;

@@ -51,7 +51,8 @@ impl Partition {
                 name.to_owned(),
             )
         };
-        let (own, before) = (rank(&self.name), std::mem::take(&mut self.lost));
+        let own = rank(&self.name);
+        let before = std::mem::take(&mut self.lost);
         for peer in without_contact(rows, &self.name) {
             let (since, higher_since) = before.get(peer).copied().unwrap_or((now, None));
             let higher_since = (rank(peer) < own).then(|| higher_since.unwrap_or(now));

@@ -38,7 +38,8 @@ pub(super) struct ByDatabase(Arc<Mutex<SortedMap<NodeId, Instant>>>);
 
 impl PartitionPolicy for ByDatabase {
     fn decide(&self, view: &View) -> Verdict {
-        let (gone, now) = (self.0.locked(), Instant::now());
+        let gone = self.0.locked();
+        let now = Instant::now();
         let is_gone = |id| gone.get(id).is_some_and(|at| *at <= now);
         match view.unreachable.iter().all(|it| is_gone(&it.peer.id)) {
             true => Verdict::DownUnreachable,
@@ -92,7 +93,8 @@ impl Replica {
 
     pub(in crate::deployment) fn child(self: Arc<Self>, sharding: Sharding) -> Child {
         Child::task("$replicas", move |cx| {
-            let (replica, sharding) = (self.clone(), sharding.clone());
+            let replica = self.clone();
+            let sharding = sharding.clone();
             async move {
                 cx.ready();
                 tokio::select! {
@@ -116,10 +118,13 @@ impl Replica {
     }
 
     async fn run(&self, sharding: &Sharding) -> Infallible {
-        let (name, started) = (self.node.id().name.to_string(), Instant::now());
+        let name = self.node.id().name.to_string();
+        let started = Instant::now();
         let mut partition = Partition::new(name.clone(), self.ttl);
-        let (mut rows, mut was_searching) = (Rows::new(), false);
-        let (mut listed_at, mut complete_at) = (None, started);
+        let mut rows = Rows::new();
+        let mut was_searching = false;
+        let mut listed_at = None;
+        let mut complete_at = started;
         loop {
             let is_joining =
                 !self.authority.takes_part.load(Relaxed) && started.elapsed() < self.ttl;
@@ -162,7 +167,8 @@ impl Replica {
     }
 
     fn own_row(&self, rows: &Rows, sharding: &Sharding) -> Row {
-        let (name, without_link) = (self.node.id().name, sharding.isolated_from());
+        let name = self.node.id().name;
+        let without_link = sharding.isolated_from();
         let is_reached = |peer: &String| {
             let is_alive = self
                 .node

@@ -197,7 +197,8 @@ impl ActivityContext {
                 });
             }
             let step = self.step.fetch_add(1, Ordering::Relaxed) + 1;
-            let (is_new, at_ms) = (self.progress.as_ref() != Some(&value), Some(now_ms()));
+            let is_new = self.progress.as_ref() != Some(&value);
+            let at_ms = Some(now_ms());
             self.heartbeat();
             let _waiting = self.reporter.heartbeat.waiting();
             self.reporter

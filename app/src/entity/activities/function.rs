@@ -233,7 +233,8 @@ impl Functions {
         let label = |(label, value): (&'static str, &str)| (label, value.to_owned().into());
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
         for function in self.0.values() {
-            let (app, queue) = (("app", app), ("queue", &*function.queue));
+            let app = ("app", app);
+            let queue = ("queue", &*function.queue);
             running.push([app, queue].map(label), function.running.get() as f64);
             failures.push([app, queue].map(label), read(&function.failures));
             for (outcome, count) in ActivityStage::OUTCOMES.iter().zip(&function.outcomes) {

@@ -97,7 +97,8 @@ struct Request {
 
 impl Request {
     fn add_to(self, draft: &mut Draft) -> Result<(), String> {
-        let (count, key) = (self.calls.len(), self.key);
+        let count = self.calls.len();
+        let key = self.key;
         if count > CALLS_MAX {
             return Err(format!(
                 "a request can have {CALLS_MAX} calls; use a bulk operation for more"
@@ -118,7 +119,8 @@ impl Request {
             timer = timer.with_outcome(&done(b"\x80"));
             timer.delay = Duration::ZERO;
         }
-        let (stage, function) = (ActivityStage::Running, REQUEST);
+        let stage = ActivityStage::Running;
+        let function = REQUEST;
         let name = ActivityTimer {
             stage,
             function,

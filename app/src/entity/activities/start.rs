@@ -154,7 +154,9 @@ struct Start {
 impl Start {
     /// Returns the record and the timer, or the reason to reject the command.
     fn into_effects(self, shared: &Shared) -> Result<[Effect; 2], String> {
-        let (name, key, functions) = (&*self.name, self.key, shared.get::<Functions>());
+        let name = &*self.name;
+        let key = self.key;
+        let functions = shared.get::<Functions>();
         let function = match self.function {
             Named::Function(type_id, path) => functions.of_type(type_id).ok_or_else(|| {
                 format!("the app has no activity {path}; add it with App::activity")

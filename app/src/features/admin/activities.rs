@@ -70,7 +70,8 @@ pub(super) async fn list(
     queue: &str,
 ) -> Option<((usize, Vec<String>), Vec<Failure>)> {
     let ask = |range| shared.call_range_within::<Listing>(range, ACTIVITIES, &queue, TIMEOUT);
-    let (mut all, mut errors) = (Listing::default(), Vec::new());
+    let mut all = Listing::default();
+    let mut errors = Vec::new();
     for response in join_all(Range::all().map(ask)).await {
         match response {
             Ok(listing) => {

@@ -33,7 +33,8 @@ impl Admin {
                 "{key:?} is not a valid key of {entity_type}"
             )));
         };
-        let (range, request) = (Range::of(&key), (entity_type, &key));
+        let range = Range::of(&key);
+        let request = (entity_type, &key);
         let cancelled = self.shared.call_range(range, CANCEL, &request).await;
         cancelled.map_err(|cause| unavailable("cancel a command", &cause))
     }

@@ -16,7 +16,8 @@ use crate::tables::damage::repair;
 pub(super) fn install(wiring: &mut Wiring) {
     let weak = Arc::downgrade(&wiring.shared);
     wiring.shared.system.actions().add(move || {
-        let (shared, other) = (weak.upgrade()?, weak.upgrade()?);
+        let shared = weak.upgrade()?;
+        let other = weak.upgrade()?;
         let path: Arc<str> = format!("app/{}", shared.name).into();
         let discards = "Permanently gives up the unreadable records of one journal of a range.";
         let accepts = "Continues without the writes whose rows are missing from the database.";

@@ -144,10 +144,8 @@ impl Admin {
         is_paused: bool,
     ) -> Result<bool, AdminError> {
         let verb = if is_paused { "pause" } else { "resume" };
-        let (operation, request) = (
-            format!("{verb} {:?}", deliveries.0),
-            (&deliveries.0, is_paused),
-        );
+        let operation = format!("{verb} {:?}", deliveries.0);
+        let request = (&deliveries.0, is_paused);
         let changed = self
             .ask_ranges(&operation, deliveries.ranges(), PAUSE, &request)
             .await?;
@@ -200,7 +198,8 @@ pub(super) fn action<F>(
 where
     F: Future<Output = Result<String, Failure>> + Send + 'static,
 {
-    let (path, admin) = (format!("app/{}/{part}", admin.shared.name), admin.clone());
+    let path = format!("app/{}/{part}", admin.shared.name);
+    let admin = admin.clone();
     Action::new(path, verb, effect, move |order: ActionOrder| {
         let acting = act(admin.clone(), order.value);
         // The task reaches all ranges even if the operator disconnects.

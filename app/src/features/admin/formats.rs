@@ -97,7 +97,8 @@ impl Admin {
     /// Fails until this node has learned the level. A store that does not respond counts as
     /// unfinished work.
     pub async fn formats(&self) -> Result<FormatStatus, AdminError> {
-        let (shared, mut remaining) = (&self.shared, Counts::new());
+        let shared = &self.shared;
+        let mut remaining = Counts::new();
         let failed = |cause| unavailable("read the format level", &cause);
         let level = shared
             .formats
@@ -124,9 +125,11 @@ pub(crate) fn install(wiring: &mut Wiring) {
     wiring.services.add(REMAINING, move |_, store, (): ()| {
         formats.clone().remaining(store)
     });
-    let (formats, dir) = (wiring.shared.formats.clone(), wiring.config.dir());
+    let formats = wiring.shared.formats.clone();
+    let dir = wiring.config.dir();
     let child = Child::future("$formats", move || {
-        let (formats, dir) = (formats.clone(), dir.clone());
+        let formats = formats.clone();
+        let dir = dir.clone();
         async move {
             formats.upgraded().await;
             // The stores are refused anyway, and the next start tries again.

@@ -97,7 +97,8 @@ struct QueueActions {
 impl QueueActions {
     fn actions(self) -> [Action; 4] {
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
-        let (listed, retried) = (self.clone(), self.clone());
+        let listed = self.clone();
+        let retried = self.clone();
         let lists = match QueueKind::Activity.has(&self.name) {
             true => "Lists the failing and the oldest activities on all nodes. Changes nothing.",
             false => {
@@ -132,7 +133,8 @@ impl QueueActions {
             self.shared
                 .call_range_within::<Found>(range, OPERATE, &request, limit)
         };
-        let (mut found, mut errors) = (Found::default(), Vec::new());
+        let mut found = Found::default();
+        let mut errors = Vec::new();
         // An action on one delivery must not wait for the owners of other ranges.
         let only = match &request.1 {
             QueueOperation::Discard(id) | QueueOperation::RetryOne(id) => {
@@ -186,7 +188,9 @@ impl QueueActions {
     }
 
     async fn discard(self, wanted: String) -> Result<String, Failure> {
-        let (wanted, mut count, mut rounds) = (wanted.trim(), 0, 0);
+        let wanted = wanted.trim();
+        let mut count = 0;
+        let mut rounds = 0;
         let missing = loop {
             let ((now, _), missing) = self
                 .ask(QueueOperation::Discard(wanted.into()), TIMEOUT.1)
@@ -244,7 +248,8 @@ impl Part {
     async fn list(&self) -> Result<Found, Failure> {
         let (mut total, stuck) = self.queue.with(|queue, _| {
             let line = |(id, error)| {
-                let (target, attempts) = (queue.target(id), queue.records.attempts(id));
+                let target = queue.target(id);
+                let attempts = queue.records.attempts(id);
                 let range = self.state.range;
                 (
                     id,
@@ -268,7 +273,8 @@ impl Part {
             }
         }
         for dead in self.dead_letters(PAGE - lines.len()).await? {
-            let (key, attempts) = (dead.key, dead.attempts);
+            let key = dead.key;
+            let attempts = dead.attempts;
             let (sender, error) = Sender::of_reason(&dead.reason);
             let from = sender_name(sender.as_ref(), dead.order.as_deref().unwrap_or_default());
             let details = details(from, &content(&dead.payload, usize::MAX));
@@ -277,7 +283,8 @@ impl Part {
             ));
         }
         if Arc::ptr_eq(&self.queue, &self.state.timers) {
-            let (range, unreadable) = (self.state.range, self.state.disk_timers.unreadable());
+            let range = self.state.range;
+            let unreadable = self.state.disk_timers.unreadable();
             total += unreadable.len();
             let line = |(id, error)| format!("{range}:{id} timer on disk, unreadable: {error:?}");
             lines.extend(unreadable.into_iter().take(PAGE).map(line));
@@ -346,7 +353,8 @@ impl Part {
         let disk_timers = &self.state.disk_timers;
         let _moves = disk_timers.moves.lock().await;
         let in_memory = self.discard_records(shared, wanted).await?;
-        let (range, mut count) = (self.state.range, in_memory);
+        let range = self.state.range;
+        let mut count = in_memory;
         let unreadable = disk_timers.unreadable().into_iter().map(|it| it.0);
         let unreadable =
             unreadable.filter(|&id| wanted == ALL || parse_id(wanted) == Some((range, id)));
@@ -364,9 +372,11 @@ impl Part {
     }
 
     async fn discard_records(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
-        let (range, looping) = (self.state.range, parse_loop(wanted));
+        let range = self.state.range;
+        let looping = parse_loop(wanted);
         let mut ids: Vec<u64> = self.queue.with(|queue, _| {
-            let (pending, stuck) = (queue.records.ids(), queue.stuck().map(|(id, _)| id));
+            let pending = queue.records.ids();
+            let stuck = queue.stuck().map(|(id, _)| id);
             if let Some(looping) = looping {
                 shared
                     .get::<Messaging>()
@@ -401,7 +411,8 @@ impl Part {
         for &id in &ids {
             handlings.extend(Handling::of(&self.queue, id).await);
         }
-        let (work, mut refusal) = (self.queue.with(|it, _| work_of(it.kind)), None);
+        let work = self.queue.with(|it, _| work_of(it.kind));
+        let mut refusal = None;
         for page in std::mem::take(&mut ids).chunks(PAGE) {
             let cancelling = page.iter().map(|&id| work.cancel(shared, &self.queue, id));
             let cancelled = join_all(cancelling).await;

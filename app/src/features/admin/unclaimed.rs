@@ -54,7 +54,8 @@ impl Unclaimed {
 /// `claimed` has the entity types that the program has added or retired.
 pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
     let unclaimed = Arc::new(Unclaimed::default());
-    let (system, name) = (&wiring.shared.system, wiring.shared.name.clone());
+    let system = &wiring.shared.system;
+    let name = wiring.shared.name.clone();
     let [checked, sampled] = [name.clone(), name.clone()];
     add_check(system, &unclaimed, move |it| it.problems(&checked));
     add_metrics(system, &unclaimed, move |_| vec![fields_metric(&sampled)]);
@@ -62,7 +63,9 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
     wiring
         .deployment
         .for_each_store("entity types", move |_, store| {
-            let (unclaimed, claimed, name) = (unclaimed.clone(), claimed.clone(), name.clone());
+            let unclaimed = unclaimed.clone();
+            let claimed = claimed.clone();
+            let name = name.clone();
             async move {
                 let mut others = stored_types(&store).await?;
                 drop(store);
@@ -77,7 +80,8 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
 /// Returns the entity types in a store, with one lookup for each.
 async fn stored_types(store: &Store) -> Result<Vec<String>, ReadError> {
     // The name of a type starts with a lower-case letter, and those of other journals with `$`.
-    let (mut scan, mut types) = (Scan::prefix("", 1).after("a"), Vec::new());
+    let mut scan = Scan::prefix("", 1).after("a");
+    let mut types = Vec::new();
     while let Some(journal) = store.scan(scan.clone()).await?.pop() {
         let name = journal.split('/').next().unwrap_or_default();
         // `0` is the character after `/`.

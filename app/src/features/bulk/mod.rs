@@ -167,7 +167,8 @@ async fn run(reporter: &Reporter, bulk: &Bulk, limits: &Limits) -> Result<BulkCo
 }
 
 async fn send(reporter: &Reporter, batch: Batch) -> Result<Bytes, CallError> {
-    let (started, report) = (&reporter.started, Report::Batch(batch).encode().into());
+    let started = &reporter.started;
+    let report = Report::Batch(batch).encode().into();
     let origin = Origin::Report {
         timer: started.timer.clone(),
     };

@@ -110,13 +110,11 @@ impl Guard {
             true => format!("event {first}"),
             false => Subject::batch(count),
         };
-        let (holds, subject) = (
-            &self.range.holds,
-            Subject {
-                target: self.target.clone(),
-                work,
-            },
-        );
+        let holds = &self.range.holds;
+        let subject = Subject {
+            target: self.target.clone(),
+            work,
+        };
         let trial = holds.admit(|| subject.clone(), suspicion).await;
         let trial = trial.map_err(|held| Failure::msg(held.to_string()))?;
         let handled = watched(holds, move || subject.clone(), handling).await;
@@ -175,7 +173,8 @@ impl<P: Projection> Projection for Guarded<P> {
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         let Self(projection, guard) = self;
-        let (first, count) = (events.first(), events.count());
+        let first = events.first();
+        let count = events.count();
         let work = projection.handle_undecoded(events, cursor);
         guard.run(first, count, Box::pin(work)).await
     }

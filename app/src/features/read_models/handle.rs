@@ -180,7 +180,9 @@ impl ReadModel {
             part.target.expect_rebuild(id);
             Ok(part.projection.rebuild().await?)
         });
-        let (shared, name, layout) = (Arc::downgrade(&self.shared), self.name.clone(), self.layout);
+        let shared = Arc::downgrade(&self.shared);
+        let name = self.name.clone();
+        let layout = self.layout;
         self.shared.system.actions().add(move || {
             let read_model = Self::new(shared.upgrade()?, name.clone(), layout);
             Some(vec![read_model.rebuild_action()])

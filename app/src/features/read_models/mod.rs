@@ -91,7 +91,8 @@ impl ReadModels {
         let parts = Arc::new(Parts::new(wiring.shared.profile.layout));
         let read_model = ReadModel::new(wiring.shared.clone(), name.clone(), parts.layout);
         read_model.serve(&mut wiring.services, &parts);
-        let (app, running) = (wiring.shared.clone(), parts.clone());
+        let app = wiring.shared.clone();
+        let running = parts.clone();
         let handler_timeout = options.handler_timeout;
         let what = format!("read model {name}");
         wiring

@@ -61,7 +61,8 @@ impl<T> Parts<T> {
         target: Arc<T>,
         projection: ProjectionHandle,
     ) -> Listed<T> {
-        let (home, part) = (ranges.home(), Arc::new(Part { target, projection }));
+        let home = ranges.home();
+        let part = Arc::new(Part { target, projection });
         self.by_home.send_modify(|parts| {
             parts.insert(home, part.clone());
         });
@@ -71,7 +72,8 @@ impl<T> Parts<T> {
 
     /// Returns the part that covers a range of this process.
     pub(super) async fn get(&self, range: Range) -> Result<Arc<Part<T>>, Failure> {
-        let (home, mut by_home) = (self.layout.home(range), self.by_home.subscribe());
+        let home = self.layout.home(range);
+        let mut by_home = self.by_home.subscribe();
         let started = by_home.wait_for(|parts| parts.contains_key(&home));
         match timeout(START_TIMEOUT, started).await {
             Ok(Ok(parts)) => Ok(parts[&home].clone()),

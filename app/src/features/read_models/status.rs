@@ -66,6 +66,7 @@ pub(super) fn why_behind(projection: &ProjectionHandle) -> String {
         return format!("it is failing: {failure}");
     }
     let lag = projection.lag().unwrap_or_default();
-    let (existing, appends) = (lag.existing, lag.appends);
+    let existing = lag.existing;
+    let appends = lag.appends;
     format!("it is behind by {existing} existing events and {appends} appends")
 }

@@ -51,7 +51,8 @@ pub(super) fn listen(
 ) -> BoxFuture<'static, Result<BoxStream<'static, Item>, SubscriptionError>> {
     let (pages, mut received) = mpsc::channel(1);
     reader.hub.clone().spawn(Box::pin(async move {
-        let (mut request, mut failures) = ((&reader.source.journal, None::<Cursor>), Failures::default());
+        let mut request = (&reader.source.journal, None::<Cursor>);
+        let mut failures = Failures::default();
         while let Ok(permit) = pages.reserve().await {
             let polled = tokio::select! {
                 polled = reader.hub.shared.query_range::<(Cursor, Vec<Item>)>(reader.range, LISTEN, &request) => polled,

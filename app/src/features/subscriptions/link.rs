@@ -139,7 +139,8 @@ impl Link {
         drop(guard);
         self.changed.notify_one();
         if !was_running {
-            let (own, home) = (hub.clone(), self.home);
+            let own = hub.clone();
+            let home = self.home;
             hub.spawn(Box::pin(async move { own.link(home).run(&own).await }));
         }
         Ok((id, window))

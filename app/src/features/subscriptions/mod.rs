@@ -104,13 +104,13 @@ pub(crate) fn install(wiring: &mut Wiring, entity_types: &[&'static str]) {
     broadcasts::serve(wiring);
     page::serve(wiring);
     owner::serve(wiring);
-    let (counts, limit) = (
-        monitor::install(wiring, entity_types),
-        wiring.config.settings.subscriptions_max,
-    );
-    let (shared, layout) = (wiring.shared.clone(), wiring.shared.profile.layout);
+    let counts = monitor::install(wiring, entity_types);
+    let limit = wiring.config.settings.subscriptions_max;
+    let shared = wiring.shared.clone();
+    let layout = wiring.shared.profile.layout;
     let child = Child::task("$subscriptions", move |cx: TaskContext| {
-        let (shared, counts) = (shared.clone(), counts.clone());
+        let shared = shared.clone();
+        let counts = counts.clone();
         async move {
             let serving = Serving(Arc::new(Hub {
                 shared: shared.clone(),

@@ -56,7 +56,8 @@ pub(super) fn install(wiring: &Wiring, types: &[&'static str]) -> Arc<Counts> {
         errors: REASONS.map(|reason| (reason, AtomicU64::new(0))).into(),
         outage: Mutex::default(),
     });
-    let (shared, own) = (&wiring.shared, counts.clone());
+    let shared = &wiring.shared;
+    let own = counts.clone();
     add_metrics(&shared.system, shared, move |it| metrics(it, &own));
     add_check(&shared.system, shared, |it| Vec::from_iter(problem(it)));
     counts

@@ -41,7 +41,9 @@ impl Watchers {
         if let Ok(waited) = timeout(HEARTBEAT, session.until_changed()).await {
             waited?;
         }
-        let (begun, mut pages, mut bytes) = (Instant::now(), Vec::new(), 0);
+        let begun = Instant::now();
+        let mut pages = Vec::new();
+        let mut bytes = 0;
         let mut left = session.state.locked().changed.len();
         while left > 0 && bytes < RESPONSE_MAX.0 && begun.elapsed() < RESPONSE_MAX.1 {
             let count = left.min(CONCURRENT_READS);
@@ -163,7 +165,8 @@ async fn change(shared: Arc<Shared>, store: Store, changes: Changes) -> Result<(
 }
 
 pub(super) fn serve(wiring: &mut Wiring) {
-    let (shared, services) = (wiring.shared.clone(), &mut wiring.services);
+    let shared = wiring.shared.clone();
+    let services = &mut wiring.services;
     services.add(WATCH, move |_, store, it| change(shared.clone(), store, it));
     let shared = wiring.shared.clone();
     services.add(POLL, move |_, store, session: u64| {

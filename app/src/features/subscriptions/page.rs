@@ -64,7 +64,8 @@ async fn read_journal(
     is_state: bool,
     start: Start,
 ) -> Result<Page, ReadError> {
-    let (store, last) = (journal.store(), journal.last_sequence());
+    let store = journal.store();
+    let last = journal.last_sequence();
     let mut end = Cursor::end_of(store);
     let (known, after, mut up_to) = match start {
         Start::After(position) => (position, position.sequence, u64::MAX),
@@ -136,7 +137,8 @@ pub(super) async fn read_last(
     after: Position,
     since: u64,
 ) -> Option<Page> {
-    let (mut origin, end) = (after.origin?, Cursor::end_of(store));
+    let mut origin = after.origin?;
+    let end = Cursor::end_of(store);
     // A search that started later could find a successor with the same key.
     if end.saturating_sub(since) > SEARCH_MAX {
         return None;
@@ -149,7 +151,8 @@ pub(super) async fn read_last(
     page.position.origin = Some(origin);
     let follow = Follow::journal(&*source.journal).with_deletions();
     let cursor = Cursor::log(store.opening(), since);
-    let (mut follower, mut bytes) = (follow.open(store, cursor).ok()?, 0);
+    let mut follower = follow.open(store, cursor).ok()?;
+    let mut bytes = 0;
     loop {
         let batch = follower.page().await.ok()?;
         for (_, event) in batch.iter() {

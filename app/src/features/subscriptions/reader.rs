@@ -165,8 +165,11 @@ async fn fetch(
     source: Source,
     start: Start,
 ) -> Page {
-    let (mut failures, mut interrupted, mut permit) = (Failures::default(), None, None);
-    let (retrying, request) = (&hub.counts.types[entity_type].retrying, (source, start));
+    let mut failures = Failures::default();
+    let mut interrupted = None;
+    let mut permit = None;
+    let retrying = &hub.counts.types[entity_type].retrying;
+    let request = (source, start);
     loop {
         let mut turn = pin!(hub.link(range).reads.acquire());
         while permit.is_none() {

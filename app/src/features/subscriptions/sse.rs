@@ -119,7 +119,8 @@ impl ServerSentEvents {
         name: &str,
         broadcasts: Broadcasts<T>,
     ) -> Self {
-        let (named, gap) = (Event::default().event(name), || r#""gap""#.to_owned());
+        let named = Event::default().event(name);
+        let gap = || r#""gap""#.to_owned();
         let items = broadcasts.map(move |it| to_json(&it, None).unwrap_or_else(gap));
         let items = stream::iter(self.after.map(|_| gap())).chain(items);
         self.extras
@@ -162,7 +163,8 @@ fn last_event(error: &SubscriptionError) -> Event {
 }
 
 fn periodic(period: Duration, name: &str, replies: Replies) -> BoxStream<'static, Event> {
-    let (named, mut last) = (Event::default().event(name), None);
+    let named = Event::default().event(name);
+    let mut last = None;
     let pauses = stream::once(ready(())).chain(stream::repeat(period).then(sleep));
     let events = pauses
         .filter_map(move |()| replies())

@@ -74,7 +74,8 @@ pub trait Subscribe<E: DurableEntity>: AsRef<EntityRef<E>> {
             let start = (Replica::<E>::new(reader), select);
             let states = stream::try_unfold(start, |(mut replica, mut select)| async move {
                 replica.advance().await?;
-                let (position, value) = (replica.reader.position, select(&replica.state));
+                let position = replica.reader.position;
+                let value = select(&replica.state);
                 Ok(Some((Update { position, value }, (replica, select))))
             });
             states.boxed()

@@ -72,7 +72,8 @@ impl Window {
     }
 
     pub(super) fn step(&self, position: &Position) -> Step {
-        let (is_related, after) = (position.leads_to(&self.head), position.sequence);
+        let is_related = position.leads_to(&self.head);
+        let after = position.sequence;
         let next = (self.pages).partition_point(|it| it.position.sequence <= after);
         let follows = |it: &&Arc<Page>| self.is_state || it.records[0].sequence <= after + 1;
         match (self.pages.get(next).filter(follows), &self.end) {

@@ -26,7 +26,8 @@ pub(super) struct Thread {
 
 impl Thread {
     pub(super) fn start(disk: Arc<Disk>) -> io::Result<Self> {
-        let ((stop, stopped), (running, exited)) = (thread::channel(), oneshot::channel());
+        let (stop, stopped) = thread::channel();
+        let (running, exited) = oneshot::channel();
         let mut probe = Probe::new(disk);
         let work = move || {
             let _running = running;
@@ -90,7 +91,8 @@ impl Probe {
     fn run(&mut self) {
         self.disk.findings.locked().probing_since = Some(env::now());
         let mut found = Findings::default();
-        let (written, space) = (self.write(), measure(&self.disk.dir).ok());
+        let written = self.write();
+        let space = measure(&self.disk.dir).ok();
         let is_full = written.as_ref().is_err_and(lacks_space);
         let adjusted = match space {
             // A quota can be exceeded while the file system has free space.

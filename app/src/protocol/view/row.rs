@@ -57,7 +57,8 @@ pub(crate) struct RowData(String, String, u32, Bytes);
 
 impl RowData {
     pub(crate) fn encode(key: &str, row: &impl Stored) -> Result<Self, Failure> {
-        let ((name, version), mut bytes) = (row.format(), Vec::new());
+        let (name, version) = row.format();
+        let mut bytes = Vec::new();
         row.encode(&mut bytes).map_err(|error| {
             Failure::msg(format!("failed to encode the row of {key:?}: {error}"))
         })?;

@@ -37,7 +37,9 @@ pub(crate) struct Timers {
 impl Timers {
     /// Adds a timer that was set, copied or returned.
     fn add_timer(&mut self, pending: &mut Pending, event: QueueEvent<'_>) -> Applied {
-        let (sequence, now, record) = (event.sequence, event.now, envelope(event.payload)?);
+        let sequence = event.sequence;
+        let now = event.now;
+        let record = envelope(event.payload)?;
         let timer = TimerSet::of_envelope(&record)?;
         let id = id_of(&record, sequence);
         let may_leave = !is_internal(&timer.name);

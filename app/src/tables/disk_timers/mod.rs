@@ -205,8 +205,8 @@ impl DiskTimers {
     /// Deletes rows, and returns the number of those that were live.
     async fn delete(&self, rows: &[Row]) -> Result<usize, Failure> {
         if !rows.is_empty() {
-            let (mut transaction, mut lanes) =
-                (self.store().transaction(), self.lanes.locked().clone());
+            let mut transaction = self.store().transaction();
+            let mut lanes = self.lanes.locked().clone();
             for row in rows {
                 transaction = self.rows.delete(transaction, row);
                 lanes.remove(row.place);

@@ -100,7 +100,8 @@ impl<'a> Mover<'a> {
         let moved = Box::pin(self.move_timers(random)).await;
         self.is_loaded = moved.is_ok();
         self.retry_at = moved.is_err().then(|| Instant::now() + RETRY_AFTER);
-        let (journal, store) = (self.state.disk_timers.journal.name(), &self.state.store);
+        let journal = self.state.disk_timers.journal.name();
+        let store = &self.state.store;
         match moved {
             Ok(()) => drop(self.state.problems.locked().remove(journal)),
             Err(error) if store.has_failed() || store.is_closed() => return Err(error),
@@ -143,7 +144,8 @@ impl<'a> Mover<'a> {
         let instant = Instant::from_std(now.instant);
         let next = self.state.disk_timers.lanes.locked().next(now);
         self.state.timers.with(|queue, read| {
-            let (purge_to, tracker) = (queue.purge_to, queue.tracker());
+            let purge_to = queue.purge_to;
+            let tracker = queue.tracker();
             tracker.replayed.clear();
             if next.is_none() {
                 tracker.swept(read);
@@ -177,7 +179,8 @@ impl<'a> Mover<'a> {
         if !self.may_evict && disk_timers.is_used() {
             self.mark_store().await?;
         }
-        let (plan, mut result) = (self.plan(Now::read()), Ok(()));
+        let plan = self.plan(Now::read());
+        let mut result = Ok(());
         let is_due = |at: Instant| at <= Instant::now();
         // An error must not stop the other kinds of moves.
         if plan.sweeping.is_some_and(is_due) {
@@ -226,18 +229,17 @@ impl DiskTimers {
             queue.tracker().leaving = oldest.iter().map(|it| it.0).collect();
             oldest
         });
-        let (mut transaction, mut lanes) =
-            (self.store().transaction(), self.lanes.locked().clone());
-        let (mut done, mut total) = (Vec::new(), 0);
+        let mut transaction = self.store().transaction();
+        let mut lanes = self.lanes.locked().clone();
+        let mut done = Vec::new();
+        let mut total = 0;
         for (id, deadline) in candidates {
             let Some(queued) = payload_ahead(&self.timers, id).await? else {
                 continue;
             };
             let record = envelope(&queued).map_err(Failure::boxed)?;
-            let (timer, due_ms) = (
-                TimerSet::of_envelope(&record).map_err(Failure::boxed)?,
-                record.queued_ms,
-            );
+            let timer = TimerSet::of_envelope(&record).map_err(Failure::boxed)?;
+            let due_ms = record.queued_ms;
             let Some(lane) = lanes.add(&timer, due_ms, deadline, Now::read()) else {
                 self.timers.with(|queue, _| queue.tracker().remove(id));
                 continue;
@@ -307,7 +309,8 @@ impl DiskTimers {
                 lanes.unreadable.len() + MOVED_MAX + 1,
             )
             .await?;
-        let (now, mut total) = (Now::read(), 0);
+        let now = Now::read();
+        let mut total = 0;
         places.retain(|place| {
             lanes
                 .unreadable
@@ -321,13 +324,15 @@ impl DiskTimers {
         };
         let (near, later) =
             places.split_at(places.iter().take(MOVED_MAX).take_while(is_taken).count());
-        let (mut transaction, mut records) = (self.store().transaction(), Vec::new());
+        let mut transaction = self.store().transaction();
+        let mut records = Vec::new();
         for (&place, read) in near.iter().zip(self.rows.read(near).await) {
             let (timer, record) = match read {
                 Ok(read) => read,
                 Err(error) if lanes.unreadable.len() >= UNREADABLE.1 => return Err(error),
                 Err(error) => {
-                    let (retry_at, error) = (now.instant + UNREADABLE.0, format!("{error:#}"));
+                    let retry_at = now.instant + UNREADABLE.0;
+                    let error = format!("{error:#}");
                     lanes.unreadable.insert(
                         place.id,
                         Unreadable {
@@ -339,7 +344,8 @@ impl DiskTimers {
                     continue;
                 }
             };
-            let (row, mut due) = (Row::new(&timer, place), lane.deadline(place.due_ms, now));
+            let row = Row::new(&timer, place);
+            let mut due = lane.deadline(place.due_ms, now);
             transaction = self.rows.delete(transaction, &row);
             lanes.remove(place);
             self.timers.with(|queue, _| {

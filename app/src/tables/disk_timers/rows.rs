@@ -123,7 +123,8 @@ impl Rows {
 
     /// Returns the rows of an entity, or those with one name.
     pub(super) async fn of(&self, entity: &str, name: Option<&str>) -> Result<Vec<Row>, Failure> {
-        let (shared, mut rows) = (Arc::<str>::from(entity), Vec::new());
+        let shared = Arc::<str>::from(entity);
+        let mut rows = Vec::new();
         let mut add = |journal: &str| {
             rows.push(Row {
                 name: (shared.clone(), name_in(journal)?),
@@ -177,7 +178,8 @@ impl Rows {
 
     /// Computes the lanes from the rows.
     pub(super) async fn lanes(&self) -> Result<Lanes, Failure> {
-        let (mut found, mut lanes) = (BTreeMap::new(), Lanes::default());
+        let mut found = BTreeMap::new();
+        let mut lanes = Lanes::default();
         let mut count = |journal: &str| {
             let place = Place::of(journal)?;
             found.entry(place.lane).or_insert((place, 0)).1 += 1;
@@ -214,7 +216,8 @@ impl Rows {
         let scan = Scan::prefix(&self.by_time(""), places.len()).at_least(&self.by_time(first));
         // After an error, the single reads show which rows are affected.
         let states = self.store.scan_states(scan).await.unwrap_or_default();
-        let (mut states, mut timers) = (BTreeMap::from_iter(states), Vec::new());
+        let mut states = BTreeMap::from_iter(states);
+        let mut timers = Vec::new();
         for &place in places {
             let journal = self.by_time(place);
             let record = match states.remove(&*journal).flatten() {

@@ -36,7 +36,8 @@ impl Run {
     fn insert(&mut self, mut added: Vec<(usize, Entry)>) {
         added.sort_unstable_by_key(|it| it.0);
         let mut entries = Vec::with_capacity(self.entries.len() + added.len());
-        let (mut copied, mut shifted) = (0, 0);
+        let mut copied = 0;
+        let mut shifted = 0;
         for (before, &(bucket, entry)) in added.iter().enumerate() {
             let end = usize::from(self.starts[bucket + 1]);
             entries.extend_from_slice(&self.entries[copied..end]);
@@ -97,7 +98,8 @@ impl Filter {
     /// Returns the blocks that may have a digest, the oldest first.
     pub(super) fn candidates(&mut self, digest: &[u8; 8]) -> Vec<u64> {
         self.flush();
-        let ((bucket, bytes), mut blocks) = (split(digest), Vec::new());
+        let (bucket, bytes) = split(digest);
+        let mut blocks = Vec::new();
         for run in &self.runs {
             let entries =
                 &run.entries[usize::from(run.starts[bucket])..usize::from(run.starts[bucket + 1])];
@@ -135,7 +137,8 @@ mod tests {
     fn filter_misses_no_key_and_takes_under_four_bytes_for_each() {
         let of =
             |block: u64, key: u64| short(&digest([[block, key].map(u64::to_le_bytes).concat()]));
-        let (mut filter, blocks) = (Filter::default(), 7..307);
+        let mut filter = Filter::default();
+        let blocks = 7..307;
         for id in blocks.clone() {
             let digests = (0..BLOCK_KEYS).flat_map(|key| of(id, key)).collect();
             filter.add(id, &Block { last: 0, digests });
@@ -151,10 +154,8 @@ mod tests {
         }
         let bytes =
             |run: &Run| size_of_val(&*run.starts) + run.entries.capacity() * size_of::<Entry>();
-        let (keys, bytes) = (
-            300 * BLOCK_KEYS as usize,
-            filter.runs.iter().map(bytes).sum::<usize>(),
-        );
+        let keys = 300 * BLOCK_KEYS as usize;
+        let bytes = filter.runs.iter().map(bytes).sum::<usize>();
         assert!(
             wrong < keys / 1000 && bytes < keys * 7 / 2,
             "{wrong} {bytes}"

@@ -69,7 +69,8 @@ impl KeyIndex {
     }
 
     async fn skip_indexed(&self) -> Result<(), Failure> {
-        let (journal, first) = (&self.blocks.journal, self.keys.journal.first_sequence());
+        let journal = &self.blocks.journal;
+        let first = self.keys.journal.first_sequence();
         let (id, block) = match self.newest().await {
             Ok(Some(newest)) if newest.1.last >= first => newest,
             Ok(_) => return Ok(()),
@@ -112,7 +113,8 @@ impl KeyIndex {
     /// Deletes the blocks that an interrupted expiry has left behind. If the range has keys, the
     /// next expiry does that.
     pub(crate) async fn purge(&self) -> Result<(), Failure> {
-        let (blocks, keys) = (&self.blocks.journal, &self.keys.journal);
+        let blocks = &self.blocks.journal;
+        let keys = &self.keys.journal;
         let last = blocks.last_sequence();
         if blocks.first_sequence() <= last && keys.first_sequence() > keys.last_sequence() {
             blocks.delete_to(last).await?;
@@ -146,7 +148,8 @@ impl KeyIndex {
 
     /// Computes the block that ends at the key `last`, without the keys that have expired.
     async fn rebuild(&self, last: u64) -> Result<Block, Failure> {
-        let (journal, mut digests) = (&self.keys.journal, Vec::new());
+        let journal = &self.keys.journal;
+        let mut digests = Vec::new();
         let first = (last + 1)
             .saturating_sub(BLOCK_KEYS)
             .max(journal.first_sequence());
@@ -333,11 +336,9 @@ impl KeyIndex {
         let (_writing, journal) = (self.writing.lock().await, &self.blocks.journal);
         // A dropped worker may have left a block in the store's queue.
         journal.store().transaction().commit().await?;
-        let (last, first_key, mut blocks) = (
-            journal.last_sequence(),
-            self.keys.journal.first_sequence(),
-            Vec::new(),
-        );
+        let last = journal.last_sequence();
+        let first_key = self.keys.journal.first_sequence();
+        let mut blocks = Vec::new();
         if last >= journal.first_sequence() && first_key <= self.keys.journal.last_sequence() {
             self.newest().await?;
             let last_key = self.end.locked().1;
@@ -367,7 +368,8 @@ impl KeyIndex {
         self.open().await?;
         let journal = &self.keys.journal;
         for first in (journal.first_sequence()..last).step_by(COPIED_MAX as usize) {
-            let (keys, mut intact) = (first..=last.min(first + COPIED_MAX - 1), Vec::new());
+            let keys = first..=last.min(first + COPIED_MAX - 1);
+            let mut intact = Vec::new();
             journal
                 .replay_past_damage(keys, &mut |piece| {
                     let events = piece.into_iter().flat_map(|it| it.iter());
@@ -453,7 +455,8 @@ mod tests {
     }
 
     async fn has(index: &KeyIndex, sequence: u64) -> bool {
-        let (entity, key) = (index.keys.journal.name(), sequence.to_string());
+        let entity = index.keys.journal.name();
+        let key = sequence.to_string();
         index.keys.with(|keys, _| keys.find(entity, &key)).is_some()
             || index.find(entity, &key).await.unwrap().is_some()
     }
@@ -550,8 +553,10 @@ mod tests {
     #[tokio::test]
     async fn old_keys_are_found_across_restarts_rollbacks_and_full_disks() {
         for seed in 0..6 {
-            let ((disk, store), mut random) = (store(seed).await, Random::new(seed));
-            let (mut index, journal) = (open(&store, "$a").await, store.journal("$a"));
+            let (disk, store) = store(seed).await;
+            let mut random = Random::new(seed);
+            let mut index = open(&store, "$a").await;
+            let journal = store.journal("$a");
             for _ in 0..30 {
                 add(&store, "$a", 1 + random.below(400)).await;
                 let last = journal.last_sequence();

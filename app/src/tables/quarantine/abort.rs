@@ -30,7 +30,8 @@ static SLOTS: Mutex<Vec<Weak<Slot>>> = Mutex::new(Vec::new());
 
 thread_local! {
     static SLOT: Arc<Slot> = {
-        let (slot, mut slots) = (Arc::default(), SLOTS.locked());
+        let slot = Arc::default();
+        let mut slots = SLOTS.locked();
         slots.retain(|slot| slot.strong_count() > 0);
         slots.push(Arc::downgrade(&slot));
         slot
@@ -66,7 +67,8 @@ pub(crate) fn watched<F: Future + Unpin>(
     mut future: F,
 ) -> impl Future<Output = F::Output> {
     let work = is_watching().then(|| -> Arc<Work> {
-        let (holds, runtime) = (holds.clone(), Handle::current());
+        let holds = holds.clone();
+        let runtime = Handle::current();
         Arc::new(Work {
             holds,
             runtime,
@@ -125,7 +127,9 @@ fn record() {
     let (recording, recorded) = std::sync::mpsc::channel::<()>();
     let mut lines = String::new();
     for work in stopped_work() {
-        let (holds, subject, recording) = (work.holds.clone(), (work.subject)(), recording.clone());
+        let holds = work.holds.clone();
+        let subject = (work.subject)();
+        let recording = recording.clone();
         lines += &format!("treewarden: the process is aborting inside the {subject}\n");
         task::spawn_on(&work.runtime, async move {
             store(&holds, &subject).await;

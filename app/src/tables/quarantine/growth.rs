@@ -80,7 +80,8 @@ fn keep_sampling() {
 }
 
 fn announce(work: &Work) {
-    let (agreement, range) = (work.holds.quarantine.agreement.clone(), work.holds.range);
+    let agreement = work.holds.quarantine.agreement.clone();
+    let range = work.holds.range;
     let suspect = Suspect::after(&(work.subject)(), None, now_ms());
     task::spawn_on(&work.runtime, async move {
         agreement.announce(range, &suspect).await

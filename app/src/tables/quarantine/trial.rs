@@ -237,12 +237,14 @@ impl Holds {
         _busy: Busy,
         _long_turn: Option<OwnedSemaphorePermit>,
     ) {
-        let (started, quarantine) = (Instant::now(), &self.quarantine);
+        let started = Instant::now();
+        let quarantine = &self.quarantine;
         let alone = match record.is_quarantined() {
             true => TURN_MAX,
             false => quarantine.short_turn,
         };
-        let (mut overrun, mut has_advanced) = (None, false);
+        let mut overrun = None;
+        let mut has_advanced = false;
         let mut may_excuse = record.subject.is_activity();
         let has_survived = loop {
             let milder = tokio::select! {

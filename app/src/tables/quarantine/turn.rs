@@ -26,7 +26,8 @@ impl Turn {
     /// Returns the turn, or the reason to wait.
     pub(super) async fn take(quarantine: &Quarantine, subject: &Subject) -> Result<Self, String> {
         let local = timeout(QUEUE_TIMEOUT, quarantine.turn.clone().lock_owned()).await;
-        let (local, agreement) = (local.map_err(|_| TAKEN)?, &quarantine.agreement);
+        let local = local.map_err(|_| TAKEN)?;
+        let agreement = &quarantine.agreement;
         let token = timeout(AGREEMENT_TIMEOUT, agreement.take_turn()).await;
         let token = token.map_err(|_| "some nodes do not respond")??;
         let lease = token.map(|token| (agreement.clone(), token));
@@ -50,7 +51,8 @@ impl Turn {
 impl Quarantine {
     /// Records that `subject` runs beyond its turn, until `until` or until the result is dropped.
     pub(super) fn overrun(&self, subject: &Subject, until: Instant) -> Arc<String> {
-        let (target, mut overruns) = (Arc::new(subject.target.clone()), self.overruns.locked());
+        let target = Arc::new(subject.target.clone());
+        let mut overruns = self.overruns.locked();
         overruns.retain(|(_, until)| Instant::now() < *until);
         overruns.push((Arc::downgrade(&target), until));
         target

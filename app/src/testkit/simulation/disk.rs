@@ -310,7 +310,8 @@ impl FileSystem for Mount {
     }
 
     fn read_dir(&self, path: &Path) -> io::Result<Vec<PathBuf>> {
-        let (state, dir) = (self.access(Operation::Read)?, key(path));
+        let state = self.access(Operation::Read)?;
+        let dir = key(path);
         if !state.find(&dir)?.is_dir {
             return Err(ErrorKind::NotADirectory.into());
         }
@@ -327,7 +328,8 @@ impl FileSystem for Mount {
     }
 
     fn remove(&self, path: &Path, is_recursive: bool) -> io::Result<()> {
-        let (mut state, path) = (self.access(Operation::Change)?, key(path));
+        let mut state = self.access(Operation::Change)?;
+        let path = key(path);
         state.find(&path)?;
         let inside: Vec<String> = state.descendants(&path).cloned().collect();
         if !is_recursive && !inside.is_empty() {
@@ -340,7 +342,9 @@ impl FileSystem for Mount {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        let (mut state, from, to) = (self.access(Operation::Change)?, key(from), key(to));
+        let mut state = self.access(Operation::Change)?;
+        let from = key(from);
+        let to = key(to);
         state.find(parent(&to))?;
         if state.descendants(&to).next().is_some() {
             return Err(ErrorKind::DirectoryNotEmpty.into());

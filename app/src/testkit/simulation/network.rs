@@ -257,7 +257,8 @@ impl State {
         for _ in 0..=u8::from(is_duplicated) {
             let (latency, is_lost) = self.transmit(from.ip());
             if !is_lost && self.is_open((from.ip(), to.ip())) {
-                let (due, bytes) = (now() + latency, bytes.to_vec());
+                let due = now() + latency;
+                let bytes = bytes.to_vec();
                 self.datagrams.push(Datagram {
                     due,
                     from,

@@ -105,7 +105,8 @@ impl Process {
 
     pub(super) fn of_test(world: &Arc<World>) -> Arc<Self> {
         let machine = &Machine::new(world, TEST);
-        let (mut builder, world) = (Builder::new_current_thread(), world.clone());
+        let mut builder = Builder::new_current_thread();
+        let world = world.clone();
         builder.on_thread_unpark(move || world.test_has_unparked());
         let process = Self::new(machine, builder, TEST_AHEAD);
         process.block_on(advance(TEST_AHEAD));
@@ -299,7 +300,8 @@ impl env::Process for Process {
 
         let mut visit = Visit(self.clone(), work);
         Box::pin(async move {
-            let (visit, mut changed) = (&mut visit, pin!(self.changed.notified()));
+            let visit = &mut visit;
+            let mut changed = pin!(self.changed.notified());
             poll_fn(|cx| {
                 while changed.as_mut().poll(cx).is_ready() {
                     changed.set(self.changed.notified());

@@ -72,7 +72,8 @@ impl Threads {
     /// The task of a thread.
     pub(super) async fn run(self: Arc<Self>, work: Work) {
         let id = self.started.fetch_add(1, Relaxed);
-        let (mut idle, mut timer) = (Some(work), pin!(None));
+        let mut idle = Some(work);
+        let mut timer = pin!(None);
         let polling = poll_fn(|cx| {
             let was_blocked = idle.is_none();
             let state = match idle.take() {
@@ -143,7 +144,8 @@ impl Threads {
 
     /// Resumes each blocked thread once. Returns whether any has blocked again.
     fn resume_all(&self) -> bool {
-        let (blocked, mut is_any_parked) = (std::mem::take(&mut *self.blocked.locked()), false);
+        let blocked = std::mem::take(&mut *self.blocked.locked());
+        let mut is_any_parked = false;
         for (id, (state, waker)) in blocked {
             let state = resume(state, &waker);
             is_any_parked |= matches!(state, State::Parked(..));

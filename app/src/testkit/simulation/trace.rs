@@ -40,7 +40,8 @@ impl Trace {
 
     /// Adds an operation on a socket or a file to the fingerprint.
     pub(super) fn record(&self, operation: &str, place: u64, size: u64) {
-        let (mut hash, now) = (self.fingerprint.locked(), now());
+        let mut hash = self.fingerprint.locked();
+        let now = now();
         *hash = mix(mix(mix(*hash ^ now.as_millis() as u64) ^ place) ^ size);
         if self.printed == LevelFilter::TRACE {
             eprintln!(

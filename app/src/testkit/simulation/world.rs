@@ -86,7 +86,8 @@ impl World {
 
     /// Runs one seed on this thread. The error is the report of the failure.
     pub(super) fn run(seed: u64, limit: Duration, test: Test<'_>) -> Result<SimulationRun, String> {
-        let (mut random, trace) = (Random::new(mix(seed)), Arc::new(Trace::new()));
+        let mut random = Random::new(mix(seed));
+        let trace = Arc::new(Trace::new());
         let _log = trace.capture_log();
         let world = Arc::new(Self {
             network: Arc::new(Network::new(random.next_u64(), trace.clone())),
@@ -169,12 +170,11 @@ impl World {
         woken: &Arc<Flag>,
         length: Duration,
     ) -> Option<bool> {
-        let (start, mut was_active) = (Instant::now(), false);
+        let start = Instant::now();
+        let mut was_active = false;
         *self.round_start.locked() = Some(start);
-        let (mut end, waker) = (
-            pin!(sleep_until(start + length)),
-            Waker::from(woken.clone()),
-        );
+        let mut end = pin!(sleep_until(start + length));
+        let waker = Waker::from(woken.clone());
         poll_fn(|cx| {
             if Instant::now() > start {
                 return Poll::Ready(Some(was_active));

@@ -38,7 +38,8 @@ async fn double(_: ActivityContext, number: u64) -> Result<u64, ActivityError> {
 #[tokio::main]
 async fn main() -> std::process::ExitCode {
     App::run("jobs", async |app| {
-        let (counters, jobs) = (app.entities::<Counter>()?, app.entities::<Job>()?);
+        let counters = app.entities::<Counter>()?;
+        let jobs = app.entities::<Job>()?;
         app.activity("double", double)?;
         let add = async move |Path(key): Path<String>| counters.of(key).add().await.map(Json);
         let run = async move |Path(key): Path<String>| -> Result<_> {

@@ -66,13 +66,15 @@ pub(crate) async fn run(program: &Path, setup: Setup, load: &Load) -> io::Result
     }
     add_to_each(&ports, load.keys, 1.max(load.preload / load.keys)).await?;
 
-    let (cpu, begun) = (servers.cpu_time()?, Instant::now());
+    let cpu = servers.cpu_time()?;
+    let begun = Instant::now();
     let duration = Duration::from_secs(load.seconds);
     let (counts, usage) = tokio::join!(add_at_random(&ports, load.keys, duration), async {
         sleep(duration / 2).await;
         io::Result::Ok((servers.most_threads()?, servers.most_open_files()?))
     });
-    let ((served, failed), (threads, files)) = (counts?, usage?);
+    let (served, failed) = counts?;
+    let (threads, files) = usage?;
     let rate = served as f64 / begun.elapsed().as_secs_f64();
     let cpu_each = (servers.cpu_time()? - cpu).as_secs_f64() * 1e6 / served as f64;
 
@@ -105,7 +107,8 @@ pub(crate) async fn run(program: &Path, setup: Setup, load: &Load) -> io::Result
 
 /// Waits until all nodes own ranges, and the assignment has not changed for two seconds.
 async fn until_settled(ports: &[u16]) -> io::Result<()> {
-    let (mut connection, mut before) = (Connection::open(ports[0]).await?, None);
+    let mut connection = Connection::open(ports[0]).await?;
+    let mut before = None;
     let all = format!("{} ", ports.len());
     loop {
         let now = connection.post("/owners").await?.map(str::to_owned);
@@ -118,7 +121,8 @@ async fn until_settled(ports: &[u16]) -> io::Result<()> {
 }
 
 async fn drain(port: u16) -> io::Result<f64> {
-    let (mut connection, begun) = (Connection::open(port).await?, Instant::now());
+    let mut connection = Connection::open(port).await?;
+    let begun = Instant::now();
     match connection.post("/drain").await? {
         Some("0") => Ok(begun.elapsed().as_secs_f64() * 1e3),
         left => Err(io::Error::other(format!("{left:?} ranges did not move"))),
@@ -155,11 +159,13 @@ async fn add_to_each(ports: &[u16], keys: u64, times: u64) -> io::Result<()> {
 
 /// Returns the numbers of successful and of failed requests.
 async fn add_at_random(ports: &[u16], keys: u64, duration: Duration) -> io::Result<(u64, u64)> {
-    let (mut clients, end) = (JoinSet::new(), Instant::now() + duration);
+    let mut clients = JoinSet::new();
+    let end = Instant::now() + duration;
     for client in 0..CONNECTIONS {
         let mut connection = Connection::open(ports[client as usize % ports.len()]).await?;
         clients.spawn(async move {
-            let (mut random, mut counts) = (Random::new(client), (0, 0));
+            let mut random = Random::new(client);
+            let mut counts = (0, 0);
             while Instant::now() < end {
                 let path = format!("/counters/{}", random.up_to(keys - 1));
                 match connection.post(&path).await? {

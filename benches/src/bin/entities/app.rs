@@ -82,15 +82,19 @@ where
     F: Future<Output = Result<(), Failure>> + Send,
 {
     callers(1, call.clone()).await?;
-    let (begun, each) = (Instant::now(), keys / 2 / CALLERS);
+    let begun = Instant::now();
+    let each = keys / 2 / CALLERS;
     callers(each, call).await?;
     Ok((each * CALLERS) as f64 / begun.elapsed().as_secs_f64())
 }
 
 pub(crate) async fn with_app(keys: u64) -> Result<f64, Failure> {
-    let (data, mut seed, mut nodes) = (data_directory()?, None, Vec::new());
+    let data = data_directory()?;
+    let mut seed = None;
+    let mut nodes = Vec::new();
     for name in NAMES {
-        let (system, dir) = (System::new(name), data.path().join(name));
+        let system = System::new(name);
+        let dir = data.path().join(name);
         let config = AppConfig::new("bench").node(node_config(name, seed, &dir)?);
         let mut app = App::open(&system, config.data_dir(dir)).await?;
         seed = app.node().map(|node| node.local_addr());
@@ -109,9 +113,12 @@ pub(crate) async fn with_app(keys: u64) -> Result<f64, Failure> {
 }
 
 pub(crate) async fn by_hand(keys: u64) -> Result<f64, Failure> {
-    let (data, mut seed, mut nodes) = (data_directory()?, None, Vec::new());
+    let data = data_directory()?;
+    let mut seed = None;
+    let mut nodes = Vec::new();
     for name in NAMES {
-        let (system, dir) = (System::new(name), data.path().join(name));
+        let system = System::new(name);
+        let dir = data.path().join(name);
         let node = Arc::new(Node::start(&system, node_config(name, seed, &dir)?).await?);
         seed = Some(node.local_addr());
         let consensus = Consensus::new(node.clone(), ConsensusConfig::of(&node)?)?;

@@ -76,7 +76,8 @@ async fn start<E: Entity<Key = u64, Msg: RemoteMessage>>(
 ) -> Result<Vec<Member<E::Msg>>, Failure> {
     let mut members: Vec<Member<E::Msg>> = Vec::new();
     for &name in names {
-        let (system, dir) = (System::new(name), folder.path().join(name));
+        let system = System::new(name);
+        let dir = folder.path().join(name);
         let seed = members.first().map(|first| first.node.local_addr());
         let node = Arc::new(Node::start(&system, settings(name, seed)).await?);
         let consensus = Consensus::new(
@@ -109,7 +110,8 @@ async fn start<E: Entity<Key = u64, Msg: RemoteMessage>>(
 
 /// Waits until all nodes own ranges, and the assignment has stopped changing.
 pub(crate) async fn until_settled(sharding: &Sharding, nodes: usize) -> Result<(), Failure> {
-    let (begun, mut version) = (Instant::now(), 0);
+    let begun = Instant::now();
+    let mut version = 0;
     while begun.elapsed() < PATIENCE {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let report = sharding.report();
@@ -142,7 +144,8 @@ impl Accounts for RemoteRef<Msg> {
 pub(crate) async fn remote(system: systems::System, keys: u64) -> Result<f64, Failure> {
     let folder = data_directory()?;
     let members = start(&["a", "b"], &folder, |_| Account::default()).await?;
-    let (here, there) = (&members[0], &members[1].node);
+    let here = &members[0];
+    let there = &members[1].node;
     if here.sharding.drain(PATIENCE).await > 0 {
         return Err(Failure::msg("some entities are not on the other node"));
     }
@@ -195,7 +198,8 @@ pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
         async move { Ok(entities.ask(&key, Write).timeout(PATIENCE).await?) }
     };
     callers(1, call.clone()).await?;
-    let (begun, each) = (Instant::now(), keys / 10 / CALLERS);
+    let begun = Instant::now();
+    let each = keys / 10 / CALLERS;
     callers(each, call).await?;
     Ok((each * CALLERS) as f64 / begun.elapsed().as_secs_f64())
 }
@@ -204,10 +208,8 @@ pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
 /// same blocks, and is synced once.
 pub(crate) fn file(keys: u64) -> Result<f64, Failure> {
     let folder = data_directory()?;
-    let (file, group) = (
-        File::create_new(folder.path().join("events"))?,
-        EVENT.repeat(CALLERS as usize),
-    );
+    let file = File::create_new(folder.path().join("events"))?;
+    let group = EVENT.repeat(CALLERS as usize);
     let begun = Instant::now();
     for _ in 0..keys / CALLERS {
         file.write_all_at(&group, 0)?;

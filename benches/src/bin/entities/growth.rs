@@ -101,7 +101,8 @@ fn pending(system: &System) -> f64 {
 }
 
 fn config(phase: &str, dir: &Path) -> Result<AppConfig, Failure> {
-    let (data, backups) = (dir.join("data"), dir.join("backups"));
+    let data = dir.join("data");
+    let backups = dir.join("backups");
     if phase == "rebuild" {
         for file in data.join("store").read_dir()? {
             let file = file?;
@@ -121,9 +122,11 @@ fn config(phase: &str, dir: &Path) -> Result<AppConfig, Failure> {
 }
 
 async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
-    let (system, begun) = (System::new("growth"), Instant::now());
+    let system = System::new("growth");
+    let begun = Instant::now();
     let mut app = App::open(&system, config(phase, dir)?).await?;
-    let (visits, admin) = (app.entities::<Visits>()?, app.admin());
+    let visits = app.entities::<Visits>()?;
+    let admin = app.admin();
     let tree = Supervisor::one_for_one("main").child(app.child());
     let _tree = tree.start(&system).await?;
     // Calls time out during a long restore or rebuild.
@@ -142,7 +145,8 @@ async fn run_phase(keys: u64, phase: &str, dir: &Path) -> Result<(), Failure> {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let (cpu, read) = (cpu_ms()?, number_in("/proc/self/io") / 1e6);
+    let cpu = cpu_ms()?;
+    let read = number_in("/proc/self/io") / 1e6;
     let resident = memory::resident_bytes() as f64 / 1e6;
     let (calls, stride) = match phase {
         "fill" | "timers" => (keys, 1),

@@ -42,7 +42,9 @@ impl Replicated for Likes {
 pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
     const NAMES: [&str; 2] = ["eu", "us"];
     let folder = data_directory()?;
-    let (mut seed, mut all, mut trees) = (None, Vec::new(), Vec::new());
+    let mut seed = None;
+    let mut all = Vec::new();
+    let mut trees = Vec::new();
     for name in NAMES {
         let system = System::new(name);
         let regions = Regions::join(
@@ -63,7 +65,8 @@ pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
         all.push(likes);
     }
     change(&all[0], &all[1], 1).await?;
-    let (begun, each) = (Instant::now(), keys / 2 / CALLERS);
+    let begun = Instant::now();
+    let each = keys / 2 / CALLERS;
     change(&all[0], &all[1], each).await?;
     Ok((each * CALLERS) as f64 / begun.elapsed().as_secs_f64())
 }

@@ -28,7 +28,9 @@ pub(crate) struct Plan {
 }
 
 pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
-    let (mut real, mut seconds, mut json) = (false, None, JsonFile::default());
+    let mut real = false;
+    let mut seconds = None;
+    let mut json = JsonFile::default();
     while let Some(arg) = args.next_arg()? {
         match arg.as_str() {
             "--real" => real = true,

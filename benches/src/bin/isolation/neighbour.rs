@@ -25,7 +25,8 @@ const PERIOD: Duration = Duration::from_millis(1);
 /// from when they were due. A stall therefore counts for every ask that it delays.
 pub(crate) async fn p99_us(neighbour: &ActorRef<Reply<()>>, over: Duration) -> f64 {
     let begin = Instant::now();
-    let (mut due, end) = (begin, begin + over);
+    let mut due = begin;
+    let end = begin + over;
     let mut latencies_us = Vec::new();
     while due < end {
         thread::sleep(due.saturating_duration_since(Instant::now()));

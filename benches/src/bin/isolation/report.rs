@@ -29,7 +29,8 @@ pub(crate) fn run(plan: Plan) -> io::Result<()> {
                 quiet_p99_us,
                 neighbour_p99_us,
             } = measure(fault, wall, plan.seconds);
-            let (fault, bulkhead) = (fault.name(), wall.name());
+            let fault = fault.name();
+            let bulkhead = wall.name();
             println!("{fault:<6} {bulkhead:<11} {neighbour_p99_us:>17.0} {quiet_p99_us:>13.0}");
             results.push(json!({
                 "fault": fault,
@@ -51,7 +52,8 @@ fn workers(count: usize) -> Runtime {
 }
 
 fn measure(fault: Fault, wall: Wall, seconds: Duration) -> Felt {
-    let (common, own) = (workers(2), workers(1));
+    let common = workers(2);
+    let own = workers(1);
     let system = System::builder("isolation")
         .dispatcher(DISPATCHER, own.handle().clone())
         .build();

@@ -158,7 +158,8 @@ impl Arena {
 
     /// Starts all members at once with a complete view. Returns `false` if the system cannot do so.
     fn tell_all_of_all(&mut self) -> bool {
-        let (now, nodes) = (self.now, self.processes.len());
+        let now = self.now;
+        let nodes = self.processes.len();
         for node in 0..nodes {
             let seed = self.rng.next_u64();
             let member = self.system.member(now, node, nodes, seed);

@@ -59,9 +59,14 @@ impl Plan {
 }
 
 pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
-    let (mut experiment, mut full, mut json) = (None, false, JsonFile::default());
-    let (mut nodes, mut crashes, mut seeds) = (128usize, 1usize, 3u64);
-    let (mut systems, mut cells) = (Vec::new(), Vec::new());
+    let mut experiment = None;
+    let mut full = false;
+    let mut json = JsonFile::default();
+    let mut nodes = 128usize;
+    let mut crashes = 1usize;
+    let mut seeds = 3u64;
+    let mut systems = Vec::new();
+    let mut cells = Vec::new();
     while let Some(arg) = args.next_arg()? {
         match arg.as_str() {
             "--nodes" => nodes = args.value()?,

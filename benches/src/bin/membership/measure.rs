@@ -141,10 +141,8 @@ impl Figures {
     }
 
     pub(crate) fn to_json(&self) -> Value {
-        let (detect, disseminate) = (
-            Sorted::new(&self.detect_s),
-            Sorted::new(&self.disseminate_s),
-        );
+        let detect = Sorted::new(&self.detect_s);
+        let disseminate = Sorted::new(&self.disseminate_s);
         let mut result = json!({
             "fp": self.fp,
             "fp_healthy": self.fp_healthy,

@@ -39,8 +39,13 @@ pub(crate) struct Plan {
 }
 
 pub(crate) fn parse(args: &mut Args) -> Result<Plan, Usage> {
-    let (mut real, mut seconds, mut seed, mut json) = (false, None, 1, JsonFile::default());
-    let (mut systems, mut policy, mut loads) = (Vec::new(), String::new(), Vec::new());
+    let mut real = false;
+    let mut seconds = None;
+    let mut seed = 1;
+    let mut json = JsonFile::default();
+    let mut systems = Vec::new();
+    let mut policy = String::new();
+    let mut loads = Vec::new();
     let mut names = Vec::from_iter(ALL.iter().map(|contender| contender.system));
     names.dedup();
     while let Some(arg) = args.next_arg()? {

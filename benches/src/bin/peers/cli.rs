@@ -51,8 +51,12 @@ pub(crate) struct Plan {
 }
 
 pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
-    let (mut quick, mut rounds, mut json) = (false, None, JsonFile::default());
-    let (mut workloads, mut systems, mut kinds) = (Vec::new(), Vec::new(), Vec::new());
+    let mut quick = false;
+    let mut rounds = None;
+    let mut json = JsonFile::default();
+    let mut workloads = Vec::new();
+    let mut systems = Vec::new();
+    let mut kinds = Vec::new();
     while let Some(arg) = args.next_arg()? {
         match arg.as_str() {
             "--quick" => quick = true,

@@ -98,7 +98,8 @@ pub(crate) fn compare(plan: &Plan) -> Result<(), DriverError> {
                 }
                 Err(reason) => {
                     failed += 1;
-                    let (system, kind) = (job.system.name(), job.kind.name());
+                    let system = job.system.name();
+                    let kind = job.kind.name();
                     eprintln!("{} of {system} on {kind}: {reason}", job.measurement.name());
                 }
             }

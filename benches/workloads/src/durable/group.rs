@@ -66,7 +66,8 @@ pub fn measure<D: Database>(job: &Job) -> Outcome<Vec<Figure>> {
         }
         Task::Read => {
             let mut check = Check::new(job.bytes);
-            let (begun, own_before) = (Instant::now(), load::processor_ms("self"));
+            let begun = Instant::now();
+            let own_before = load::processor_ms("self");
             let mut database = D::open(job)?;
             let elsewhere_before = database.processor_ms_elsewhere();
             database.read(|payload| check.see(payload))?;

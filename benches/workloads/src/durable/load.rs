@@ -199,7 +199,9 @@ where
     let is_over = Arc::new(AtomicBool::new(false));
     let writers: Vec<_> = (0..job.count)
         .map(|writer| {
-            let (append, answered, is_over) = (append.clone(), answered.clone(), is_over.clone());
+            let append = append.clone();
+            let answered = answered.clone();
+            let is_over = is_over.clone();
             tokio::spawn(async move {
                 for sequence in 1.. {
                     if is_over.load(Ordering::Relaxed) {
@@ -213,7 +215,8 @@ where
         })
         .collect();
     tokio::time::sleep(WARM_UP).await;
-    let (begun, before) = (Instant::now(), answered.load(Ordering::Relaxed));
+    let begun = Instant::now();
+    let before = answered.load(Ordering::Relaxed);
     tokio::time::sleep(job.time).await;
     let count = answered.load(Ordering::Relaxed) - before;
     let rate = count as f64 / begun.elapsed().as_secs_f64();

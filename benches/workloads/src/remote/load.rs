@@ -59,7 +59,8 @@ pub async fn measure(
     bytes: usize,
     time: Duration,
 ) -> Result<Vec<Figure>, tokio::task::JoinError> {
-    let (client, workload) = (client.clone(), workload.to_owned());
+    let client = client.clone();
+    let workload = workload.to_owned();
     let measuring = async move {
         // Warm up asks and tells before measuring.
         client.ask(ASK_BYTES).await;
@@ -119,7 +120,8 @@ async fn beside_large(client: &Arc<dyn Client>, time: Duration) -> Vec<Figure> {
         all.extend(alone.into_iter().map(Figure::LatencyAlone));
         let is_over = Arc::new(AtomicBool::new(false));
         let large = tokio::spawn({
-            let (client, is_over) = (client.clone(), is_over.clone());
+            let client = client.clone();
+            let is_over = is_over.clone();
             async move {
                 while !is_over.load(Ordering::Relaxed) {
                     client.send_large(LARGE_BYTES).await;

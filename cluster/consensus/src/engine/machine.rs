@@ -81,7 +81,8 @@ impl StateMachine for Machine {
     }
 
     fn build_snapshot(&self) -> BoxFuture<'static, io::Result<Snapshot>> {
-        let (machine, image) = (self.clone(), self.applied.image());
+        let machine = self.clone();
+        let image = self.applied.image();
         Box::pin(async move {
             let bytes = Arc::new(image.to_bytes().map_err(io::Error::other)?);
             machine.save(Snapshot::new(image.progress(), bytes)).await

@@ -215,7 +215,8 @@ mod tests {
 
     #[test]
     fn a_new_leader_gives_every_lease_its_full_time() {
-        let (state, timing) = (granted("x"), Timing::default());
+        let state = granted("x");
+        let timing = Timing::default();
         let mut timers = LeaseTimers::default();
         timers.begin((1, 1), seconds(0.0), &state, &timing);
         assert!(!ends(&mut timers, &state, 10.9));
@@ -229,7 +230,8 @@ mod tests {
 
     #[test]
     fn lease_lasts_from_its_last_renewal_until_it_starts_expiring() {
-        let (state, timing) = (granted("x"), Timing::default());
+        let state = granted("x");
+        let timing = Timing::default();
         let token = state.lease("x").unwrap().token;
         let mut timers = LeaseTimers::default();
         timers.begin((1, 1), seconds(0.0), &state, &timing);
@@ -255,7 +257,8 @@ mod tests {
 
     #[test]
     fn renewals_and_grants_leave_no_stale_timers() {
-        let (state, timing) = (granted("x"), Timing::default());
+        let state = granted("x");
+        let timing = Timing::default();
         let mut timers = LeaseTimers::default();
         timers.begin((1, 1), seconds(0.0), &state, &timing);
         for at in 0..1000 {

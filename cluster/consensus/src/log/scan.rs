@@ -106,7 +106,8 @@ impl Scan {
             note(0, &"entries were purged that its snapshot does not cover");
             return Ok(None);
         }
-        let (mut next, mut offset) = (first.number + 1, first.end);
+        let mut next = first.number + 1;
+        let mut offset = first.end;
         while let Some(frame) = format::frame_at(&bytes, offset).filter(|f| f.number == next) {
             let changes = format::changes(frame.content).map_err(|error| error.to_string());
             let apply = |changes: Vec<_>| changes.into_iter().try_for_each(|one| kept.apply(one));

@@ -66,7 +66,8 @@ fn synced_changes_survive_any_power_cut() {
         let disk = SimulatedDisk::seeded(seed).file_length(8 << 10);
         let mut random = Random::new(seed);
         // The acknowledged state, and that state with the write that was in progress.
-        let (mut acked, mut torn) = (DurableState::default(), DurableState::default());
+        let mut acked = DurableState::default();
+        let mut torn = DurableState::default();
         for _ in 0..4 {
             let mut journal = match open(&disk) {
                 Ok(journal) => journal,

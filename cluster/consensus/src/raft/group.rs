@@ -302,10 +302,8 @@ impl<R: AsyncRuntime> Group<R> {
             .state
             .is_leader();
         let follows = self.has_heard_leader.swap(false, Ordering::Relaxed);
-        let (campaigns, config) = (
-            !follows && !self.disk.is_stalled(),
-            self.raft.runtime_config(),
-        );
+        let campaigns = !follows && !self.disk.is_stalled();
+        let config = self.raft.runtime_config();
         // Each call of `elect` wakes openraft.
         if config.is_elect_enabled() != campaigns {
             config.elect(campaigns);
@@ -407,7 +405,8 @@ impl<R: AsyncRuntime> Group<R> {
 fn config(timing: &Timing, kept_behind: u64) -> Config {
     let millis = |duration: Duration| duration.as_millis() as u64;
     let heartbeat = millis(timing.heartbeat);
-    let (election_min, election_max) = (millis(timing.election.0), millis(timing.election.1));
+    let election_min = millis(timing.election.0);
+    let election_max = millis(timing.election.1);
     let lease = election_max.div_ceil(2);
     // A vote must be requested, synced and returned in this time.
     let vote = election_min.saturating_sub(lease).max(lease / 3);

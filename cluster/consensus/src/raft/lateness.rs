@@ -75,7 +75,8 @@ mod tests {
     /// Returns the beats at which a leader resigns. `beat` returns whether the leader is busy, and
     /// its follower's silence in heartbeats.
     fn resignations(beat: fn(u32) -> (bool, u32)) -> Vec<u32> {
-        let (mut lateness, interval) = (Lateness::default(), Duration::from_millis(150));
+        let mut lateness = Lateness::default();
+        let interval = Duration::from_millis(150);
         let resigns = |number: &u32| {
             let (is_busy, silence) = beat(*number);
             lateness.beat(interval, is_busy, [(2, interval * silence)].into_iter());

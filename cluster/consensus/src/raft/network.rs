@@ -133,7 +133,8 @@ impl<R: AsyncRuntime> Peer<R> {
         };
         match self.send(kind(ballot), option.hard_ttl()).await? {
             Response::Voted(voted) => {
-                let (vote, last) = (RaftVote::from(voted.vote), voted.last.map(Into::into));
+                let vote = RaftVote::from(voted.vote);
+                let last = voted.last.map(Into::into);
                 Ok(VoteResponse::new(vote, last, voted.is_granted))
             }
             other => Err(rpc_error(PeerError::unexpected(&other))),
@@ -214,7 +215,8 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<Types<R>>, StreamingError<Types<R>>> {
-        let (transport, timeout) = (&self.transport, option.hard_ttl());
+        let transport = &self.transport;
+        let timeout = option.hard_ttl();
         let send = transport.send_snapshot(self.target, vote.into(), snapshot.snapshot, timeout);
         match R::select2(send, cancel).await {
             Select2::First(Ok(vote)) => Ok(SnapshotResponse::new(vote.into())),

@@ -76,7 +76,8 @@ impl<R: AsyncRuntime> Group<R> {
             let mut detector = self.disk.detector.locked();
             let had_stalled = detector.is_on_probation();
             detector.beat(self.log.pending_write(), machine, silences);
-            let (is_stalled, has_stalled) = (detector.is_stalled(), detector.is_on_probation());
+            let is_stalled = detector.is_stalled();
+            let has_stalled = detector.is_on_probation();
             drop(detector);
             match (had_stalled, has_stalled) {
                 (false, true) => tracing::warn!(
@@ -142,12 +143,14 @@ impl<R: AsyncRuntime> Group<R> {
 
     /// Returns the next leader and the current term.
     fn successor_if_late(&self) -> Option<(u64, u64)> {
-        let (interval, now) = (self.timing.heartbeat, R::Instant::now());
+        let interval = self.timing.heartbeat;
+        let now = R::Instant::now();
         let since = now - std::mem::replace(&mut *self.beaten_at.locked(), now);
         let is_busy =
             since > interval * 5 / 4 || !self.disk.detector.locked().longest_wait().is_zero();
         let metrics = self.raft.metrics();
-        let (metrics, mut lateness) = (metrics.borrow_watched(), self.lateness.locked());
+        let metrics = metrics.borrow_watched();
+        let mut lateness = self.lateness.locked();
         let heard = metrics
             .heartbeat
             .iter()

@@ -190,7 +190,8 @@ impl Client {
             return None;
         }
         let remote = self.reference(node, follower).ok()?;
-        let (leader, call) = (leader.to_owned(), call.clone());
+        let leader = leader.to_owned();
+        let call = call.clone();
         let asked = remote.ask(|reply| Message::Relay {
             leader,
             call,

@@ -36,7 +36,8 @@ pub(crate) async fn execute(consensus: &Consensus, order: Order) -> OrderAnswer 
         Order::Remove { node } => (Some(node), None),
         Order::Replace { old, new } => (Some(old), Some(voter.newcomer(&new).await?)),
     };
-    let (old, new) = (remove.clone(), add.as_ref().map(|(id, _)| VoterId(*id)));
+    let old = remove.clone();
+    let new = add.as_ref().map(|(id, _)| VoterId(*id));
     consensus.change_voters(remove, add).await?;
     // A majority has committed the change, but this voter may not be part of that majority.
     let mut status = voter.engine.status_changes();
@@ -112,7 +113,8 @@ impl Voter {
                 "{node} is running, but is not configured as a voter; {start}"
             ));
         };
-        let (status, id) = (self.engine.status(), VoterId(greeting.id));
+        let status = self.engine.status();
+        let id = VoterId(greeting.id);
         match greeting.known_store() {
             None => Ok((greeting.id, node.to_owned())),
             // An earlier attempt to add it was interrupted.

@@ -152,7 +152,8 @@ mod tests {
     fn verdicts(faults: &[Option<DiskFault>]) -> [Verdict; 2] {
         let names = ["a", "b", "c", "d", "e"].map(String::from);
         let disks = names.iter().cloned().zip(faults.iter().copied()).collect();
-        let (mut triage, now) = (Triage::default(), Instant::now());
+        let mut triage = Triage::default();
+        let now = Instant::now();
         [now, now + SETTLE].map(|now| triage.decide(now, &disks, &names[..3]))
     }
 

@@ -123,7 +123,8 @@ impl Consensus {
     pub fn child(&self) -> Child {
         let consensus = self.clone();
         let run = move |cx| {
-            let (consensus, dir) = (consensus.clone(), consensus.inner.dir.clone());
+            let dir = consensus.inner.dir.clone();
+            let consensus = consensus.clone();
             run_with_cleanup(cx, dir, |stop| voter::run(stop, consensus))
         };
         Child::task("consensus", run).restart(Restart::Transient)

@@ -16,7 +16,8 @@ const COMPONENT: &str = "consensus";
 
 /// Registers the check for as long as `consensus` exists.
 pub(super) fn register(consensus: &Consensus) {
-    let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
+    let inner = Arc::downgrade(&consensus.inner);
+    let timeout = consensus.timeout;
     consensus.inner.node.system().health().add(move || {
         let inner = inner.upgrade()?;
         let voter = Consensus { inner, timeout }.voter();

@@ -70,7 +70,8 @@ impl Identity {
 
     /// Writes the file. After a crash, it has either its old or its new content.
     pub(crate) fn write(&self, dir: &Path) -> io::Result<()> {
-        let (path, draft) = (dir.join(FILE), dir.join("voter.new"));
+        let path = dir.join(FILE);
+        let draft = dir.join("voter.new");
         // The checksum comes first, so that a shortened file does not lose it.
         let text = format!("checksum = {}\n{}", self.checksum(), self.fields());
         let write = || {

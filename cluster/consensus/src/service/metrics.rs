@@ -15,7 +15,8 @@ const DAMAGE_REPORTED_FOR: Duration = Duration::from_secs(60 * 60);
 
 /// Registers the metrics for as long as `consensus` exists.
 pub(super) fn register(consensus: &Consensus) {
-    let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
+    let inner = Arc::downgrade(&consensus.inner);
+    let timeout = consensus.timeout;
     consensus.inner.node.system().metrics().add(move || {
         let inner = inner.upgrade()?;
         let recovered_at = *inner.recovered_at.locked();

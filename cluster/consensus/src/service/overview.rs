@@ -10,7 +10,8 @@ use super::handle::Consensus;
 /// Registers the action `overview` for as long as `consensus` exists. It returns one line for each
 /// voter, with its name and its role separated by a tab.
 pub(super) fn register(consensus: &Consensus) {
-    let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
+    let inner = Arc::downgrade(&consensus.inner);
+    let timeout = consensus.timeout;
     consensus.inner.node.system().actions().add(move || {
         inner.upgrade()?;
         let inner = inner.clone();

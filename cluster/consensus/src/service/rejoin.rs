@@ -69,7 +69,8 @@ pub(super) async fn open(
     let name = inner.node.id().name.to_string();
     // A sole voter has no other voter to recover from, so its directory is left as it is.
     let is_alone = inner.voters.len() == 1;
-    let (dir, node) = (inner.dir.clone(), name.clone());
+    let dir = inner.dir.clone();
+    let node = name.clone();
     let mut identity = match spawn_blocking(move || identity::read_own(&dir, &node)).await?? {
         Found::Identity(identity) => identity,
         Found::Nothing => store(consensus, Identity::new(&name, fresh_seed())).await?,
@@ -104,7 +105,8 @@ async fn open_engine(
     consensus: &Consensus,
     identity: &Identity,
 ) -> Result<(Engine, Arc<NodePeers>), OpenError> {
-    let (inner, id) = (&consensus.inner, VoterId(identity.id));
+    let inner = &consensus.inner;
+    let id = VoterId(identity.id);
     let peers = Arc::new(NodePeers::new(id, inner.node.clone()));
     let options = EngineOptions::new(id, Files::at(log_dir(&inner.dir, id.0)), peers.clone())
         .timing(inner.timing)

@@ -66,7 +66,8 @@ impl Voter {
         wait: Duration,
     ) -> Result<Served, NotServed> {
         let until = Instant::now() + wait.min(Duration::from_secs(60));
-        let (mut changes, mut status) = (self.engine.changes(), self.engine.status_changes());
+        let mut changes = self.engine.changes();
+        let mut status = self.engine.status_changes();
         loop {
             changes.borrow_and_update();
             let leader = status.borrow_and_update().leader;

@@ -27,7 +27,8 @@ impl StatusLog {
         if let Some(leader) = status.leader
             && self.leader.replace((status.term, leader)) != Some((status.term, leader))
         {
-            let (leader, term) = (name(&leader), status.term);
+            let leader = name(&leader);
+            let term = status.term;
             tracing::info!(leader, term, "the Raft store has a leader");
         }
     }

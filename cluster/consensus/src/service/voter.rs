@@ -225,7 +225,8 @@ impl Voter {
             return failure;
         }
         let mut changes = self.engine.status_changes();
-        let (mut warned, mut log) = (None, StatusLog::default());
+        let mut warned = None;
+        let mut log = StatusLog::default();
         let mut wait_log = WaitLog::default();
         loop {
             let status = changes.borrow_and_update().clone();
@@ -357,7 +358,8 @@ impl WaitLog {
             *self = Self::default();
             return;
         };
-        let (reason, now) = (waits.to_string(), Instant::now());
+        let reason = waits.to_string();
+        let now = Instant::now();
         if reason != self.reason {
             (self.reason, self.due) = (reason, Some(now + Self::DELAY));
         } else if self.due.take_if(|due| *due <= now).is_some() {

@@ -166,7 +166,8 @@ impl Seen {
             if entry.value.is_none() {
                 // An entry that was created and deleted in the meantime was never reported.
                 if self.known.remove(&entry.key).is_some() {
-                    let (key, revision) = (entry.key, entry.revision);
+                    let key = entry.key;
+                    let revision = entry.revision;
                     self.pending.push_back(Change::Deleted { key, revision });
                 }
                 continue;

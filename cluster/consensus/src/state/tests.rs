@@ -146,7 +146,8 @@ fn keys_are_listed_by_prefix() {
 fn invariants_hold_and_replicas_agree_in_random_histories() {
     for seed in 0..50 {
         let mut random = Random::new(seed);
-        let (mut state, mut copy) = (State::default(), State::default());
+        let mut state = State::default();
+        let mut copy = State::default();
         let mut highest = std::collections::BTreeMap::new();
         let mut index = 0;
         for _ in 0..300 {

@@ -11,7 +11,8 @@ pub(super) const CASES: &[Case] = cases![
 ];
 
 async fn run_out(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("run out");
     let first = bench.take(&a, &name).await;
     bench.is_refused(&b, &name, first).await?;
@@ -25,7 +26,8 @@ async fn run_out(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn prolonged(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("prolonged");
     let first = bench.take(&a, &name).await;
     let mut last = first;
@@ -41,8 +43,10 @@ async fn prolonged(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn shortened(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
-    let (name, ttl) = (bench.name("shortened"), bench.long_ttl());
+    let a = bench.asker("a");
+    let b = bench.asker("b");
+    let name = bench.name("shortened");
+    let ttl = bench.long_ttl();
     let first = bench.ask(&a, &name, ttl).await.expect("a free lease");
     bench.take(&a, &name).await;
     // Some providers count the time from when a waiting owner first sees the renewal.

@@ -21,7 +21,8 @@ fn left_out(what: &str) {
 }
 
 async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("deleted");
     let first = bench.take(&a, &name).await;
     if !bench.subject.delete(&name).await {
@@ -34,7 +35,8 @@ async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("away");
     // The TTL must outlast a restart of the server.
     let ttl = bench.long_ttl();

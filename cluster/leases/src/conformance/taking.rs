@@ -22,7 +22,8 @@ pub(super) const CASES: &[Case] = cases![
 ];
 
 async fn kept(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("kept");
     let taken = bench.take(&a, &name).await;
     bench.is_refused(&b, &name, taken).await?;
@@ -35,7 +36,8 @@ async fn kept(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn released(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("released");
     let mut last = Token(0);
     for asker in [&a, &b, &b, &a] {
@@ -48,7 +50,8 @@ async fn released(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn released_late(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     let name = bench.name("released late");
     let first = bench.take(&a, &name).await;
     bench.release(&a, &name, first.token).await;
@@ -92,7 +95,8 @@ async fn raced(bench: &Bench<'_>) -> Result<(), TooSlow> {
 }
 
 async fn dropped(bench: &Bench<'_>) -> Result<(), TooSlow> {
-    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let a = bench.asker("a");
+    let b = bench.asker("b");
     for wait_ms in [0, 1, 2, 4, 8] {
         let name = bench.name(&format!("dropped after {wait_ms}"));
         let asked = a.client.acquire(&name, &a.owner, bench.ttl);
@@ -153,7 +157,8 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let askers: Vec<Asker> = (0..names.len()).map(|at| bench.asker(&owner(at))).collect();
     let leases: Vec<String> = names.iter().map(|name| bench.name(name)).collect();
     // The TTL is long, because there are many leases and all must still be held at the end.
-    let (ttl, start) = (bench.long_ttl(), Instant::now());
+    let ttl = bench.long_ttl();
+    let start = Instant::now();
     let is_in_time = || match start.elapsed() < ttl {
         true => Ok(()),
         false => Err(TooSlow),

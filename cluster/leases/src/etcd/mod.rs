@@ -151,7 +151,8 @@ impl Client {
         if let Some(login) = &*self.login.locked() {
             return Ok(Some(login.0.clone()));
         }
-        let (name, password) = (user.clone(), password.clone());
+        let name = user.clone();
+        let password = password.clone();
         let request = Authenticate { name, password };
         let token = replies::login(self.transport.call(&request, None, timeout).await?)?;
         *self.login.locked() = Some(Login(token.clone()));

@@ -295,7 +295,8 @@ impl Log {
         if self.0.as_ref().map(discriminant) == error.map(discriminant) {
             return;
         }
-        let (lease, owner) = (&shared.name, &shared.owner);
+        let lease = &shared.name;
+        let owner = &shared.owner;
         match (&self.0, error) {
             (_, Some(LeaseError::Held)) => {
                 tracing::info!(lease, owner, "waiting for a lease");

@@ -73,7 +73,8 @@ fn renewal_response_decides_whether_the_lease_continues() {
 #[test]
 fn failed_renewals_are_retried_until_the_lease_ends_locally() {
     let mut machine = holder();
-    let (mut now, mut asked) = (S(4), 0);
+    let mut now = S(4);
+    let mut asked = 0;
     let end = loop {
         match machine.next(now) {
             // Each request hangs until its timeout.

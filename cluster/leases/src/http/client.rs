@@ -180,7 +180,8 @@ impl<'h> Attempt<'h> {
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
         if !self.is_healthy {
-            let (number, next) = (self.number, self.number.wrapping_add(1));
+            let number = self.number;
+            let next = self.number.wrapping_add(1);
             // A concurrent request may have failed over already.
             let _ = self.http.current.compare_exchange(
                 number,

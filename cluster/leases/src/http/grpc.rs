@@ -48,7 +48,8 @@ impl Grpc {
         timeout: Duration,
     ) -> Result<Response, Failure> {
         let attempt = http.attempt();
-        let (number, endpoint) = (attempt.number, attempt.endpoint());
+        let number = attempt.number;
+        let endpoint = attempt.endpoint();
         let exchange = async {
             let Some(sender) = self.sender(http, number, endpoint).await? else {
                 return Ok(Response::NotGrpc);

@@ -77,7 +77,8 @@ mod tests {
 
     fn is_valid(object: &str) -> bool {
         let is_label = |label: &str| {
-            let (first, last) = (label.bytes().next(), label.bytes().last());
+            let first = label.bytes().next();
+            let last = label.bytes().last();
             first.is_some_and(is_plain) && last.is_some_and(is_plain) && label.bytes().all(is_inner)
         };
         object.len() <= LENGTH_MAX && object.split('.').all(is_label)
@@ -99,7 +100,8 @@ mod tests {
     #[test]
     fn different_names_map_to_different_objects() {
         let mut random = Random::new(7);
-        let (mut names, mut objects) = (HashSet::new(), HashSet::new());
+        let mut names = HashSet::new();
+        let mut objects = HashSet::new();
         for round in 0..20_000 {
             let length = match round % 100 {
                 0 => 300,

@@ -104,7 +104,8 @@ impl Object {
                 "the resourceVersion of the object is {version:?}; fencing tokens need numeric versions"
             ))
         })?;
-        let (metadata, spec) = (&self.value["metadata"], &self.value["spec"]);
+        let metadata = &self.value["metadata"];
+        let spec = &self.value["spec"];
         let owner = spec["holderIdentity"].as_str();
         let token = metadata["annotations"][TOKEN].as_str();
         let record = Record {
@@ -177,9 +178,12 @@ fn refused(reply: &Reply) -> Failure {
 /// Formats a time for a `Lease` object: in UTC, with microseconds.
 fn timestamp(time: SystemTime) -> String {
     let since = time.duration_since(UNIX_EPOCH).unwrap_or_default();
-    let (days, second) = (since.as_secs() / 86_400, since.as_secs() % 86_400);
+    let days = since.as_secs() / 86_400;
+    let second = since.as_secs() % 86_400;
     let (year, month, day) = date(days);
-    let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
+    let hour = second / 3600;
+    let minute = second / 60 % 60;
+    let second = second % 60;
     let micros = since.subsec_micros();
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{micros:06}Z")
 }

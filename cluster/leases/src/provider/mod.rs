@@ -111,7 +111,8 @@ impl<S: Server> Provider<S> {
     }
 
     async fn try_acquire(&self, ask: &Ask<'_>) -> Result<Token, Failure> {
-        let (name, owner) = (ask.name, ask.owner);
+        let name = ask.name;
+        let owner = ask.owner;
         let unfinished = self.remembered.locked().unfinished(name, owner);
         if let Some(token) = unfinished {
             self.server.release(name, owner, token).await?;
@@ -149,7 +150,8 @@ impl<S: Server> Provider<S> {
     }
 
     fn check_risen(&self, ask: &Ask<'_>, token: Token) -> Result<Token, LeaseError> {
-        let (name, highest) = (ask.name, ask.highest);
+        let name = ask.name;
+        let highest = ask.highest;
         self.remembered.locked().see(name, token);
         match token >= highest {
             true => Ok(token),

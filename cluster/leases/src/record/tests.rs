@@ -62,7 +62,8 @@ enum Doing {
 
 #[test]
 fn one_owner_and_increasing_tokens_in_any_interleaving() {
-    let (mut granted, mut taken_over) = (0, 0);
+    let mut granted = 0;
+    let mut taken_over = 0;
     for seed in 0..2000 {
         let (some, others) = simulate(seed);
         granted += some;
@@ -82,7 +83,8 @@ fn simulate(seed: u64) -> (u32, u32) {
     let mut sightings: Vec<Sightings<u64>> = (0..OWNERS).map(|_| Sightings::default()).collect();
     let mut held: Vec<Option<(Token, Instant)>> = vec![None; OWNERS];
     let mut highest = Token(0);
-    let (mut granted, mut taken_over) = (0, 0);
+    let mut granted = 0;
+    let mut taken_over = 0;
     for _ in 0..300 {
         let at = random.next_u64() as usize % OWNERS;
         if random.next_u64().is_multiple_of(8) {

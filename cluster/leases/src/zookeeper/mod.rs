@@ -155,7 +155,8 @@ impl Exchange for Nodes {
         match request {
             Request::Read => match self.call(Operation::Read { path }, time).await? {
                 Ok(mut reply) => {
-                    let (data, stat) = (reply.bytes()?, reply.stat()?);
+                    let data = reply.bytes()?;
+                    let stat = reply.stat()?;
                     Ok(Answer::Stored(Some(Stored {
                         record: node::read(path, &data)?,
                         version: Version::of(&stat),

@@ -95,7 +95,8 @@ fn seconds(text: &Value) -> Duration {
 
 impl State {
     fn create(&mut self, body: &Value) -> Said {
-        let (ttl, lock_delay) = (seconds(&body["TTL"]), seconds(&body["LockDelay"]));
+        let ttl = seconds(&body["TTL"]);
+        let lock_delay = seconds(&body["LockDelay"]);
         if !(10..=86_400).contains(&ttl.as_secs()) || !(1..=60).contains(&lock_delay.as_secs()) {
             return Said::text(400, "Invalid Session TTL or lock delay");
         }
@@ -281,7 +282,8 @@ async fn granted_ttl_is_protected_when_the_session_ends_early() {
     let leases = leases(mock.port);
     mock.with_moving_clock(async {
         for seconds in [10, 60, 61, 120] {
-            let (name, ttl) = (seconds.to_string(), Duration::from_secs(seconds));
+            let name = seconds.to_string();
+            let ttl = Duration::from_secs(seconds);
             let asked = Instant::now();
             match leases.acquire(&name, "me", ttl).await {
                 Err(LeaseError::Unavailable { why }) if seconds > 60 => {

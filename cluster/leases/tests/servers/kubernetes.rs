@@ -226,7 +226,8 @@ async fn rotated_token_file_is_used_for_the_next_request() {
 async fn mutual_tls_works_with_a_shared_authority() {
     let authority = Authority::new();
     let mock = Mock::start(State::default(), Some(authority.acceptor())).await;
-    let ((certificate, key), trusted) = (authority.issue("client"), authority.file());
+    let (certificate, key) = authority.issue("client");
+    let trusted = authority.file();
     // The files and the token are as a Windows editor saves them.
     for file in [&certificate, &key, &trusted] {
         let text = std::fs::read_to_string(file).expect("it was written");

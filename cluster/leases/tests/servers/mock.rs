@@ -73,7 +73,8 @@ impl<A: Answers> Mock<A> {
             is_running: Arc::new(AtomicBool::new(true)),
             connections: Arc::default(),
         };
-        let (state, is_running) = (mock.state.clone(), mock.is_running.clone());
+        let state = mock.state.clone();
+        let is_running = mock.is_running.clone();
         let connections = mock.connections.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {

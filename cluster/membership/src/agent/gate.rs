@@ -204,7 +204,8 @@ impl<T> GatedDatagrams<T> {
 impl<T: DatagramTransport> GatedDatagrams<T> {
     /// Sends the datagram after `delay`, or drops it if too many are already delayed.
     fn send_later(&self, datagram: &[u8], to: SocketAddr, delay: Duration) {
-        let (inner, shared) = (self.inner.clone(), self.gate.0.clone());
+        let inner = self.inner.clone();
+        let shared = self.gate.0.clone();
         let Ok(runtime) = Handle::try_current() else {
             return;
         };

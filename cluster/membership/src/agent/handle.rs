@@ -181,7 +181,8 @@ impl AgentHandle {
     ///
     /// If the future is dropped, the notice may or may not have been posted.
     pub async fn post(&self, name: &str, payload: &[u8]) -> Result<u64, CallError> {
-        let (name, payload) = (name.to_owned(), payload.to_vec());
+        let name = name.to_owned();
+        let payload = payload.to_vec();
         self.call(|reply| Command::Post(name, payload, reply))
             .await?
     }

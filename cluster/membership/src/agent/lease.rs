@@ -23,7 +23,9 @@ pub(super) struct LeaseDesk {
 impl LeaseDesk {
     /// Requests the lease in a separate task, so that the agent keeps handling packets.
     pub(super) fn ask(&self, number: u64, owner: NodeId) {
-        let (lease, timeout, commands) = (self.lease.clone(), self.timeout, self.commands.clone());
+        let lease = self.lease.clone();
+        let timeout = self.timeout;
+        let commands = self.commands.clone();
         task::spawn(async move {
             // The provider may panic, so it runs in a nested task. Without a result, the policy
             // would never decide.

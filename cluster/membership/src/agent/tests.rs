@@ -67,7 +67,8 @@ async fn node_whose_clock_was_ahead_restarts_with_a_greater_boot() {
         let c = start("c", any_port(), &[&a]).await;
         until_all_know_each_other(&[&a, &b, &c]).await;
         skew::AHEAD.set(Duration::ZERO);
-        let (before, addr) = (c.id(), c.addr());
+        let before = c.id();
+        let addr = c.addr();
         match leaves {
             true => c.leave().await.unwrap(),
             false => c.shutdown().await,

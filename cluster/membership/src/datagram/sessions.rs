@@ -333,12 +333,10 @@ impl SecureSessions {
         payload: &[u8],
     ) -> Result<Opened, Refusal> {
         let (echo, cookie) = payload.split_first_chunk().ok_or(Refusal::Malformed)?;
-        let (echo, cookie) = (
-            u64::from_le_bytes(*echo),
-            cookie
-                .first_chunk::<COOKIE_BYTES>()
-                .ok_or(Refusal::Malformed)?,
-        );
+        let echo = u64::from_le_bytes(*echo);
+        let cookie = cookie
+            .first_chunk::<COOKIE_BYTES>()
+            .ok_or(Refusal::Malformed)?;
         let asked = self.sent.whither(echo).unwrap_or(from);
         let peer = self.peers.get_mut(&asked).ok_or(Refusal::Unasked)?;
         if echo <= peer.challenged_last || echo > peer.sent_last {

@@ -184,7 +184,8 @@ mod tests {
     }
 
     fn ends(cluster: [&str; 2], keys: [u8; 2], callers: u8) -> (SecureStream, SecureStream) {
-        let (caller, answerer) = ([callers; NONCE_BYTES], [2; NONCE_BYTES]);
+        let caller = [callers; NONCE_BYTES];
+        let answerer = [2; NONCE_BYTES];
         (
             SecureStream::new(ring(keys[0]), cluster[0], &caller, &answerer, true),
             SecureStream::new(ring(keys[1]), cluster[1], &caller, &answerer, false),

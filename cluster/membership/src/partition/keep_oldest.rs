@@ -49,7 +49,9 @@ impl PartitionPolicy for KeepOldest {
             return verdict;
         }
         let votes = Tally::of(view, self.role.as_deref());
-        let (proven, silent, lost) = (votes.proven(), votes.silent(), votes.lost());
+        let proven = votes.proven();
+        let silent = votes.silent();
+        let lost = votes.lost();
         match votes.eldest() {
             None => Verdict::DownUnreachable,
             Some(Whereabouts::Silent) => Verdict::Ask,

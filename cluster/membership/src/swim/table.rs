@@ -258,7 +258,8 @@ impl Table {
         self.groups[group as usize].push(slot);
         self.buckets[bucket_of(&update.name)] ^= member.digest();
         self.rows[slot.index()] = Some(member);
-        let (rows, hasher) = (&self.rows, &self.hasher);
+        let rows = &self.rows;
+        let hasher = &self.hasher;
         let hash_of = |slot: &RowIndex| {
             let row = rows.get(slot.index()).and_then(Option::as_ref);
             row.map_or(0, |member| hasher.hash_one(&member.id.name))
@@ -324,7 +325,8 @@ impl Table {
             return;
         };
         let bucket = bucket_of(&member.id.name);
-        let (digest_before, group_before) = (member.digest(), group_of(&member.claim));
+        let digest_before = member.digest();
+        let group_before = group_of(&member.claim);
         change(member);
         self.buckets[bucket] ^= digest_before ^ member.digest();
         let group = group_of(&member.claim);
@@ -355,11 +357,9 @@ impl Table {
     /// Removes a row.
     pub(super) fn forget(&mut self, slot: RowIndex) {
         let Some(member) = self.get(slot) else { return };
-        let (name, digest, group) = (
-            member.id.name.clone(),
-            member.digest(),
-            group_of(&member.claim),
-        );
+        let name = member.id.name.clone();
+        let digest = member.digest();
+        let group = group_of(&member.claim);
         self.leave_group(slot, group);
         self.buckets[bucket_of(&name)] ^= digest;
         let hash = self.hasher.hash_one(&name);

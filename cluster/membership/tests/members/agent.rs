@@ -169,7 +169,8 @@ async fn a_node_that_an_operator_declared_down_learns_of_it_and_stays_down() {
 #[tokio::test]
 async fn a_process_that_takes_the_place_of_another_replaces_it() {
     let [a, b, c] = three().await;
-    let (before, addr) = (c.id(), c.addr());
+    let before = c.id();
+    let addr = c.addr();
     c.shutdown().await;
     let mut again = config("c", &[&a]);
     again.bind = addr;
@@ -432,7 +433,8 @@ async fn settings_that_cannot_work_are_typed_errors() {
 #[tokio::test]
 async fn dropping_the_last_handle_ends_the_agent() {
     let a = start(config("a", &[])).await;
-    let (addr, mut events) = (a.addr(), a.subscribe());
+    let addr = a.addr();
+    let mut events = a.subscribe();
     drop(a);
     while events.next().await.is_some() {}
     assert!(UdpSocket::bind(addr).await.is_ok(), "its port is free");

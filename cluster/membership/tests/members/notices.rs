@@ -110,7 +110,8 @@ async fn slow_subscriber_counts_missed_notices_and_blocks_no_other() {
     narrow.events_waiting_max = 16;
     let b = start(narrow).await;
     until_all_know_each_other(&[&a, &b]).await;
-    let (mut asleep, mut awake) = (b.notices(), b.notices());
+    let mut asleep = b.notices();
+    let mut awake = b.notices();
     for number in 1..=40u8 {
         a.post("", &[number]).await.expect("few wait");
         next(&mut awake).await;

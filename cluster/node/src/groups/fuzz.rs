@@ -232,13 +232,15 @@ impl<'d> FuzzRun<'d> {
                 self.tell(&bytes);
             }
             4 => {
-                let (group, target) = (self.choices.word(), self.choices.target());
+                let group = self.choices.word();
+                let target = self.choices.target();
                 if self.copy.join(&group, &target).is_ok() {
                     self.own.insert((group, target));
                 }
             }
             5 => {
-                let (group, target) = (self.choices.word(), self.choices.target());
+                let group = self.choices.word();
+                let target = self.choices.target();
                 // Errors are expected here.
                 let _ = match self.choices.byte() % 4 {
                     0 => self.honest.join(&group, &target).is_ok(),

@@ -297,7 +297,8 @@ impl ClusterGroups {
 
     /// Removes all entries of an actor when it is permanently gone.
     fn watch<M: RemoteMessage>(&self, links: &LinksShared, target: &str, actor: &ActorRef<M>) {
-        let (directory, target) = (Arc::downgrade(&self.directory), target.to_owned());
+        let directory = Arc::downgrade(&self.directory);
+        let target = target.to_owned();
         // The task holds only the monitor, so that it does not keep the address alive.
         let mut monitor = actor.monitor();
         task::spawn_on(links.runtime(), async move {

@@ -124,7 +124,8 @@ impl<M: Send + 'static> fmt::Debug for ClusterRef<M> {
         match self {
             Self::Local(actor) => write!(f, "ClusterRef({})", actor.path()),
             Self::Remote(actor) => {
-                let (node, target) = (actor.node().clone(), actor.name().to_owned());
+                let node = actor.node().clone();
+                let target = actor.name().to_owned();
                 write!(f, "ClusterRef({})", Address { node, target })
             }
         }

@@ -131,7 +131,8 @@ fn down(weak: &Weak<Inner>, member: &MemberInfo) -> Option<Action> {
         State::Down(_) => return None,
         state => state_kind(state),
     };
-    let (weak, name) = (weak.clone(), member.id.name.clone());
+    let weak = weak.clone();
+    let name = member.id.name.clone();
     let effect = format!(
         "Declares {name} down, which is {state} now. Its work moves to other nodes even if it is still running, and it cannot rejoin until its \
          process is restarted. Do this only if you know that its process has stopped or will be stopped."

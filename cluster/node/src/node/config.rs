@@ -325,7 +325,8 @@ impl NodeConfig {
     pub fn check(self) -> Result<(), NodeError> {
         let (keyring, _) = self.checked()?;
         let local = canonical(self.listen);
-        let (key, metadata) = (keyring.sealing().clone(), self.metadata_at(local));
+        let key = keyring.sealing().clone();
+        let metadata = self.metadata_at(local);
         Agent::check(self.into_agent(key, keyring, metadata), local).map_err(NodeError::Agent)
     }
 

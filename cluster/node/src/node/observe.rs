@@ -58,7 +58,8 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         families.extend(node.certificate_ends().map(certificate));
         families.extend(gossip(&stats.locked()));
         // The counters are fetched in a task, so each scrape reports those from the previous one.
-        let (agent, stats) = (node.agent.clone(), stats.clone());
+        let agent = node.agent.clone();
+        let stats = stats.clone();
         task::spawn_on(&runtime, async move {
             if let Ok(Ok(now)) = tokio::time::timeout(ANSWER_TIME_MAX, agent.stats()).await {
                 *stats.locked() = now;

@@ -45,7 +45,8 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
     let mut setups = vec![member(me, name, host, &node.agent.metadata())];
     let others = node.agent.members().into_iter();
     setups.extend(others.filter(|other| !other.state.is_down()).map(|other| {
-        let (name, record) = (other.id.name.to_string(), &other.record);
+        let name = other.id.name.to_string();
+        let record = &other.record;
         let ends = super::secrets::renewed_until(&record.metadata)
             .or_else(|| node.credentials.as_ref()?.end_of_node(&name));
         let setup = Setup::new("member", format!("member/{name}"))

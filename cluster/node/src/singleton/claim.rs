@@ -80,7 +80,9 @@ impl Claim {
             self.state = before;
             return;
         }
-        let (lease, name, owner) = (self.right.lease.clone(), self.name.clone(), self.owner(me));
+        let lease = self.right.lease.clone();
+        let name = self.name.clone();
+        let owner = self.owner(me);
         let ttl = self.right.ttl;
         let mut asking = JoinSet::new();
         asking.spawn(task::erased(async move {
@@ -108,8 +110,11 @@ impl Claim {
         if !self.reserve.observe(now, elders.filter(|_| is_free)) {
             return;
         }
-        let (lease, name) = (self.right.lease.clone(), self.name.clone());
-        let (owner, ttl, agent) = (self.owner(&agent.id()), self.right.ttl, agent.clone());
+        let lease = self.right.lease.clone();
+        let name = self.name.clone();
+        let owner = self.owner(&agent.id());
+        let ttl = self.right.ttl;
+        let agent = agent.clone();
         let mut asking = JoinSet::new();
         asking.spawn(task::erased(async move {
             // A member that is cut off from the majority must not stand in.
@@ -231,7 +236,8 @@ impl Claim {
         let Some(held) = held else {
             return;
         };
-        let (active_work, number) = (active_work.clone(), u64::MAX - self.number);
+        let active_work = active_work.clone();
+        let number = u64::MAX - self.number;
         active_work.set(number, true);
         // A separate task completes the release even if the caller is cancelled. A failure is
         // logged.

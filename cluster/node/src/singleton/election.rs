@@ -202,7 +202,8 @@ impl SingletonElection {
             let due = due.into_iter().flatten().min();
             // A deadline that overflows the clock is never due.
             let due = due.and_then(|due| self.started.checked_add(due));
-            let (events, rests_until) = (&mut self.events, self.rests_until);
+            let events = &mut self.events;
+            let rests_until = self.rests_until;
             let claim = &mut self.claim;
             let right = async {
                 match claim {
@@ -296,7 +297,8 @@ impl SingletonElection {
 
     fn look(&mut self) -> Option<SingletonCommand> {
         self.events.skip_waiting();
-        let (me, state) = (self.agent.id(), self.agent.state());
+        let me = self.agent.id();
+        let state = self.agent.state();
         let line = self.first_in_line();
         let is_my_turn = line[0].as_ref() == Some(&me) || self.machine.stands_in();
         let part = match line {
@@ -411,7 +413,8 @@ mod tests {
     #[tokio::test]
     async fn singleton_starts_although_the_joined_event_was_missed() {
         let config = |node| {
-            let (bind, key) = (([127, 0, 0, 1], 0).into(), Key::from_bytes([1; 32]));
+            let bind = ([127, 0, 0, 1], 0).into();
+            let key = Key::from_bytes([1; 32]);
             AgentConfig::new("test", node, bind, key, Preset::Local)
         };
         let mut forgetful = config("a");
@@ -458,7 +461,8 @@ mod tests {
         node: &str,
         seeds: &[&AgentHandle],
     ) -> (AgentHandle, SingletonElection, watch::Sender<usize>) {
-        let (bind, key) = (([127, 0, 0, 1], 0).into(), Key::from_bytes([1; 32]));
+        let bind = ([127, 0, 0, 1], 0).into();
+        let key = Key::from_bytes([1; 32]);
         let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
         config.seeds = seeds.iter().map(|seed| Seed::Addr(seed.addr())).collect();
         let agent = Agent::start(config).await.unwrap();
@@ -468,7 +472,8 @@ mod tests {
         };
         let (node, leaving) = watch::channel(0);
         let office = (leaving, Arc::default(), 0);
-        let (name, founds) = (("test", "work"), seeds.is_empty());
+        let name = ("test", "work");
+        let founds = seeds.is_empty();
         let election = SingletonElection::new(name, agent.clone(), founds, at_once.into(), office);
         (agent, election, node)
     }

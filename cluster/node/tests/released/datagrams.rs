@@ -31,11 +31,10 @@ fn courier(boot: u64) -> SecureSessions {
 fn encrypted_datagrams_match_the_release() {
     let mut recording = Recording::of("datagrams");
     let now = Duration::from_secs(1);
-    let (at_a, at_b): (SocketAddr, SocketAddr) = (
-        "10.0.0.1:7946".parse().unwrap(),
-        "10.0.0.2:7946".parse().unwrap(),
-    );
-    let (mut a, mut b) = (courier(10), courier(20));
+    let at_a: SocketAddr = "10.0.0.1:7946".parse().unwrap();
+    let at_b: SocketAddr = "10.0.0.2:7946".parse().unwrap();
+    let mut a = courier(10);
+    let mut b = courier(20);
     let answer = |opened| match opened {
         Ok(Opened::Answer(mut answers)) if answers.len() == 1 => answers.remove(0),
         other => panic!("an answer was expected, not {other:?}"),
@@ -55,7 +54,8 @@ fn encrypted_datagrams_match_the_release() {
 #[test]
 fn encrypted_stream_packets_match_the_release() {
     let mut recording = Recording::of("stream");
-    let (callers, answerers) = ([1; NONCE_BYTES], [2; NONCE_BYTES]);
+    let callers = [1; NONCE_BYTES];
+    let answerers = [2; NONCE_BYTES];
     let words = recording.expect("1 opening", &opening(true, &callers));
     assert_eq!(
         read_opening(words[..].try_into().unwrap(), true),
@@ -63,7 +63,8 @@ fn encrypted_stream_packets_match_the_release() {
     );
     let line =
         |is_caller| SecureStream::new(Some(keyring()), "prod", &callers, &answerers, is_caller);
-    let (mut caller, mut answerer) = (line(true), line(false));
+    let mut caller = line(true);
+    let mut answerer = line(false);
     for (name, packet) in [("2 first", &b"ping"[..]), ("3 end of turn", b"")] {
         let sealed = recording.expect(name, &caller.seal(packet, [3; 24]));
         assert_eq!(answerer.open(&sealed), Ok(packet.to_vec()));

@@ -32,7 +32,8 @@ const SECRET: [u8; 32] = [1; 32];
 const NONCE: [u8; 24] = [6; 24];
 
 fn id(name: &str, boot: u64) -> NodeId {
-    let (name, boot) = (NodeName::new(name).unwrap(), BootUid(boot));
+    let name = NodeName::new(name).unwrap();
+    let boot = BootUid(boot);
     NodeId { name, boot }
 }
 
@@ -179,7 +180,8 @@ async fn released_node_can_tell_ask_and_monitor_a_current_node() {
     })
     .await;
 
-    let (channel, target) = (1, "sum");
+    let channel = 1;
+    let target = "sum";
     a.say(&Frame::Open {
         channel,
         target,

@@ -23,7 +23,8 @@ fn who(name: &str) -> NodeName {
 }
 
 fn id(name: &str, boot: u64) -> NodeId {
-    let (name, boot) = (who(name), BootUid(boot));
+    let name = who(name);
+    let boot = BootUid(boot);
     NodeId { name, boot }
 }
 

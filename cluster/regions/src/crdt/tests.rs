@@ -27,7 +27,8 @@ fn insertion_wins_over_a_concurrent_removal() {
 
 #[test]
 fn concurrent_writes_are_kept_until_the_next_write() {
-    let (mut eu, mut us) = (Register::default(), Register::default());
+    let mut eu = Register::default();
+    let mut us = Register::default();
     eu.set(EU, "Berlin");
     us.set(US, "Boston");
     assert_eq!(merged(&eu, &us).get(), merged(&us, &eu).get());
@@ -87,7 +88,8 @@ impl Convergent for Checked {
 
 impl Checked {
     fn change(&mut self, by: Replica, step: u64, random: &mut Random) {
-        let (key, amount) = (random.up_to(2), random.up_to(20) as i64 - 10);
+        let key = random.up_to(2);
+        let amount = random.up_to(20) as i64 - 10;
         self.counters.entry(key).add(by, amount);
         self.added.insert((key, step, amount));
         self.replaced

@@ -226,8 +226,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let (before_last, last) = messages.bytes();
         self.charge(messages.count() as u32, before_last, last)?;
         let mut lengths = messages.iter().map(<[u8]>::len);
-        let (mut rest, mut forwarding) = (messages.iter(), None);
-        let (mut left, mut decoded) = (messages.count(), VecDeque::with_capacity(TOGETHER));
+        let mut rest = messages.iter();
+        let mut forwarding = None;
+        let mut left = messages.count();
+        let mut decoded = VecDeque::with_capacity(TOGETHER);
         while left > 0 {
             let are_good = Self::decode_some(&mut rest, &mut decoded);
             let count = decoded.len();

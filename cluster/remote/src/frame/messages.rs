@@ -164,7 +164,8 @@ pub(super) fn decode(body: &[u8]) -> Option<Frame<'_>> {
     let count = u16::from_le_bytes(*count);
     let (channel, encoded) = varint(rest)?;
     let mut messages = MessagesIter(encoded);
-    let (mut bytes_before_last, mut last_bytes) = (0, messages.next()?.len());
+    let mut bytes_before_last = 0;
+    let mut last_bytes = messages.next()?.len();
     for _ in 1..count {
         bytes_before_last += last_bytes;
         last_bytes = messages.next()?.len();

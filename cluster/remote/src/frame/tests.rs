@@ -208,7 +208,8 @@ fn big_frames_get_dedicated_buffers_for_any_chunk_size() {
     let stream = stream_of(&payloads);
     for piece in [1, 1000, 2 * BIG_BYTES + 1, 7 * BIG_BYTES, stream.len()] {
         let mut decoder = Decoder::new();
-        let (mut found, mut kept) = (0, Vec::new());
+        let mut found = 0;
+        let mut kept = Vec::new();
         for bytes in stream.chunks(piece) {
             decoder.feed(bytes);
             while let Some((frame, memory)) = decoder.next_with_memory(FRAME_BYTES_MAX).unwrap() {
@@ -245,7 +246,9 @@ fn big_frames_get_dedicated_buffers_for_any_chunk_size() {
 async fn read_from_decodes_frames_of_all_sizes_until_eof() {
     let payloads = of_all_lengths();
     let stream = stream_of(&payloads);
-    let (mut rest, mut decoder, mut found) = (&stream[..], Decoder::new(), 0);
+    let mut rest = &stream[..];
+    let mut decoder = Decoder::new();
+    let mut found = 0;
     loop {
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX).unwrap() {
             let payload = &payloads[found][..];

@@ -53,7 +53,8 @@ impl Answering {
                 .arrive(now, &self.caller.name, id, deadline, awaited);
         match arrived {
             Attempt::Fresh => {
-                let (deliveries, sender) = (self.deliveries.clone(), self.caller.name.clone());
+                let deliveries = self.deliveries.clone();
+                let sender = self.caller.name.clone();
                 return Some(Receipt::new(move |handled| {
                     let now = Instant::now();
                     let awaited = deliveries.locked().settle(now, &sender, id, handled);

@@ -247,7 +247,9 @@ impl Peer {
         let echoed = self.echoed.notified();
         {
             // Every release replies at once that nothing is exposed under the empty name.
-            let (mut state, number, target) = (self.locked(), ECHO, "");
+            let mut state = self.locked();
+            let number = ECHO;
+            let target = "";
             state.queue.push(&Frame::Monitor { number, target });
             self.want_link(&mut state);
         }
@@ -421,7 +423,8 @@ impl Peer {
                     // Decode a very large reply on a blocking thread, so that only its asker waits.
                     Some((answer, ())) if answer.len() >= LONG_BYTES => {
                         if let Some(ask) = self.take_ask(number) {
-                            let (node, counters) = (self.id.clone(), self.counters.clone());
+                            let node = self.id.clone();
+                            let counters = self.counters.clone();
                             spawn_blocking(move || {
                                 settle(&node, &counters, ask, Ok(answer), None);
                             });

@@ -136,7 +136,8 @@ async fn search(links: &Arc<Shared>, node: &NodeId, current: &Via) -> Option<Via
     let mut probes = JoinSet::new();
     let relays = relays.into_iter().take(CANDIDATES_MAX).map(Some);
     for via in relays.chain([None]) {
-        let (links, node) = (links.clone(), node.clone());
+        let links = links.clone();
+        let node = node.clone();
         probes.spawn(async move { probe(&links, &node, &via, SEARCH).await.then_some(via) });
     }
     let pause = sleep(SEARCH);

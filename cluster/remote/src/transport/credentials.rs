@@ -175,7 +175,8 @@ impl Credentials {
             .and_then(|()| calling.verify_client_cert(own, between, now).map(drop))
             .map_err(|error| CredentialsError::unacceptable(&error))?;
         let known = Ends::new(called.clone(), identity.cluster.clone());
-        let (starts_at, ends_at) = (ends::start_of(own), known.of(&chain));
+        let starts_at = ends::start_of(own);
+        let ends_at = known.of(&chain);
         let client = client_config(&provider, called, &chain, &key)?;
         let server = server_config(&provider, calling, chain, key)?;
         let loaded = Loaded {

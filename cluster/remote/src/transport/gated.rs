@@ -203,7 +203,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn impairment_delays_writes_until_it_is_removed() {
         let addr = SocketAddr::from(([127, 0, 0, 1], 7946));
-        let (gate, (near, mut far)) = (Gate::new(), tokio::io::duplex(1 << 20));
+        let gate = Gate::new();
+        let (near, mut far) = tokio::io::duplex(1 << 20);
         let mut link = GatedWriter {
             addr,
             gate: gate.clone(),

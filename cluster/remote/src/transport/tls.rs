@@ -178,7 +178,8 @@ impl<R: AsyncRead + Unpin> AsyncRead for Records<R> {
         loop {
             let so_far = buf.filled().len();
             let polled = Pin::new(&mut self.0).poll_read(cx, buf);
-            let (has_read, has_more) = (so_far > before, buf.filled().len() > so_far);
+            let has_read = so_far > before;
+            let has_more = buf.filled().len() > so_far;
             match polled {
                 Poll::Ready(Ok(())) if has_more && buf.remaining() > 0 => {}
                 // An end of stream or an error is reported again by the next read.

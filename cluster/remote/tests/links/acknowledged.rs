@@ -18,10 +18,8 @@ use super::support::*;
 #[tokio::test]
 async fn a_delivery_ends_when_the_handler_has_returned_ok() {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     let gate = Arc::new(Semaphore::new(0));
     b.expose(
         "r",
@@ -63,11 +61,10 @@ impl Actor for Flaky {
 #[tokio::test]
 async fn delivery_retries_after_handler_failure_and_unknown_name() {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
-    let (failures_left, handled) = (Arc::new(AtomicU32::new(2)), Arc::new(AtomicU32::new(0)));
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
+    let failures_left = Arc::new(AtomicU32::new(2));
+    let handled = Arc::new(AtomicU32::new(0));
     let flaky = || Flaky {
         failures_left: failures_left.clone(),
         handled: handled.clone(),
@@ -91,10 +88,8 @@ async fn delivery_retries_after_handler_failure_and_unknown_name() {
 #[tokio::test]
 async fn delivery_is_handled_once_when_its_link_is_cut() {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     let gate = Arc::new(Semaphore::new(0));
     let recorder = b.expose(
         "r",
@@ -120,10 +115,8 @@ async fn delivery_is_handled_once_when_its_link_is_cut() {
 #[tokio::test]
 async fn delivery_is_handled_once_when_its_sender_rejoins() {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     let gate = Arc::new(Semaphore::new(0));
     let recorder = b.expose(
         "r",
@@ -154,10 +147,8 @@ async fn delivery_is_handled_once_when_its_sender_rejoins() {
 async fn deliveries_over_a_flapping_link_are_handled_once() {
     const MESSAGES: u64 = 500;
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     let recorder = b.expose("r", Recorder::default());
     let wire = Wire::to(&b).await;
     let r = a.remote(&b, "r");

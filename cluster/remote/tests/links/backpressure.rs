@@ -74,7 +74,8 @@ async fn many_senders_of_a_slow_actor_share_one_window_and_the_rest_wait() {
     let accepted = Arc::new(AtomicU64::new(0));
     let mut senders = JoinSet::new();
     for _ in 0..SENDERS {
-        let (slow, accepted) = (a.remote(&b, "slow"), accepted.clone());
+        let slow = a.remote(&b, "slow");
+        let accepted = accepted.clone();
         senders.spawn(async move {
             for _ in 0..EACH {
                 slow.tell(Msg::Blob(vec![0; 1000])).await.unwrap();
@@ -164,7 +165,8 @@ async fn large_messages_are_limited_by_byte_credit() {
 #[tokio::test]
 async fn a_slow_actor_does_not_delay_its_neighbours() {
     let (a, b, gate) = slow_pair().await;
-    let (slow, quick) = (a.remote(&b, "slow"), a.remote(&b, "quick"));
+    let slow = a.remote(&b, "slow");
+    let quick = a.remote(&b, "quick");
     while slow.try_tell(Msg::Note(0)).is_ok() {}
     let waiting = slow.tell(Msg::Note(1));
     for number in 0..1000 {
@@ -217,7 +219,8 @@ async fn send_queue_is_bounded_before_the_link_connects() {
     b.expose("r", Recorder::default());
     b.expose("s", Recorder::default());
     // Nothing runs between these lines, so nothing is written.
-    let (r, s) = (a.remote(&b, "r"), a.remote(&b, "s"));
+    let r = a.remote(&b, "r");
+    let s = a.remote(&b, "s");
     let mut queued = 0;
     while r.try_tell(Msg::Blob(vec![0; 1000])).is_ok() {
         queued += 1;

@@ -121,7 +121,8 @@ fn certificate_must_allow_client_and_server_auth() {
 fn node_certificate_is_matched_to_its_key_in_any_order() {
     let root = Authority::new();
     let between = root.below("between");
-    let (node, other) = (between.issue(|_| {}), between.issue(|_| {}));
+    let node = between.issue(|_| {});
+    let other = between.issue(|_| {});
     let with_own = |certificates: &[&str]| check(&root.pem, &certificates.concat(), &node.key);
     with_own(&[&node.certificate, &between.pem]).unwrap();
     with_own(&[&between.pem, &node.certificate]).unwrap();
@@ -143,7 +144,8 @@ fn node_certificate_is_matched_to_its_key_in_any_order() {
 
 #[test]
 fn several_cas_are_trusted_during_a_rotation() {
-    let (old, new) = (Authority::new(), Authority::new());
+    let old = Authority::new();
+    let new = Authority::new();
     // Join the files without a line break, as some editors do.
     let both = [old.pem.trim_end(), &new.pem].concat();
     for authority in [&old, &new] {
@@ -154,10 +156,12 @@ fn several_cas_are_trusted_during_a_rotation() {
 
 #[test]
 fn invalid_credentials_report_the_cause_and_remedy() {
-    let (ours, theirs) = (Authority::new(), Authority::new());
+    let ours = Authority::new();
+    let theirs = Authority::new();
     let expired = ours.issue(|params| params.not_after = date_time_ymd(2020, 1, 1));
     let future = ours.issue(|params| params.not_before = date_time_ymd(4000, 1, 1));
-    let (node, other) = (ours.issue(|_| {}), ours.issue(|_| {}));
+    let node = ours.issue(|_| {});
+    let other = ours.issue(|_| {});
     let foreign = theirs.issue(|_| {});
     let nameless = ours.issue(|params| params.subject_alt_names.clear());
     for (outcome, expected) in [

@@ -413,11 +413,9 @@ async fn a_restart_under_its_host_keeps_a_remote_reference_valid() {
 #[tokio::test]
 async fn a_reply_can_be_passed_on_to_another_node() {
     let world = World::default();
-    let (a, b, c) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-        Node::start(&world, "c").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
+    let c = Node::start(&world, "c").await;
     c.expose("last", Recorder::default());
     struct PassOn(treewarden_remote::RemoteRef<Msg>);
     impl treewarden_runtime::Actor for PassOn {

@@ -49,14 +49,16 @@ impl Tap {
             others: broadcast::Sender::new(16),
             to_dialer: broadcast::Sender::new(16),
         };
-        let (said, others) = (tap.said.clone(), tap.others.clone());
+        let said = tap.said.clone();
+        let others = tap.others.clone();
         let to_dialer = tap.to_dialer.clone();
         tokio::spawn(async move {
             while let Ok((near, _)) = listener.accept().await {
                 let far = TcpStream::connect(behind).await.unwrap();
                 let (mut near_reader, mut near_writer) = near.into_split();
                 let (mut far_reader, mut far_writer) = far.into_split();
-                let (said, mut others) = (said.clone(), others.subscribe());
+                let said = said.clone();
+                let mut others = others.subscribe();
                 let mut to_dialer = to_dialer.subscribe();
                 tokio::spawn(async move {
                     let mut bytes = vec![0; 64 * 1024];
@@ -543,7 +545,8 @@ async fn trickled_welcome_times_out_and_is_counted() {
 
 #[tokio::test]
 async fn replayed_tls_record_is_not_handled_twice() {
-    let (world, authority) = (World::default(), Authority::generate("test", 1).unwrap());
+    let world = World::default();
+    let authority = Authority::generate("test", 1).unwrap();
     let spec = |name| Spec {
         credentials: Some(credentials_of(&authority, "test", name)),
         ..Spec::default()

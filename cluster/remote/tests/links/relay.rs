@@ -31,7 +31,8 @@ impl Directory for WithRelays {
 
 #[tokio::test]
 async fn link_passes_a_relay_to_a_node_that_knows_no_relays() {
-    let (world, authority) = (World::default(), Authority::generate("test", 1).unwrap());
+    let world = World::default();
+    let authority = Authority::generate("test", 1).unwrap();
     let plain = async |name| {
         let spec = Spec {
             credentials: Some(credentials_of(&authority, "test", name)),
@@ -48,10 +49,13 @@ async fn link_passes_a_relay_to_a_node_that_knows_no_relays() {
             cluster: "test".into(),
             keys: LinkKeys::derive([[1; 32]]),
         };
-        let (config, directory) = (Spec::default().config, Arc::new(WithRelays(world.clone())));
+        let config = Spec::default().config;
+        let directory = Arc::new(WithRelays(world.clone()));
         Links::start(GatedLinks::new(tls, gate), identity, config, directory).unwrap()
     };
-    let (target, _plain, gate) = (plain("target").await, plain("plain").await, Gate::new());
+    let target = plain("target").await;
+    let _plain = plain("plain").await;
+    let gate = Gate::new();
     let _relay = relaying("relay", Gate::new()).await;
     let dialer = relaying("dialer", gate.clone()).await;
     target.expose("r", Recorder::default());

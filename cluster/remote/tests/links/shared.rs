@@ -63,10 +63,12 @@ async fn check(a: &Node, b: &Node) {
     let shelf = b.system.spawn(Shelf::default());
     b.links.expose("shelf", &shelf).unwrap();
     let r: RemoteRef<Parcel> = a.links.remote(&b.id, "shelf");
-    let (mut number, mut bytes) = (0, 0);
+    let mut number = 0;
+    let mut bytes = 0;
     for first in LENGTHS {
         for second in [0, 9000, first] {
-            let (one, two) = (content(number, first), content(number + 1, second));
+            let one = content(number, first);
+            let two = content(number + 1, second);
             bytes += first + second;
             let put = Parcel::Put(one, number, two, "end".into());
             soon(r.tell(put)).await.unwrap();
@@ -84,7 +86,8 @@ async fn shared_bytes_of_any_size_arrive_and_stay_intact() {
 
 #[tokio::test]
 async fn shared_bytes_arrive_intact_under_tls() {
-    let (world, authority) = (World::default(), Authority::generate("test", 1).unwrap());
+    let world = World::default();
+    let authority = Authority::generate("test", 1).unwrap();
     let spec = |name| Spec {
         credentials: Some(credentials_of(&authority, "test", name)),
         ..Spec::default()

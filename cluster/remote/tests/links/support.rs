@@ -202,10 +202,8 @@ impl Node {
 /// Two nodes, of which the second exposes a recorder as "r".
 pub(crate) async fn pair() -> (Node, Node, RemoteRef<Msg>) {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     b.expose("r", Recorder::default());
     let r = a.remote(&b, "r");
     (a, b, r)

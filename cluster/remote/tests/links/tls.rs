@@ -34,7 +34,8 @@ async fn node(world: &World, name: &str, credentials: Option<Credentials>) -> No
 
 #[tokio::test]
 async fn nodes_with_certificates_of_one_authority_talk() {
-    let (world, ours) = (World::default(), authority());
+    let world = World::default();
+    let ours = authority();
     let a = node(&world, "a", Some(credentials_of(&ours, "test", "a"))).await;
     let b = node(&world, "b", Some(credentials_of(&ours, "test", "b"))).await;
     b.expose("r", Recorder::default());
@@ -54,7 +55,8 @@ async fn nodes_with_certificates_of_one_authority_talk() {
 /// Either side may count the refusal as its own, depending on which one detects the problem.
 #[tokio::test]
 async fn wrong_or_missing_certificate_is_refused_and_counted() {
-    let (ours, theirs) = (authority(), authority());
+    let ours = authority();
+    let theirs = authority();
     let table: [(&str, Option<Credentials>); 4] = [
         (
             "of another authority",
@@ -78,7 +80,8 @@ async fn wrong_or_missing_certificate_is_refused_and_counted() {
             "{what}"
         );
         let refusals = || {
-            let (a, b) = (a.links.counters(), b.links.counters());
+            let a = a.links.counters();
+            let b = b.links.counters();
             a.refused(Refusal::WrongCertificate) + b.refused(Refusal::WrongCertificate)
         };
         until(|| refusals() >= 1).await;
@@ -97,7 +100,8 @@ async fn wrong_or_missing_certificate_is_refused_and_counted() {
 
 #[tokio::test]
 async fn a_node_with_certificates_does_not_talk_to_one_without() {
-    let (world, ours) = (World::default(), authority());
+    let world = World::default();
+    let ours = authority();
     let a = node(&world, "a", Some(credentials_of(&ours, "test", "a"))).await;
     let b = node(&world, "b", None).await;
     b.expose("r", Recorder::default());
@@ -107,7 +111,8 @@ async fn a_node_with_certificates_does_not_talk_to_one_without() {
 
 #[tokio::test]
 async fn unfinished_tls_handshake_times_out() {
-    let (world, ours) = (World::default(), authority());
+    let world = World::default();
+    let ours = authority();
     let mut spec = Spec {
         credentials: Some(credentials_of(&ours, "test", "b")),
         ..Spec::default()

@@ -10,7 +10,8 @@ use super::support::*;
 
 /// Starts two nodes. The first closes a link after about 30 ms, and the second has the actor "r".
 async fn closing_pair() -> (Node, Node) {
-    let (world, mut spec) = (World::closing_unused_links(), Spec::default());
+    let world = World::closing_unused_links();
+    let mut spec = Spec::default();
     spec.config.ping_interval = Duration::from_millis(1);
     let a = Node::start_with(&world, id("a", 1), spec).await;
     let b = Node::start(&world, "b").await;

@@ -146,10 +146,8 @@ impl Actor for Keeper {
 #[tokio::test]
 async fn custom_encoding_round_trips_and_obeys_the_size_limit() {
     let world = World::default();
-    let (a, b) = (
-        Node::start(&world, "a").await,
-        Node::start(&world, "b").await,
-    );
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
     let (kept, mut keeps) = tokio::sync::mpsc::unbounded_channel();
     let actor = b.system.spawn(Keeper(kept));
     b.links.expose("keeper", &actor).unwrap();

@@ -21,7 +21,8 @@ pub(super) async fn call(
     operation: Operation,
 ) -> Result<Response, AdminError> {
     let delivery_timeout = shared.state.config.delivery_timeout.min(STEP_TIMEOUT);
-    let (started, mut failures) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut failures = 0;
     let (action, limit) = match operation {
         Operation::Keys(..) => ("list the keys", delivery_timeout),
         Operation::Events(..) => ("read an entity", delivery_timeout),

@@ -185,7 +185,8 @@ impl Admin {
     /// [`Stores`]: crate::Stores
     pub async fn purge(&self) -> Result<(), AdminError> {
         let kinds = self.0.kinds();
-        let (mut purges, mut replicas) = (Vec::new(), Vec::<Arc<dyn Replicas>>::new());
+        let mut purges = Vec::new();
+        let mut replicas = Vec::<Arc<dyn Replicas>>::new();
         for kind in &kinds {
             let Some(stores) = kind.reported_stores().filter(|it| !it.is_of_app()) else {
                 continue;
@@ -272,7 +273,8 @@ impl Operations for Shared {
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
-        let (shared, mut offered) = (weak.upgrade()?, Vec::new());
+        let shared = weak.upgrade()?;
+        let mut offered = Vec::new();
         for kind in shared.kinds() {
             if shared.persistent_kind(kind.name()).is_ok() {
                 offered.extend(internal::entity_actions(&weak, kind.name()));

@@ -146,7 +146,8 @@ async fn delete(
     store: &Store,
     key: &str,
 ) -> Result<(), Failure> {
-    let (related, journal) = (&shared.related, format!("{}/{key}", kind.name()));
+    let related = &shared.related;
+    let journal = format!("{}/{key}", kind.name());
     let reminders = related.reminders.locked().get(kind.name()).cloned();
     if let Some(reminders) = reminders {
         reminders.cancel_all(range, key).await?;

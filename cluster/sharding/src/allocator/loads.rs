@@ -186,7 +186,8 @@ impl<'v> Loads<'v> {
             (node.fullness(more), zones[&*node.member.zone])
         };
         let best = others.min_by(|(_, one), (_, other)| {
-            let ((full, zone), (other_full, other_zone)) = (key(one), key(other));
+            let (full, zone) = key(one);
+            let (other_full, other_zone) = key(other);
             full.total_cmp(&other_full)
                 .then(zone.total_cmp(&other_zone))
         });

@@ -126,10 +126,8 @@ fn joining_node_gets_its_share_with_few_concurrent_moves() {
     cluster.join("d", "1");
     cluster.rest();
     let counts = cluster.counts();
-    let (most, least) = (
-        counts.values().max().unwrap(),
-        counts.values().min().unwrap(),
-    );
+    let most = counts.values().max().unwrap();
+    let least = counts.values().min().unwrap();
     assert!(most - least <= 8, "{counts:?}");
     assert_eq!(
         cluster.moves, counts["d"],
@@ -266,7 +264,9 @@ fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
         cluster.join(name, "1");
     }
     cluster.member("a").availability = Availability::Draining;
-    let (begun, mut token, mut attempts) = (cluster.now, cluster.table.version(), Vec::new());
+    let begun = cluster.now;
+    let mut token = cluster.table.version();
+    let mut attempts = Vec::new();
     while attempts.len() < count {
         cluster.step();
         let place = cluster.table.place(Range(0));
@@ -341,7 +341,8 @@ fn ranges_prefer_nodes_with_their_data_and_stay_balanced() {
         let far: usize = cluster.members.values().map(far).sum();
         assert!(far <= RANGES / 10, "{after}: {far}");
         let counts = cluster.counts();
-        let (least, most) = (counts.values().min(), counts.values().max());
+        let least = counts.values().min();
+        let most = counts.values().max();
         assert!(
             4 * most.unwrap() <= 5 * least.unwrap(),
             "{after}: {counts:?}"

@@ -41,7 +41,8 @@ impl internal::Source for Source {
     fn cut(&self) -> BoxFuture<'_, Result<Box<dyn internal::Cut>, String>> {
         Box::pin(async move {
             let shared = self.0.upgrade().ok_or("the sharding no longer exists")?;
-            let (deadline, mut limit) = (Instant::now() + SETTLE.0, PAUSE_FIRST);
+            let deadline = Instant::now() + SETTLE.0;
+            let mut limit = PAUSE_FIRST;
             loop {
                 let (cause, wait) = match owners(&shared).await {
                     Err(cause) => (cause, SETTLE.1),
@@ -130,7 +131,8 @@ struct Cut {
 
 impl Cut {
     async fn make(shared: &Shared, nodes: Vec<NodeId>, limit: Duration) -> Result<Self, String> {
-        let (number, state) = (fresh_seed(), shared.state.clone());
+        let number = fresh_seed();
+        let state = shared.state.clone();
         let control = |node: NodeId| (node.clone(), owner::on(&state, &node).on(Lane::Control));
         // Dropping it after an error resumes all owners.
         let mut cut = Self {

@@ -48,7 +48,8 @@ impl Sharding {
 
     #[doc(hidden)]
     pub fn backups_with(&self, config: Option<BackupConfig>, placement: Placement) -> Backups {
-        let (state, source) = (&self.shared.state, Arc::downgrade(&self.shared));
+        let state = &self.shared.state;
+        let source = Arc::downgrade(&self.shared);
         self.shared
             .catalog
             .backups
@@ -85,7 +86,8 @@ pub(crate) fn install(shared: &Shared) {
         return;
     }
     for stores in shared.catalog.registry.all() {
-        let (state, name) = (state.clone(), name_of(&stores));
+        let state = state.clone();
+        let name = name_of(&stores);
         stores.for_each_range("backups", move |range, store| {
             let stores = name.clone();
             let listed = Listed::new(state.clone(), PartId { stores, range }, store);

@@ -107,8 +107,10 @@ impl State {
         P: FnOnce(Result<Marks, String>),
         S: FnOnce() -> bool,
     {
-        let ((resume, resumed), (alive, mut kept)) = (oneshot::channel(), watch::channel(()));
-        let (state, parts) = (self.clone(), Arc::<OnceLock<LocalCut>>::default());
+        let (resume, resumed) = oneshot::channel();
+        let (alive, mut kept) = watch::channel(());
+        let state = self.clone();
+        let parts = Arc::<OnceLock<LocalCut>>::default();
         let entry = Entry {
             parts: parts.clone(),
             resume: Some(resume),
@@ -124,7 +126,8 @@ impl State {
             let stores = state.stores.locked().clone();
             let freezing = async {
                 let pauses = join_all(stores.values().map(|store| pause(store))).await;
-                let (stores, placement) = (stores.clone(), *state.placement.get()?);
+                let stores = stores.clone();
+                let placement = *state.placement.get()?;
                 let freeze = move || {
                     let mut local = LocalCut::default();
                     for (part, store) in stores {
@@ -225,7 +228,8 @@ mod tests {
             .unwrap();
         let state = Arc::new(State::default());
         state.placement.get_or_init(|| |_| Some(0));
-        let (stores, range) = ("a".into(), 0);
+        let stores = "a".into();
+        let range = 0;
         let listed = Listed::new(state.clone(), PartId { stores, range }, store.clone());
         let (send, marks) = oneshot::channel();
         let paused = move |marks| drop(send.send(marks));
@@ -252,7 +256,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn pause_ends_unconfirmed_if_the_coordinator_dies() {
         let (state, store, _listed) = paused(true).await;
-        let (started, appending) = (Instant::now(), append(&store));
+        let started = Instant::now();
+        let appending = append(&store);
         appending.await.unwrap();
         assert!(started.elapsed() >= PAUSE_MAX);
         assert!(!state.resume(1).await && state.cuts.is_empty());

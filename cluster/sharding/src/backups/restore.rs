@@ -58,7 +58,8 @@ pub(crate) fn register(system: &System, catalog: &Arc<Catalog>) {
     let weak = Arc::downgrade(catalog);
     system.health().add(move || {
         let catalog = weak.upgrade()?;
-        let (state, name) = (&catalog.backups.restore, catalog.state.control_name());
+        let state = &catalog.backups.restore;
+        let name = catalog.state.control_name();
         let problem = match (state.problem.locked().clone(), state.pending.load(Relaxed)) {
             (Some(problem), _) => {
                 HealthProblem::not_ready(name, "the restore cannot start").with_detail(problem)
@@ -108,10 +109,8 @@ impl Catalog {
     }
 
     async fn decide(&self) -> Result<Option<RestoreSource>, Failure> {
-        let (config, wish) = (
-            &self.state.config,
-            self.backups.restore.wish.locked().clone(),
-        );
+        let config = &self.state.config;
+        let wish = self.backups.restore.wish.locked().clone();
         let Some(assignment) = &config.assignment else {
             return match wish {
                 None => Ok(None),
@@ -199,7 +198,8 @@ impl Catalog {
         store: &Store,
         was_served: bool,
     ) -> Result<(), Failure> {
-        let (state, found) = (&self.backups.restore, RestoreState::of(store).await?);
+        let state = &self.backups.restore;
+        let found = RestoreState::of(store).await?;
         let source = match (self.origin().await?.filter(|_| !was_served), found) {
             (Some(source), Some(found)) if found.is_finished && found.source.id == source.id => {
                 return Ok(());
@@ -229,7 +229,8 @@ impl Catalog {
 
 /// Returns the name that these stores have in a backup, or `None` if all their types are new.
 fn name_in<'b>(backup: &'b ServiceBackup, stores: &Stores) -> Result<Option<&'b str>, Failure> {
-    let (kinds, mut names) = (stores.kinds(), backup.stores());
+    let kinds = stores.kinds();
+    let mut names = backup.stores();
     names.retain(|name| kinds.iter().any(|kind| kind == name));
     match names.len() {
         0 | 1 => Ok(names.pop_first()),

@@ -54,7 +54,8 @@ const LINK_HOLD_MAX: Duration = Duration::from_secs(60);
 
 /// Coordinates whenever this node holds the coordinator's lease, until `stop` resolves.
 pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
-    let (mut stop, started) = (pin!(stop), Instant::now());
+    let mut stop = pin!(stop);
+    let started = Instant::now();
     let state = &shared.state;
     let config = &state.config;
     // The lease is shorter than a session, so a lost coordinator is replaced before its ranges are.
@@ -173,7 +174,8 @@ impl Term<'_> {
             };
             let raft = state.config.raft();
             let disks = raft.map_or(Verdict::Balance, |raft| self.disks.poll(raft));
-            let (view, now) = (self.view(&disks), self.since.elapsed());
+            let view = self.view(&disks);
+            let now = self.since.elapsed();
             let mut changes = self.allocator.decide(now, &table, &view);
             changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
             self.return_to_owners(&table, &view, &mut changes);
@@ -306,7 +308,8 @@ impl Term<'_> {
         self.roster.forget_silent(|name| suspects.contains(name));
         let mut is_resolved = !suspects.iter().any(|node| self.is_returning(node));
         suspects.retain(|node| !self.is_returning(node));
-        let (config, holder) = (&self.shared.state.config, &self.holder());
+        let config = &self.shared.state.config;
+        let holder = &self.holder();
         let attempts = suspects.into_iter().map(|node| async move {
             let lease = lease_name(&config.name, node.as_str());
             let acquire = config.leases.acquire(&lease, holder, config.session);
@@ -338,7 +341,8 @@ impl Term<'_> {
                 member.availability = Availability::Draining;
             }
         }
-        let (now, reports) = (self.since.elapsed(), self.roster.broken_links());
+        let now = self.since.elapsed();
+        let reports = self.roster.broken_links();
         self.links.apply(now, &reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);
         let cut_off: SortedSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
@@ -351,7 +355,8 @@ impl Term<'_> {
 
     /// Releases the session leases of lost nodes, so that these nodes can start new sessions.
     async fn release_sessions(&mut self) {
-        let (config, holder) = (&self.shared.state.config, self.holder());
+        let config = &self.shared.state.config;
+        let holder = self.holder();
         let taken = std::mem::take(&mut self.taken);
         let releases = taken.iter().map(|(lease, token)| {
             timeout(

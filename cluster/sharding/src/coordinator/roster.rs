@@ -131,7 +131,8 @@ impl Roster {
     }
 
     fn request(&mut self, state: &NodeState, node: NodeId) {
-        let (control, coordinator) = (state.control(&node), state.node.id());
+        let control = state.control(&node);
+        let coordinator = state.node.id();
         self.asked.insert(node.clone());
         self.requests.push(Box::pin(async move {
             let ask = control.ask(|reply| Control::Status { coordinator, reply });

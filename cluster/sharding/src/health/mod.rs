@@ -61,7 +61,8 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
         (Cause::Misdirected, misdirected(&name, &findings)),
     ];
     for kind in shared.kinds() {
-        let (kind, name) = (&*kind, format!("{name}/{}", kind.name()));
+        let name = format!("{name}/{}", kind.name());
+        let kind = &*kind;
         problems.extend([
             (Cause::Refusals, refusals::problem(kind, &name)),
             (Cause::Stores, stores(kind, &name)),
@@ -189,15 +190,18 @@ fn rows(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
-    let (stores, owned) = (kind.reported_stores()?, kind.open());
-    let (mut failing, mut working) = (Vec::new(), 0);
+    let stores = kind.reported_stores()?;
+    let owned = kind.open();
+    let mut failing = Vec::new();
+    let mut working = 0;
     for (range, _) in &owned {
         match stores.open_error(*range) {
             Some(error) => failing.push((*range, error)),
             None => working += usize::from(stores.was_opened(*range)),
         }
     }
-    let ((first, error), count) = (failing.first()?, failing.len());
+    let (first, error) = failing.first()?;
+    let count = failing.len();
     let reason = format!("{count} of {} stores in use fail to open", count + working);
     let problem = match count > working && count >= FAILING_STORES_MIN.min(owned.len()) {
         true => HealthProblem::not_ready(name, reason),

@@ -49,7 +49,8 @@ pub(crate) async fn monitor(shared: &Shared) {
 }
 
 fn find_stuck(shared: &Shared, now: Instant, since: &mut SortedMap<Range, Instant>) -> Vec<Range> {
-    let (table, kinds) = (shared.state.table(), shared.kinds());
+    let table = shared.state.table();
+    let kinds = shared.kinds();
     // This is the time for the first two attempts at a move.
     let limit = 3 * shared.state.config.limits().step_max;
     let mut stuck = Vec::new();
@@ -131,7 +132,8 @@ mod tests {
     use super::*;
 
     fn active(increases: impl IntoIterator<Item = u64>) -> Vec<usize> {
-        let (mut stream, mut total) = (Stream::new(7), 7);
+        let mut stream = Stream::new(7);
+        let mut total = 7;
         let samples = increases.into_iter().enumerate().filter(|(_, more)| {
             total += more;
             stream.sample(total)

@@ -45,7 +45,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     pub(super) fn follow_table(&self) {
         // The lock is held throughout, so that a task that closes a range finds the task taking it.
         let mut taking = self.taking.locked();
-        let (table, session) = (self.state.table(), self.state.session());
+        let table = self.state.table();
+        let session = self.state.session();
         let orders = self.holdings.locked().follow(&table, session.as_ref());
         // This comes first, so that no message follows a handoff request on a cached route.
         self.changed();

@@ -56,7 +56,8 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
         is_withdrawn: watch::Sender::new(false),
     });
     let ingresses: Arc<[_]> = (Range::all().map(|range| Ingress::new(&exposure, range))).collect();
-    let (receiver, ranges) = (exposure.clone(), ingresses.clone());
+    let receiver = exposure.clone();
+    let ranges = ingresses.clone();
     // Every version is accepted, because commands do not depend on it.
     let resolve = move |segment: &str, message: &str, version: u32| {
         let is_own = (message, version) == (M::NAME, IngressMsg::<K, M>::VERSION);
@@ -71,7 +72,8 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
             (None, false) => Entrance::new::<Foreign<HandoffMsg<K, M>>, _>(receiver.clone()),
         })
     };
-    let (node, prefix) = (kind.state.node.clone(), kind.endpoint_prefix());
+    let node = kind.state.node.clone();
+    let prefix = kind.endpoint_prefix();
     node.links().expose_endpoints(&prefix, Arc::new(resolve))?;
     Ok(Exposed::until(move || {
         node.links().withdraw_endpoints(&prefix);
@@ -215,7 +217,8 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
         context: Option<MessageContext>,
         has_parked: &mut bool,
     ) {
-        let (kind, range) = (&self.exposure.kind, self.range);
+        let kind = &self.exposure.kind;
+        let range = self.range;
         match message.into_envelope() {
             Ok((mut envelope, seen)) => {
                 envelope.travelling = context.into();
@@ -264,7 +267,8 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
                 Ok((Envelope { key, message, .. }, _)) => {
                     kind.counts.refused.fetch_add(1, Ordering::Relaxed);
                     let path = || kind.attached().0.path_of(&key);
-                    let (system, reason) = (kind.state.node.system(), DeadLetterReason::Gone);
+                    let system = kind.state.node.system();
+                    let reason = DeadLetterReason::Gone;
                     guest::discard(system, path, message, context.into(), reason);
                 }
                 Err(command) => guest::refuse(AskError::Dead, command),
@@ -283,7 +287,9 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         if *self.is_withdrawn.borrow() {
             return Offered::Gone(handoff);
         }
-        let (kind, range, token) = (&self.kind, handoff.range, handoff.token);
+        let kind = &self.kind;
+        let range = handoff.range;
+        let token = handoff.token;
         let Ok((mut envelope, _)) = handoff.envelope.into_envelope() else {
             return Offered::Taken;
         };

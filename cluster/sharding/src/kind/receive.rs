@@ -135,7 +135,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Parks or refuses a message, or waits and returns it for another attempt.
     async fn park(&self, range: Range, envelope: Envelope<K, M>) -> Option<Envelope<K, M>> {
-        let (parked, hash) = (self.parked(range), KeyHash::of(&envelope.key));
+        let parked = self.parked(range);
+        let hash = KeyHash::of(&envelope.key);
         // Subscribe before reading the assignment, so that no change is missed.
         let mut news = self.news.subscribe();
         let is_moving = self.state.table().place(range).owner != self.state.session()
@@ -198,7 +199,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Waits until the entity has capacity. Returns `false` if the queue was removed.
     async fn await_room(&self, range: Range, hash: KeyHash) -> bool {
-        let (parked, shards) = (self.parked(range), self.shards());
+        let parked = self.parked(range);
+        let shards = self.shards();
         let mut progress = shards.progress(hash);
         let mut room = pin!(shards.room(hash));
         let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);

@@ -81,7 +81,8 @@ impl Relation {
 
     /// Explains why the node cannot take a message, as a predicate of that node.
     fn describe<M: RemoteMessage>(self) -> String {
-        let (name, own) = (M::NAME, M::VERSION);
+        let name = M::NAME;
+        let own = M::VERSION;
         let has =
             |other| format!("has version {other} of {name:?}, and this node has version {own}");
         match self {
@@ -194,7 +195,8 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             Err(RemoteAskError::NotOpened(_)) => {
                 // A node whose sharding has stopped may still be closing its ranges. If the
                 // sharding runs now, it lacks the type or has closed them all.
-                let (control, than) = (state.control(&owner.node), u64::MAX);
+                let control = state.control(&owner.node);
+                let than = u64::MAX;
                 let ask = control.ask(|reply| Control::Newer { than, reply });
                 ask.context(MessageContext::new()).timeout(TIMEOUT).await?;
                 Ok(Relation::Missing)

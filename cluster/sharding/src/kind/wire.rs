@@ -188,7 +188,8 @@ where
             }
         };
         let message = wire::intercept(guard_reply, || M::decode(rest));
-        let (guard, message) = (DECODING.take(), message?);
+        let guard = DECODING.take();
+        let message = message?;
         if shape.is_some_and(|shape| shape != shape::of(&message)) {
             return Err(other_version());
         }
@@ -334,7 +335,8 @@ mod tests {
             let bytes = postcard::to_allocvec(&(head, "text")).unwrap();
             Foreign::<IngressMsg<u64, Text>>::decode(&bytes).is_ok()
         };
-        let (seen, key) = (0, &7);
+        let seen = 0;
+        let key = &7;
         let shaped = |shape| HeadRef::Shaped { seen, key, shape };
         assert!(decodes(shaped(shape::of(&"text"))));
         assert!(!decodes(shaped(shape::of(&b"text".to_vec()))));

@@ -339,7 +339,8 @@ impl<'e> World<'e> {
         if self.is_lost() {
             return;
         }
-        let (table, revision) = (self.store.table.clone(), self.store.revision);
+        let table = self.store.table.clone();
+        let revision = self.store.revision;
         let mut members = Vec::new();
         let mut silent: SortedSet<&str> = SortedSet::new();
         for (at, name) in NAMES.iter().enumerate().take(self.nodes.len()) {
@@ -361,7 +362,8 @@ impl<'e> World<'e> {
             .places()
             .flat_map(|(_, place)| place.owner.iter().chain(&place.from));
         let named: SortedSet<Owner> = named.cloned().collect();
-        let (mut over, mut taken) = (SortedSet::new(), Vec::new());
+        let mut over = SortedSet::new();
+        let mut taken = Vec::new();
         for owner in named {
             let name = owner.node.name.as_str();
             if !silent.contains(name) {
@@ -435,7 +437,8 @@ impl<'e> World<'e> {
             .filter(is_open)
             .map(|node| node.name)
             .collect();
-        let (seed, now) = (self.seed, self.now);
+        let seed = self.seed;
+        let now = self.now;
         assert_eq!(
             open.len(),
             1,

@@ -47,7 +47,8 @@ impl Guard {
 
     /// Verifies the layout, and returns the name of the stores in the catalog.
     async fn resolve_name(&self, catalog: &Catalog) -> Result<&String, Unverified> {
-        let (layout, first) = (catalog.layout().await?, &*self.types[0].kind);
+        let layout = catalog.layout().await?;
+        let first = &*self.types[0].kind;
         let name = || layout.name_of(first).unwrap_or(first).to_owned();
         Ok(self.name.get_or_init(name))
     }

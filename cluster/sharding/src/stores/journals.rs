@@ -74,7 +74,8 @@ fn caller<'t, K: Key>(types: &'t [KeyType], key: &K) -> Result<Option<&'t KeyTyp
     let mut callers = types
         .iter()
         .filter(|own| !own.has_named_journals || types.len() == 1);
-    let (own, second) = (callers.next(), callers.next());
+    let own = callers.next();
+    let second = callers.next();
     let is_prefix = |other: &&KeyType| {
         own.is_none_or(|own| own.kind != other.kind)
             && (key.text().strip_prefix(&*other.kind)).is_some_and(|rest| rest.starts_with('/'))

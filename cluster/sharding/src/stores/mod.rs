@@ -284,7 +284,8 @@ impl Stores {
     /// Records that `kind` has stopped on the previous owners of a range, and waits until all
     /// other entity types of these stores have. Only then may the store be opened.
     pub(crate) async fn arrive(&self, kind: &Arc<str>, range: Range, token: Token) {
-        let (users, types) = (&self.local(range).users, self.type_count());
+        let users = &self.local(range).users;
+        let types = self.type_count();
         users.send_modify(|users| users.arrive(kind, token.0));
         let is_complete = |users: &Users| users.have_arrived(token.0, types);
         // The sender outlives this call.
@@ -316,7 +317,8 @@ impl Stores {
         deadline: Instant,
         limit: Duration,
     ) -> bool {
-        let (local, mut working) = (self.local(range), None);
+        let local = self.local(range);
+        let mut working = None;
         local.users.send_if_modified(|users| {
             let is_last = users.leave(kind);
             working = is_last.then(|| std::mem::take(&mut *local.working.locked()));

@@ -78,7 +78,8 @@ impl Stores {
         visit: impl Fn(&StoreView, Range) -> bool + Clone + Send + Sync + 'static,
     ) -> Surveyed {
         let inspect = |range: Range| {
-            let (mut files, visit) = (StoreFiles::on((self.0.probe)(range.0)), visit.clone());
+            let mut files = StoreFiles::on((self.0.probe)(range.0));
+            let visit = visit.clone();
             // Every use of the storage may block, including the reads of a `StoreView`.
             probes.run(
                 move || match files.last_token().and_then(|_| files.view()) {
@@ -121,7 +122,8 @@ mod tests {
 
     #[tokio::test]
     async fn probes_of_all_ranges_share_a_few_threads() {
-        let (probes, running) = (Probes::default(), Arc::new(AtomicUsize::new(0)));
+        let probes = Probes::default();
+        let running = Arc::new(AtomicUsize::new(0));
         let all = Range::all().map(|_| {
             let running = running.clone();
             probes.run(move || {
@@ -137,7 +139,8 @@ mod tests {
 
     #[tokio::test]
     async fn stuck_probes_do_not_block_the_others() {
-        let (probes, (release, released)) = (Probes::default(), mpsc::channel::<()>());
+        let probes = Probes::default();
+        let (release, released) = mpsc::channel::<()>();
         let released = Arc::new(Mutex::new(released));
         let stuck = (0..ACTIVE_MAX).map(|_| {
             let released = released.clone();

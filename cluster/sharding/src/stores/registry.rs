@@ -211,7 +211,8 @@ impl Catalog {
         if let Some(contents) = &state.contents {
             return Ok(contents.clone());
         }
-        let (mut all, mut is_complete) = (Contents::default(), true);
+        let mut all = Contents::default();
+        let mut is_complete = true;
         for stores in self.registry.all() {
             let shared = Some(stores.kinds()).filter(|kinds| kinds.len() > 1);
             let found = Arc::new(Mutex::new(Contents {

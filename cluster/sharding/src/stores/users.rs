@@ -54,7 +54,8 @@ mod tests {
 
     #[test]
     fn an_abandoned_ownership_does_not_count_for_the_next() {
-        let (mut users, [a, b]) = (Users::default(), ["a", "b"].map(Arc::from));
+        let mut users = Users::default();
+        let [a, b] = ["a", "b"].map(Arc::from);
         users.arrive(&a, 5);
         assert!(users.leave("a"));
         users.arrive(&a, 6);

@@ -178,7 +178,8 @@ impl Stores {
         let (send, opened) = oneshot::channel();
         {
             let mut working = self.local(range).working.locked();
-            let (stores, token) = (self.clone(), working.token.ok_or(MOVING)?);
+            let stores = self.clone();
+            let token = working.token.ok_or(MOVING)?;
             while working.others.try_join_next().is_some() {}
             // As work of the range, this cannot open the store again after the range has left.
             let opening = async move { drop(send.send(stores.of_range(range, token).await)) };

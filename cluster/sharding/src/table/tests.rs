@@ -25,7 +25,8 @@ fn a_range_is_sixteen_neighbouring_shards() {
 
 #[test]
 fn a_new_owner_has_a_higher_token_and_a_finished_move_changes_none() {
-    let (a, b) = (owner("a", 1), owner("b", 2));
+    let a = owner("a", 1);
+    let b = owner("b", 2);
     let give = |to: To, from, why| Change {
         range: Range(3),
         to,

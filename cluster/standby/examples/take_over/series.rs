@@ -41,7 +41,8 @@ pub(crate) fn run(runs: usize, parent: &Path) -> Outcome {
 fn report(by_itself: bool, waits: bool, runs: &mut [Run]) {
     let who = ["by hand", "by itself"][usize::from(by_itself)];
     let answers = ["at once", "wait for a copy"][usize::from(waits)];
-    let (middle, last) = (runs.len() / 2, runs.len() - 1);
+    let middle = runs.len() / 2;
+    let last = runs.len() - 1;
     runs.sort_by_key(|run| run.lost);
     let lost = [runs[middle].lost, runs[last].lost];
     runs.sort_by_key(|run| run.answered);

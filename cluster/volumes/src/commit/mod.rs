@@ -108,7 +108,8 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
         let now = Instant::now();
         for mut write in arrived.drain(..) {
             write.until.get_or_insert(now + CALL_TIMEOUT);
-            let (volume, bytes) = (write.volume, write.command.size());
+            let volume = write.volume;
+            let bytes = write.command.size();
             rounds.push(volume, write, bytes);
         }
         let Some(shared) = shared.upgrade() else {
@@ -125,7 +126,8 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
 /// Lets other tasks run while that increases `queued`. Writes that are still in a socket, a mailbox
 /// or a store's queue then join the next round. An idle runtime resumes this task immediately.
 async fn gather(queued: impl Fn() -> usize) {
-    let (until, mut empty) = (Instant::now() + ROUND_MAX, 0);
+    let until = Instant::now() + ROUND_MAX;
+    let mut empty = 0;
     for _ in 0..YIELDS_MAX {
         let before = queued();
         tokio::task::yield_now().await;
@@ -204,7 +206,8 @@ mod tests {
         let now = Instant::now();
         let write = |until| {
             let (done, written) = oneshot::channel();
-            let (folder, floor) = ("orders".into(), 0);
+            let folder = "orders".into();
+            let floor = 0;
             let write = Write {
                 volume: 0,
                 command: Arc::new(Command::Claim { folder, floor }),

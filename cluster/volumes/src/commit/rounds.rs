@@ -53,7 +53,8 @@ impl<W> Rounds<W> {
             if pending.is_empty() || !self.busy.insert(*volume) {
                 continue;
             }
-            let (mut batch, mut total) = (Vec::new(), 0);
+            let mut batch = Vec::new();
+            let mut total = 0;
             while let Some((write, _)) = pending.pop_front_if(|(_, bytes)| {
                 total += *bytes;
                 batch.is_empty() || total <= BATCH_BYTES

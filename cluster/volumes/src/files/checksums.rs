@@ -161,7 +161,8 @@ mod tests {
     fn checksums_match_the_file_after_any_appends_and_truncations() {
         for seed in 0..10 {
             let mut random = Random::new(seed);
-            let (mut file, mut checksums) = (Vec::new(), Checksums::default());
+            let mut file = Vec::new();
+            let mut checksums = Checksums::default();
             for step in 0..30 {
                 if random.one_in(3) {
                     let length = random.up_to(file.len() as u64);

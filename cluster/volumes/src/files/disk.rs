@@ -150,7 +150,8 @@ impl Disk {
 
     /// Adds a file of the checkpoint, and records the blocks that cannot be verified.
     fn adopt(&mut self, expected: FileState, mut file: LocalFile, cut: Option<u64>) {
-        let (id, end) = (expected.id, file.end.unwrap_or_default());
+        let id = expected.id;
+        let end = file.end.unwrap_or_default();
         let intact = cut.map_or(expected.length, |cut| cut.min(expected.length));
         file.pending_cut = cut;
         let blocks: Vec<Block> = file.checksums.covering(0..expected.length).collect();
@@ -198,7 +199,8 @@ impl Disk {
     /// Replaces a file that has disappeared from the disk with an empty one.
     fn recreate(&mut self, id: u64) -> Result<(), StorageError> {
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
-        let (name, expected) = (file.name.as_str(), file.flushed());
+        let name = file.name.as_str();
+        let expected = file.flushed();
         tracing::warn!(file = name, length = 0, expected, "{FILE_IS_SHORT}");
         // This closes handles that still refer to the deleted file.
         remove(self.storage.get()?, &file.name)?;
@@ -235,7 +237,8 @@ impl Disk {
         match *effect {
             Effect::Create(id) => {
                 if !self.files.contains_key(&id) {
-                    let (length, cuts) = (0, 0);
+                    let length = 0;
+                    let cuts = 0;
                     let file = LocalFile::new(FileState { id, length, cuts }, 0);
                     self.storage.get()?.create(&file.name)?;
                     self.files.insert(id, file);
@@ -263,7 +266,8 @@ impl Disk {
     /// Shortens the checksums of a file. The bytes on disk are dropped by the next flush.
     fn cut(&mut self, id: u64, length: u64) -> Result<(), StorageError> {
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
-        let (reader, name) = (file.reader(&self.reader), file.name.clone());
+        let reader = file.reader(&self.reader);
+        let name = file.name.clone();
         let suspects = &mut self.suspects;
         file.truncate(length, |block| {
             if !block.check.is_crc() {

@@ -42,7 +42,8 @@ pub(crate) enum Command {
 impl Command {
     /// Combines commands into as few log entries as their sizes allow.
     pub(crate) fn batches(commands: Vec<SharedCommand>) -> Vec<Arc<Self>> {
-        let (mut rest, mut entries) = (commands.into_iter(), Vec::new());
+        let mut rest = commands.into_iter();
+        let mut entries = Vec::new();
         while rest.len() > 0 {
             let mut bytes = 0;
             let fitting = rest.as_slice().iter().take_while(|one| {
@@ -275,7 +276,8 @@ impl State {
         &self,
         steps: impl Iterator<Item = &'c Command>,
     ) -> BTreeMap<u64, u64> {
-        let (mut state, mut shortest) = (self.clone(), BTreeMap::new());
+        let mut state = self.clone();
+        let mut shortest = BTreeMap::new();
         for effect in steps.flat_map(|step| state.apply(step).1) {
             if let Effect::Cut { id, length } = effect {
                 let least = shortest.entry(id).or_insert(length);
@@ -430,7 +432,8 @@ mod tests {
     fn small_commands_share_an_entry_and_keep_their_order() {
         let third = BATCH_BYTES / 3;
         let all = [third, third, third, BATCH_BYTES, 1, 2, 3].map(|length| {
-            let (folder, floor) = ("a".repeat(length), 0);
+            let folder = "a".repeat(length);
+            let floor = 0;
             SharedCommand(Arc::new(Command::Claim { folder, floor }))
         });
         let batch = |some: &[SharedCommand]| Arc::new(Command::Batch(some.into()));

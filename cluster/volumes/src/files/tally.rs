@@ -65,7 +65,8 @@ mod tests {
     use super::*;
 
     fn tally(check: Check) -> Tally {
-        let (start, end) = (0, 4);
+        let start = 0;
+        let end = 4;
         Tally::new(Block { start, end, check }, 3)
     }
 

@@ -28,7 +28,8 @@ impl StoreBuilder<Types, LogStore, MachineAdapter> for EmptyReplica {
         let Checkpoint {
             state, editions, ..
         } = Checkpoint::default();
-        let (files, cuts) = (Box::new(storage()), Default::default());
+        let files = Box::new(storage());
+        let cuts = Default::default();
         let disk = Disk::open(files, &state, &editions, found.checksums, &cuts).unwrap();
         let machine = Machine::new(None, disk, log.clone(), Pool::inline());
         let machine = MachineAdapter(Box::new(MachineOn::<TokioRuntime>(machine, PhantomData)));

@@ -201,7 +201,8 @@ impl LogWriter for Log {
                 log.write(&Record::Vote(vote), done);
             }
             LogChange::Append(entries) => {
-                let (mut batch, mut bytes) = (Vec::new(), 0);
+                let mut batch = Vec::new();
+                let mut bytes = 0;
                 for entry in entries {
                     // An event has a size limit. The last event becomes durable after the others.
                     if bytes >= REQUEST_BYTES {
@@ -369,7 +370,8 @@ mod tests {
                 .write_encoded(vec![1; size], Box::new(Result::unwrap));
         }
         log.flush().await.unwrap();
-        let (mut replay, mut found) = (journal.replay(..), Vec::new());
+        let mut replay = journal.replay(..);
+        let mut found = Vec::new();
         while let Some(events) = replay.next().await.unwrap() {
             found.extend(events.iter().map(|event| event.payload.len()));
         }

@@ -356,7 +356,8 @@ impl Machine {
         let (inner, synced) = self.blocking::<R, _, _>(sync).await?;
         synced.map_err(io::Error::other)?;
         let checkpoint = Arc::new(inner.checkpoint());
-        let (checksums, removed) = (inner.disk.checksums(), inner.disk.removed());
+        let checksums = inner.disk.checksums();
+        let removed = inner.disk.removed();
         drop(inner);
         let record = self
             .0
@@ -417,7 +418,8 @@ impl<R: AsyncRuntime> StateMachine for MachineOn<R> {
 
     /// Switches to the files of the snapshot, which have been received already.
     fn install_snapshot(&self, snapshot: Snapshot) -> BoxFuture<'_, io::Result<()>> {
-        let (machine, checkpoint) = (&self.0, snapshot.data::<Checkpoint>());
+        let machine = &self.0;
+        let checkpoint = snapshot.data::<Checkpoint>();
         Box::pin(async move {
             let _only = machine.0.checkpointing.lock().await;
             let mut inner = machine.lock().await;

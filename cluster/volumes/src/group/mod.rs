@@ -214,7 +214,8 @@ impl<R: AsyncRuntime> Replica<R> {
         };
         let checksums = std::mem::take(&mut found.checksums);
         let open = move || {
-            let (state, editions) = (&checkpoint.state, &checkpoint.editions);
+            let state = &checkpoint.state;
+            let editions = &checkpoint.editions;
             Disk::open(files, state, editions, checksums, &cuts)
         };
         let disk = pool
@@ -349,7 +350,8 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
             ..
         } = &*self.0;
-        let (grown, least) = (machine.grown(), bounds.snapshot_every);
+        let grown = machine.grown();
+        let least = bounds.snapshot_every;
         if group.log.bytes() > bounds.bytes || grown >= CHECKPOINT_STRETCH * least {
             return true;
         }
@@ -593,7 +595,8 @@ async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
 
 /// Keeps the log and the buffers of the files short.
 async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
-    let (mut compaction, mut flushed) = (Compaction::default(), Duration::ZERO);
+    let mut compaction = Compaction::default();
+    let mut flushed = Duration::ZERO;
     let mut applied = 0;
     loop {
         let now = ticker.tick().await;

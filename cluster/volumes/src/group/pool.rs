@@ -65,7 +65,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_burst_of_work_uses_few_threads() {
-        let (pool, running) = (Pool::bounded(), Arc::new(AtomicUsize::new(0)));
+        let pool = Pool::bounded();
+        let running = Arc::new(AtomicUsize::new(0));
         let work = (0..40).map(|_| {
             let running = running.clone();
             pool.run::<TokioRuntime, _, _>(move || {

@@ -15,7 +15,8 @@ impl<R: AsyncRuntime> Replica<R> {
     /// Waits until the entries before `index` are applied, and then deletes them and the files that
     /// they have removed. The caller sets the time limit.
     pub(crate) async fn purge(&self, index: u64) -> Result<(), Failure> {
-        let (raft, machine) = (&self.0.group.raft, &self.0.machine);
+        let raft = &self.0.group.raft;
+        let machine = &self.0.machine;
         machine.reached(index).await;
         // Entries that have arrived together share an event of the journal.
         let last = raft

@@ -84,7 +84,9 @@ pub(crate) fn checkpoint_events(checkpoint: &Record, checksums: FileChecksums) -
         [] => Trailer::FirstPart(part),
         _ => Trailer::NextPart(part),
     };
-    let (mut events, mut part, mut blocks) = (Vec::new(), FileChecksums::new(), 0);
+    let mut events = Vec::new();
+    let mut part = FileChecksums::new();
+    let mut blocks = 0;
     for (id, file) in checksums {
         if blocks >= PART_BLOCKS {
             let trailer = trailer(&events, take(&mut part));

@@ -136,7 +136,8 @@ impl Repairer {
         if has_old_peer && suspect.own.is_some() && !tally.is_disputed() {
             return Err(RepairError::OldPeers);
         }
-        let (file, offset) = (suspect.id, suspect.block.start);
+        let file = suspect.id;
+        let offset = suspect.block.start;
         Err(RepairError::NoSource { file, offset })
     }
 

@@ -32,7 +32,8 @@ impl<R: AsyncRuntime> Replica<R> {
             Call::List { folder } => {
                 self.0.machine.reached(self.confirm().await?).await;
                 let inner = self.0.machine.lock().await;
-                let (files, seen) = (inner.state.list(&folder), inner.applied());
+                let files = inner.state.list(&folder);
+                let seen = inner.applied();
                 Ok(Served::Files { files, seen })
             }
             Call::Read {
@@ -143,7 +144,8 @@ impl<R: AsyncRuntime> Replica<R> {
         files: &[(String, u64)],
     ) -> Vec<(String, SharedBytes)> {
         let machine = &self.0.machine;
-        let (mut found, mut room) = (Vec::new(), SMALL_FILES);
+        let mut found = Vec::new();
+        let mut room = SMALL_FILES;
         let inner = machine.lock().await;
         for (file, length) in files.iter().rev() {
             if (1..=SMALL_FILE.min(room)).contains(length)

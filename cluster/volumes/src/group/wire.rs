@@ -180,7 +180,8 @@ mod tests {
             leader: 3,
             index: 4,
         };
-        let (last, committed) = (Some(at), None);
+        let last = Some(at);
+        let committed = None;
         let content = Content::Command(
             Command::Claim {
                 folder: "a".into(),

@@ -30,7 +30,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Runs until it is cancelled.
 pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
     let delay = shared.config.timing.election.1 * DELAY_IN_ELECTIONS;
-    let (mut balancer, started) = (Balancer::new(local.id, delay), Instant::now());
+    let mut balancer = Balancer::new(local.id, delay);
+    let started = Instant::now();
     let mut triage = Triage::default();
     loop {
         let disks = triage.poll(&shared.config.consensus);
@@ -86,7 +87,8 @@ fn view(shared: &Shared, disks: &Verdict) -> View {
 
 /// Transfers a volume to the replica `to`. Returns `None` if that replica is not fit to lead.
 async fn transfer(shared: &Shared, volume: u16, to: u64) -> Option<()> {
-    let (replica, assignment) = (shared.hosted(volume)?.replica, shared.assignment(volume)?);
+    let replica = shared.hosted(volume)?.replica;
+    let assignment = shared.assignment(volume)?;
     // A new leader would restart the snapshot transfer to a replica that is being added.
     if assignment.stage == Stage::Changing {
         return None;

@@ -27,7 +27,8 @@ impl Part {
     pub(super) fn assert_has_all_events(&self) {
         for folder in FOLDERS {
             let store = open(self, folder);
-            let (mut replay, mut found) = (store.journal("orders").replay(..), 0_u64);
+            let mut replay = store.journal("orders").replay(..);
+            let mut found = 0_u64;
             while let Some(events) = replay.next_blocking().unwrap() {
                 for event in events.iter() {
                     assert_eq!(event.payload, found.to_le_bytes());
@@ -223,7 +224,8 @@ fn the_only_replica_is_left_in_place_when_its_log_is_damaged() {
         ..PATIENT
     };
     let parts = start_with(&scratch, &["a", "b", "c"], single);
-    let (a, volumes) = (&parts[0], scratch.path().join("a/volumes"));
+    let a = &parts[0];
+    let volumes = scratch.path().join("a/volumes");
     let start = || {
         let tree = Supervisor::one_for_one("volumes").child(a.volumes.child());
         a.run(tree.start(a.node.system()))

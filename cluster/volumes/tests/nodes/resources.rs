@@ -116,10 +116,8 @@ fn idle_volume_frees_the_space_of_removed_files() {
         let replicas = entries(&scratch.path().join(part.name).join("volumes/files"), "");
         replicas.iter().map(|dir| entries(dir, "f-").len()).sum()
     };
-    let (mut storage, file) = (
-        parts[0].volumes.storage("shop"),
-        FileName::new("old").unwrap(),
-    );
+    let mut storage = parts[0].volumes.storage("shop");
+    let file = FileName::new("old").unwrap();
     storage.claim(Epoch(0)).unwrap();
     storage.create(&file).unwrap();
     storage.append(&file, 0, &vec![7; 1_200_000]).unwrap();
@@ -160,7 +158,8 @@ fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() 
 fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
-    let (a, dir) = (&parts[0], scratch.path().join("other"));
+    let a = &parts[0];
+    let dir = scratch.path().join("other");
     let config = VolumesConfig::new("other", &a.consensus, &dir)
         .replicas(1)
         .volumes(2);

@@ -61,7 +61,8 @@ pub(super) fn plan(system: &System, mut crashes: Crashes) -> Result<Plan, String
         None => format!("crashes {}", in_words(&paths)),
         Some(_) => format!("crashes {} first", in_words(&paths)),
     };
-    let (path, system) = (common_path(&crashes.children, &paths), system.clone());
+    let path = common_path(&crashes.children, &paths);
+    let system = system.clone();
     Ok(Plan::new(path, text, move |felt| {
         crashes.felt = felt;
         crashes.crash(&system, &paths);
@@ -75,7 +76,8 @@ pub(super) fn plan(system: &System, mut crashes: Crashes) -> Result<Plan, String
 
 impl Effect for Crashes {
     fn turn(&mut self, now: Instant) -> Option<Instant> {
-        let (every, next) = (self.every?, self.next?);
+        let every = self.every?;
+        let next = self.next?;
         if now < next {
             return Some(next);
         }

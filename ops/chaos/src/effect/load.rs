@@ -61,7 +61,8 @@ pub(super) fn workers(threads: u64, runtime: Handle) -> Plan {
     Plan::new("node", text, move |felt| {
         let busy = Busy(Arc::default());
         for _ in 0..threads {
-            let (is_over, felt) = (busy.0.clone(), felt.clone());
+            let is_over = busy.0.clone();
+            let felt = felt.clone();
             runtime.spawn(async move {
                 felt.note();
                 // This deliberately has no await, so that it blocks the worker thread.

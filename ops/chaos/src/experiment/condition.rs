@@ -75,7 +75,8 @@ impl Condition {
         // A ratio of 0 to 0 requests is NaN, which counts as no value.
         let values = values.filter(|value| !value.is_nan());
         let worst = values.max_by(|one, other| {
-            let (one, other) = (self.bound.excess(*one), self.bound.excess(*other));
+            let one = self.bound.excess(*one);
+            let other = self.bound.excess(*other);
             one.total_cmp(&other)
         });
         match worst {

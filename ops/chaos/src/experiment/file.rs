@@ -224,7 +224,8 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
             continue;
         }
         for other in cut {
-            let (order, on) = (order(&nodes[*other].name), on.clone());
+            let order = order(&nodes[*other].name);
+            let on = on.clone();
             planned.push(Planned { at, order, on });
         }
     }

@@ -75,8 +75,10 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
         "\n## Faults\n\n| at | for | node | effect |\n|---|---|---|---|"
     )?;
     for fault in &report.faults {
-        let (at, lasts) = (words(fault.at), words(fault.lasts));
-        let (node, text) = (plain(&fault.node), plain(&fault.text));
+        let at = words(fault.at);
+        let lasts = words(fault.lasts);
+        let node = plain(&fault.node);
+        let text = plain(&fault.text);
         writeln!(page, "| {at} | {lasts} | {node} | {text} |")?;
     }
 
@@ -86,7 +88,8 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
     )?;
     for measure in &report.measures {
         let [before, during, after] = [measure.before, measure.during, measure.after].map(spread);
-        let (name, bound) = (plain(&measure.name), plain(&measure.bound));
+        let name = plain(&measure.name);
+        let bound = plain(&measure.bound);
         writeln!(page, "| {name} | {bound} | {before} | {during} | {after} |")?;
     }
 
@@ -95,8 +98,11 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
         "\n## Events\n\n| at | node | path | event |\n|---|---|---|---|"
     )?;
     for event in report.events.iter().take(EVENTS_MAX) {
-        let (at, node) = (event.at_seconds.round(), plain(&event.node));
-        let (path, kind, text) = (plain(&event.path), plain(&event.kind), plain(&event.text));
+        let at = event.at_seconds.round();
+        let node = plain(&event.node);
+        let path = plain(&event.path);
+        let kind = plain(&event.kind);
+        let text = plain(&event.text);
         writeln!(page, "| {at} s | {node} | {path} | {kind}: {text} |")?;
     }
     let more = report.events.len().saturating_sub(EVENTS_MAX) as u64 + report.events_left_out;

@@ -95,7 +95,8 @@ impl Experiment {
     ///
     /// Returns [`RunError::Away`] if a node does not respond.
     pub fn preview(&self) -> Result<Preview, RunError> {
-        let (mut text, mut would_start) = (String::new(), true);
+        let mut text = String::new();
+        let mut would_start = true;
         for (number, planned) in self.faults.iter().enumerate() {
             let order = self.order_of(number, "plan");
             for node in self.nodes_of(number) {
@@ -257,7 +258,8 @@ impl<'e> Run<'e> {
                 .map(|look| look.unwrap_or_else(|_| Err("the request panicked".into())))
                 .collect()
         });
-        let (now, at) = (SystemTime::now(), self.begun.elapsed());
+        let now = SystemTime::now();
+        let at = self.begun.elapsed();
         let mut seen = Seen::default();
         for (number, looked) in looked.into_iter().enumerate() {
             self.read(number, looked, now, &mut seen);

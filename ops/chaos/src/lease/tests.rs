@@ -20,7 +20,8 @@ fn begin(
 
 #[test]
 fn manual_fault_ends_at_its_deadline() {
-    let (mut leases, now) = (leases(), Instant::now());
+    let mut leases = leases();
+    let now = Instant::now();
     let id = begin(&mut leases, None, 60, now).unwrap();
     assert_eq!(leases.next_end(), Some(now + 60 * SECOND));
     assert_eq!(leases.over(now + 59 * SECOND), []);
@@ -30,7 +31,8 @@ fn manual_fault_ends_at_its_deadline() {
 
 #[test]
 fn run_fault_ends_without_renewal_and_at_its_deadline() {
-    let (mut leases, now) = (leases(), Instant::now());
+    let mut leases = leases();
+    let now = Instant::now();
     let id = begin(&mut leases, Some("a"), 20, now).unwrap();
     for second in 1..=10 {
         assert_eq!(leases.renew("a", now + second * SECOND), 1);
@@ -46,7 +48,8 @@ fn run_fault_ends_without_renewal_and_at_its_deadline() {
 
 #[test]
 fn expired_fault_cannot_be_renewed() {
-    let (mut leases, now) = (leases(), Instant::now());
+    let mut leases = leases();
+    let now = Instant::now();
     let id = begin(&mut leases, Some("a"), 60, now).unwrap();
     let late = now + RENEWED_WITHIN;
     assert_eq!(leases.renew("a", late), 0);
@@ -55,7 +58,8 @@ fn expired_fault_cannot_be_renewed() {
 
 #[test]
 fn runs_are_exclusive_and_the_fault_count_is_limited() {
-    let (mut leases, now) = (leases(), Instant::now());
+    let mut leases = leases();
+    let now = Instant::now();
     for _ in 0..3 {
         begin(&mut leases, Some("a"), 60, now).unwrap();
     }
@@ -80,7 +84,8 @@ fn runs_are_exclusive_and_the_fault_count_is_limited() {
 #[test]
 fn no_history_leaves_a_fault_behind() {
     for seed in 0..500 {
-        let (mut random, mut leases) = (Random::new(seed), leases());
+        let mut random = Random::new(seed);
+        let mut leases = leases();
         let begun = Instant::now();
         let mut now = begun;
         let mut known = BTreeMap::new();

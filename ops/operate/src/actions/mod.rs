@@ -144,7 +144,8 @@ impl Operate {
         if action.is_for_programs {
             return action.act(order).await.map_err(ActError::Failed);
         }
-        let (operate, action) = (self.clone(), action.clone());
+        let operate = self.clone();
+        let action = action.clone();
         let acting = task::spawn_on(&self.shared.runtime, async move {
             let value = match &*order.value {
                 "" => String::new(),

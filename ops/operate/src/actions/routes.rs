@@ -141,7 +141,8 @@ async fn act(
     let _open = connection.hold();
     let order = ActionOrder::by(known.unwrap_or(by)).value(value);
     let progress = Progress::default();
-    let (operate, reported) = (api.operate, progress.clone());
+    let operate = api.operate;
+    let reported = progress.clone();
     let action = Box::pin(async move {
         match operate.act_with(&path, &verb, order, reported).await {
             Ok(said) => (StatusCode::OK, json!({ "done": said })),

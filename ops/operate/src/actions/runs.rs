@@ -68,7 +68,8 @@ impl Runs {
         progress: Progress,
     ) -> Reply {
         // The ID is random, so that a restarted process does not reuse it.
-        let (id, result) = (format!("{:016x}", fresh_seed()), action.shared());
+        let id = format!("{:016x}", fresh_seed());
+        let result = action.shared();
         let run = Run { progress, result };
         let reply = run.wait(&id).await;
         if reply.0 != StatusCode::ACCEPTED {

@@ -76,7 +76,8 @@ pub struct Audit {
 impl Audit {
     /// Applies all rules to the description of a service.
     pub(crate) fn of(picture: &Picture) -> Self {
-        let (mut findings, mut left_out) = (Vec::new(), 0);
+        let mut findings = Vec::new();
+        let mut left_out = 0;
         for rule in rules() {
             let mut found = (rule.find)(picture);
             sort::ascending(&mut found);
@@ -115,7 +116,8 @@ impl Operate {
         let operate = self.clone();
         let look = move || {
             let system = operate.system();
-            let (mut setups, figures) = (system.read_setups(), system.metrics().read());
+            let mut setups = system.read_setups();
+            let figures = system.metrics().read();
             setups.extend(known);
             setups.extend(load::of(&operate));
             Audit::of(&Picture::of(&setups, &figures, operate.core_children()))

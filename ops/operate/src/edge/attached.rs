@@ -13,7 +13,8 @@ impl Operate {
     /// The node becomes unready when the edge starts to shut down.
     #[must_use]
     pub fn edge(&self, service: &str) -> Edge {
-        let (requests, operate) = (self.requests(service), self.clone());
+        let requests = self.requests(service);
+        let operate = self.clone();
         let mut edge = Edge::new()
             .on_answer(move |status, took| requests.record(Outcome::of_status(status), took));
         edge.presence = Arc::new(Presence::new(move |leaves| operate.edge_leaves(leaves)));
@@ -23,7 +24,8 @@ impl Operate {
 }
 
 fn register(system: &System, service: &str, meters: &Arc<Meters>) {
-    let (weak, component) = (Arc::downgrade(meters), format!("http/{service}"));
+    let weak = Arc::downgrade(meters);
+    let component = format!("http/{service}");
     system.health().add(move || {
         let problem = weak.upgrade()?.is_full.load(Relaxed).then(|| {
             HealthProblem::degraded(&*component, "the HTTP server is at its connection limit")
@@ -31,9 +33,11 @@ fn register(system: &System, service: &str, meters: &Arc<Meters>) {
         });
         Some(problem.into_iter().collect())
     });
-    let (weak, service) = (Arc::downgrade(meters), service.to_owned());
+    let weak = Arc::downgrade(meters);
+    let service = service.to_owned();
     system.metrics().add(move || {
-        let (meters, service) = (weak.upgrade()?, || ("service", service.clone().into()));
+        let meters = weak.upgrade()?;
+        let service = || ("service", service.clone().into());
         let open = MetricFamily::gauge("http_connections", "Open HTTP connections.")
             .sample([service()], meters.open.load(Relaxed) as f64);
         let mut closed = MetricFamily::counter(

@@ -237,7 +237,8 @@ mod tests {
     /// out.
     fn timeout_after(events: &[Event]) -> Option<(u64, Reason)> {
         let start = Instant::now();
-        let (mut activity, mut events) = (Activity::new(start), events.iter());
+        let mut activity = Activity::new(start);
+        let mut events = events.iter();
         (0..1000).find_map(|second| {
             let now = start + Duration::from_secs(second);
             if second % 10 == 0
@@ -292,7 +293,8 @@ mod tests {
     #[test]
     fn trickling_upload_can_be_evicted() {
         let start = Instant::now();
-        let (mut activity, later) = (Activity::new(start), start + Duration::from_secs(9));
+        let mut activity = Activity::new(start);
+        let later = start + Duration::from_secs(9);
         activity.record(STARTED, start);
         activity.record(AwaitsBody(false), later);
         assert_eq!(activity.evictable_at(), None);

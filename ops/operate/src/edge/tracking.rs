@@ -109,7 +109,8 @@ impl Service<Request> for Tracked {
                 })
             });
         }
-        let (handling, shared) = (self.routes.call(request), self.shared.clone());
+        let handling = self.routes.call(request);
+        let shared = self.shared.clone();
         Box::pin(async move {
             let mut response = handling.await?;
             in_progress.awaits(Wait::Handler);

@@ -131,7 +131,8 @@ mod tests {
     fn stopped_runtime_is_not_live() {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         let runtime = runtime.expect("it can be made");
-        let (pulse, handle) = (Pulse::default(), runtime.handle().clone());
+        let pulse = Pulse::default();
+        let handle = runtime.handle().clone();
         assert!(pulse.ask(&handle).is_ready());
         drop(runtime);
         assert!(!pulse.ask(&handle).is_ready());

@@ -59,7 +59,8 @@ impl Misdirected {
 
     /// Returns the current problem. It expires if the counter is no longer sampled.
     pub(crate) fn problem(&self, now: Instant) -> Option<HealthProblem> {
-        let (&(_, before), &(at, count)) = (self.samples.front()?, self.samples.back()?);
+        let &(_, before) = self.samples.front()?;
+        let &(at, count) = self.samples.back()?;
         let is_current = self.is_failing && now.saturating_duration_since(at) < WINDOW;
         is_current.then(|| {
             let reason = "messages from other nodes have no recipient on this node";

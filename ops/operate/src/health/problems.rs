@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn age_of_a_problem_survives_a_new_reason_but_not_a_recovery() {
-        let (mut problems, start) = (Problems::default(), Instant::now());
+        let mut problems = Problems::default();
+        let start = Instant::now();
         let mut age_at = |second, reason: Option<&str>| {
             let mut report = HealthReport::ok();
             let found = reason.map(|reason| HealthProblem::degraded("volumes", reason));

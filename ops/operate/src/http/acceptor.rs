@@ -41,7 +41,8 @@ impl Acceptor {
     }
 
     pub(super) fn accept(&self, stream: TcpStream) -> Accept<TcpStream> {
-        let (version, mut current) = (version(&self.files), self.current.locked());
+        let version = version(&self.files);
+        let mut current = self.current.locked();
         if current.loaded != version {
             // A failure can pass without a new version, for example after a change of permissions.
             match load(&self.files) {

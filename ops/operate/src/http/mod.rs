@@ -114,7 +114,8 @@ impl Operate {
     fn serve_on(&self, listen: Listen) -> io::Result<Server> {
         let acceptor = listen.acceptor()?;
         let is_tls = acceptor.is_some();
-        let (access, token) = (listen.access(is_tls)?, listen.required_token()?);
+        let access = listen.access(is_tls)?;
+        let token = listen.required_token()?;
         let runtime = ServerRuntime::new()?;
         let probes = runtime.bind(listen.probes, "probes and metrics", "`serve`")?;
         let page = listen

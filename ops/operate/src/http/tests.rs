@@ -11,7 +11,8 @@ use super::*;
 /// The server runs on the test's runtime, so that the test can advance its clock.
 #[tokio::test]
 async fn idle_timeout_spares_a_connection_that_waits_for_its_action() {
-    let (system, meeting) = (System::new("test"), Arc::new(Barrier::new(2)));
+    let system = System::new("test");
+    let meeting = Arc::new(Barrier::new(2));
     let met = meeting.clone();
     let purge = Action::new("app", "purge", "", move |_| {
         let met = met.clone();
@@ -24,7 +25,8 @@ async fn idle_timeout_spares_a_connection_that_waits_for_its_action() {
     system.actions().add(move || Some(vec![purge.clone()]));
     let router = Operate::attach(&system).page(Vec::new(), Access::Local(None), None);
     let port = Arc::new(Port::bind(([127, 0, 0, 1], 0).into()).unwrap());
-    let (address, (_stop, stopped)) = (port.address(), watch::channel(()));
+    let address = port.address();
+    let (_stop, stopped) = watch::channel(());
     tokio::spawn(run(vec![(Connections::new(port, None), router)], stopped));
 
     let mut idle = TcpStream::connect(address).await.unwrap();

@@ -9,7 +9,8 @@ use tracing_subscriber::filter::{ParseError, Targets};
 /// keep their warnings and errors unless the filter sets their level.
 pub(super) fn parse(filter: &str) -> Result<Targets, ParseError> {
     let parts = filter.trim().trim_matches(['"', '\'']).split(',');
-    let (mut directives, mut has_bare_module) = (Vec::new(), false);
+    let mut directives = Vec::new();
+    let mut has_bare_module = false;
     for part in parts.filter(|part| !part.trim().is_empty()) {
         directives.push(match part.rsplit_once('=') {
             Some((module, level)) => format!("{}={}", module.trim(), standard_name(level)),

@@ -143,7 +143,8 @@ impl Levels {
     }
 
     pub(super) fn verdict(&self, metadata: &Metadata<'_>) -> Enabled {
-        let (target, level) = (metadata.target(), *metadata.level());
+        let target = metadata.target();
+        let level = *metadata.level();
         let is_written = self.is_target_written(target, level);
         let mut subtrees = self.changes.iter().filter(|change| change.is_subtree());
         match is_written {

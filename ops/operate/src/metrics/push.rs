@@ -218,7 +218,8 @@ fn sum(points: Vec<Value>) -> Value {
 }
 
 fn requests(services: &[RequestsReading], times: &[String; 2]) -> [Value; 2] {
-    let (mut counts, mut histograms) = (Vec::new(), Vec::new());
+    let mut counts = Vec::new();
+    let mut histograms = Vec::new();
     for service in services {
         let label = attribute("service", &service.service);
         for (outcome, count) in service.by_outcome() {

@@ -233,7 +233,8 @@ impl Viewer {
         let Some(mut lookout) = self.lookout.take() else {
             return;
         };
-        let (system, wanted) = (self.operate.system().clone(), self.wanted.clone());
+        let system = self.operate.system().clone();
+        let wanted = self.wanted.clone();
         let begin = Instant::now();
         let looked = task::spawn_blocking(move || {
             let rows = lookout.look(&system, &wanted);

@@ -32,7 +32,8 @@ impl Collector {
     /// Takes a reading. With many actors this blocks for some milliseconds, but delays none of
     /// them.
     pub(crate) fn read(&mut self, system: &System, runtime: &Handle, lag: Duration) -> Reading {
-        let (at, instant) = (SystemTime::now(), Instant::now());
+        let at = SystemTime::now();
+        let instant = Instant::now();
         let mut found = Found::default();
         let mut census = Census::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();

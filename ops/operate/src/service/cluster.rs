@@ -117,7 +117,8 @@ impl Map {
 impl Sharding {
     /// Each line has the owner of a range, and the previous owner if the range is moving.
     fn of(name: &str, text: &str, nodes: &[Node], reading: &Reading) -> Self {
-        let (mut owners, mut moving) = (Vec::new(), Vec::new());
+        let mut owners = Vec::new();
+        let mut moving = Vec::new();
         let mut moves = BTreeMap::<_, u64>::new();
         for (range, [owner, from]) in records(text).enumerate() {
             owners.push(nodes.iter().position(|node| node.name == owner));
@@ -151,9 +152,11 @@ impl Volumes {
             ..Self::default()
         };
         for [leader, is_changing, replicas] in records(text) {
-            let (mut is_degraded, mut is_led) = (false, false);
+            let mut is_degraded = false;
+            let mut is_led = false;
             for (sign, name) in replicas.split('\t').filter_map(|it| it.split_at_checked(1)) {
-                let (node, is_available) = (nodes.get(name), sign == "+");
+                let node = nodes.get(name);
+                let is_available = sign == "+";
                 // Followers still name a lost leader until they have elected another one.
                 let leads = is_available && name == leader;
                 node.replicas += 1;

@@ -108,7 +108,8 @@ pub(super) fn types(
         let overview = overviews.below("entities/").find(|(of, _)| *of == name);
         let hot_keys = records(overview.map_or("", |(_, text)| text));
         let hot_keys = hot_keys.filter_map(|[percent, key]| {
-            let (key, percent) = (key.to_owned(), percent.parse().ok()?);
+            let key = key.to_owned();
+            let percent = percent.parse().ok()?;
             Some(HotKey { key, percent })
         });
         EntityType {

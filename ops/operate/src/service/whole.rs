@@ -74,7 +74,8 @@ impl Whole {
             ..Self::default()
         };
         for node in nodes.iter().filter(|node| !node.is_local) {
-            let (name, has_ranges) = (&node.name, node.ranges > 0);
+            let name = &node.name;
+            let has_ranges = node.ranges > 0;
             let (why, is_missed) = match (replies.as_ref().map(|it| it.get(name)), &*node.state) {
                 (Ok(Some(PeerReply::Report(json))), _) => match serde_json::from_str(json) {
                     Ok(report) => {
@@ -228,7 +229,8 @@ mod tests {
             ("left", 0, Ok([].into()), false),
         ];
         for (state, ranges, replies, is_problem) in cases {
-            let (whole, mut findings) = (whole(&[("b", state, ranges)], &replies), Vec::new());
+            let whole = whole(&[("b", state, ranges)], &replies);
+            let mut findings = Vec::new();
             whole.complete(&mut findings);
             assert_eq!((whole.answered.len(), &*whole.silent[0].node), (1, "b"));
             let is_named = json!(findings).to_string().contains("b did not answer");

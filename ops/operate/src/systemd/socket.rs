@@ -85,7 +85,8 @@ pub(super) fn start(operate: &Operate) -> io::Result<()> {
             if operate.system().is_closed() || systemd.is_stopping.load(Ordering::Relaxed) {
                 systemd.stop();
             }
-            let (ready, is_live) = (operate.ready_by_itself(), operate.live().is_ready());
+            let ready = operate.ready_by_itself();
+            let is_live = operate.live().is_ready();
             systemd.send(|notifier| notifier.update(&ready, is_live));
             thread::sleep(interval);
         }

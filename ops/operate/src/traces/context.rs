@@ -82,7 +82,10 @@ impl FromStr for TraceContext {
             part.and_then(|part| u128::from_str_radix(part, 16).ok())
                 .ok_or(NoTraceParent)
         };
-        let (version, trace_id, span_id, flags) = (next(2)?, next(32)?, next(16)?, next(2)?);
+        let version = next(2)?;
+        let trace_id = next(32)?;
+        let span_id = next(16)?;
+        let flags = next(2)?;
         // Later versions may have more fields, but version 0 must not.
         let has_more = parts.next().is_some();
         if version == 0xff || version == 0 && has_more || trace_id == 0 || span_id == 0 {

@@ -134,7 +134,8 @@ impl Attributes {
     }
 
     pub(crate) fn set(&mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) {
-        let (name, value) = (name.into(), value.into());
+        let name = name.into();
+        let value = value.into();
         let at = self.pairs.iter().position(|(other, _)| *other == name);
         match at {
             Some(at) => self.pairs[at].1 = value,

@@ -116,7 +116,8 @@ fn lost_data(reading: &Reading) -> Vec<Finding> {
 
 /// Merges each finding into the first one that differs from it only in names and numbers.
 fn merged(findings: Vec<Finding>) -> Vec<Finding> {
-    let (mut merged, mut positions) = (Vec::<Finding>::new(), HashMap::new());
+    let mut merged = Vec::<Finding>::new();
+    let mut positions = HashMap::new();
     for finding in findings {
         let error = finding.error.as_deref().unwrap_or_default();
         // The stores of one read model fail at different events.

@@ -186,7 +186,8 @@ fn crashed_child_is_down_only_while_it_exists_and_does_not_run() {
         (Some("running"), true),
         (None, true),
     ] {
-        let (mut roots, mut app) = (Slice::of("/".into()), Slice::of("/app".into()));
+        let mut roots = Slice::of("/".into());
+        let mut app = Slice::of("/app".into());
         roots
             .nodes
             .push(NodeReading::new("/app", "supervisor", "running"));

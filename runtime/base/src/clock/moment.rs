@@ -125,7 +125,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn suspend_counts_although_the_timer_clock_stops() {
-        let (moment, clock) = (Moment::now(), Clock::start());
+        let moment = Moment::now();
+        let clock = Clock::start();
         tokio::time::advance(Duration::from_secs(1)).await;
         assert_eq!(moment.elapsed(), Duration::from_secs(1));
         assert_eq!(clock.now(), Duration::from_secs(1));

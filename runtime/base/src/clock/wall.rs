@@ -77,7 +77,8 @@ mod tests {
 
     /// Returns by how many hours [`now`] is ahead of the system clock, rounded.
     fn hours_ahead() -> i64 {
-        let (real, shown) = (SystemTime::now(), now());
+        let real = SystemTime::now();
+        let shown = now();
         let seconds = match shown.duration_since(real) {
             Ok(ahead) => ahead.as_secs_f64(),
             Err(behind) => -behind.duration().as_secs_f64(),

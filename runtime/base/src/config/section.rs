@@ -66,7 +66,8 @@ impl Section {
 
     /// Returns an error for a value that is not allowed.
     pub fn invalid(&self, name: &str, found: impl Display, bound: impl Into<String>) -> Error {
-        let (found, bound) = (found.to_string(), bound.into());
+        let found = found.to_string();
+        let bound = bound.into();
         self.error(name, Problem::Value { found, bound })
     }
 

@@ -133,7 +133,8 @@ impl Home {
         let Some(home) = self.if_away() else {
             return work();
         };
-        let (mut work, mut output) = (Some(work), None);
+        let mut work = Some(work);
+        let mut output = None;
         home.call(&mut || output = work.take().map(|work| work()));
         output.expect("a process calls the function once")
     }

@@ -297,7 +297,8 @@ mod tests {
             Mailbox::default(),
             Mailbox::bounded(8).overflow(Overflow::DropOldest),
         ] {
-            let (system, told) = (System::new("test"), Arc::default());
+            let system = System::new("test");
+            let told = Arc::default();
             let options = SpawnOptions::new().mailbox(mailbox);
             let actor = system
                 .spawn_with(options, Sum(0, Arc::clone(&told)))

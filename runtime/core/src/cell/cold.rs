@@ -486,7 +486,8 @@ mod tests {
     async fn stale_resource_key_does_not_remove_a_newer_resource() {
         let actor = System::new("test").spawn(Idle);
         let core = &actor.cell.core;
-        let (earlier, later) = (Arc::new(1_u8), Arc::new(2_u8));
+        let earlier = Arc::new(1_u8);
+        let later = Arc::new(2_u8);
         let key = core.own(earlier.clone());
         core.set_last_exit(1, ExitReason::Killed);
         assert_eq!(core.own(later), key, "otherwise this shows nothing");

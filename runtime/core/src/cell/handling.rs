@@ -161,7 +161,8 @@ mod tests {
         actor.stop();
         actor.closed().await;
         // Host the same address again, with the test's watch.
-        let (cell, was_free) = (actor.cell.clone(), Arc::<AtomicBool>::default());
+        let cell = actor.cell.clone();
+        let was_free = Arc::<AtomicBool>::default();
         cell.core.order_start();
         let watch = GivesUp {
             cell: cell.clone(),

@@ -216,7 +216,8 @@ impl Core {
     /// Marks the address as restarting after an incarnation has ended. The supervisor decides later
     /// whether another one follows, and until then callers should not rely on the address.
     pub(crate) fn no_longer_runs(&self) {
-        let (running, restarting) = (AddressState::Running as u8, AddressState::Restarting as u8);
+        let running = AddressState::Running as u8;
+        let restarting = AddressState::Restarting as u8;
         // If the supervisor has stopped the address in the meantime, keep that state.
         let _ =
             self.state

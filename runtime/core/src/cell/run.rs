@@ -128,7 +128,8 @@ where
     W: Watch,
 {
     async move {
-        let (cell, shared) = (serving.cell, serving.shared);
+        let cell = serving.cell;
+        let shared = serving.shared;
         if !has_rested {
             cell.core.begin_incarnation();
             cell.open();

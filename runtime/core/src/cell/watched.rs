@@ -96,7 +96,9 @@ where
         core.no_longer_runs();
         core.set_last_exit(incarnation, ExitReason::Hung);
         self.cell.settle_stash(&ExitReason::Hung);
-        let (runtime, cell, host) = (self.runtime.clone(), self.cell.clone(), self.host());
+        let runtime = self.runtime.clone();
+        let cell = self.cell.clone();
+        let host = self.host();
         // The thread is waiting to receive, so this cannot fail.
         let _ = send.send(thread::serve(runtime, cell, host));
         self.report(overrun.clone());

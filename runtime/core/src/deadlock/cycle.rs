@@ -112,7 +112,8 @@ mod tests {
         for seed in 0..300_u64 {
             let mut random = (1..).map(|turn| mix(mix(seed) ^ turn) as usize);
             let mut draw = |below: usize| random.next().expect("there is no end") % below;
-            let (actors, count) = (2 + draw(12), draw(25));
+            let actors = 2 + draw(12);
+            let count = draw(25);
             let mut left: Vec<_> = (0..count)
                 .map(|_| (draw(actors), draw(actors)))
                 .filter(|(who, target)| who != target)

@@ -128,7 +128,8 @@ impl<M: Send + 'static> WaitLine for Cell<M> {
 /// its message because of a deadlock.
 #[cold]
 pub(crate) fn waits_on<M>(cell: &Cell<M>, key: &WaitKey) -> bool {
-    let (target, ticket) = (address(&cell.core), key.ticket());
+    let target = address(&cell.core);
+    let ticket = key.ticket();
     let detector = cell.core.system.deadlock_detector();
     if detector.state.locked().refused.remove(&(target, ticket)) {
         return true;
@@ -295,7 +296,8 @@ impl DeadlockDetector {
 }
 
 fn tell_of_cycle(paths: &[Arc<str>]) {
-    let (first, next) = (&paths[0], &paths[1 % paths.len()]);
+    let first = &paths[0];
+    let next = &paths[1 % paths.len()];
     let circle = [paths, &paths[..1]].concat().join(" -> ");
     tracing::warn!(
         %circle,

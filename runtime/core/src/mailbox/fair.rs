@@ -73,7 +73,8 @@ impl<T> FairQueue<T> {
     }
 
     pub(super) fn push(&mut self, message: Weighed<T>, key: u64) {
-        let (cost, weight_bytes) = (cost_of(&message), message.weight_bytes);
+        let cost = cost_of(&message);
+        let weight_bytes = message.weight_bytes;
         let round = &mut self.round;
         let queue = self.queues.get_or_insert_with(key, || {
             round.push_back(key);

@@ -65,7 +65,8 @@ impl Model {
             Err(Rejected::Full(message)) => message,
             Err(_) => return false,
         };
-        let (mut message, mut key) = (Some(message), None);
+        let mut message = Some(message);
+        let mut key = None;
         block_on(poll_fn(|cx| {
             if let Some(message) = message.take() {
                 match self.queue.join_wait(message, cx.waker()) {
@@ -272,7 +273,8 @@ fn loom_control_wakes_consumer_after_waker_change() {
         let signal = Arc::new(Signal::new());
         let order = Arc::new(AtomicUsize::new(0));
         let control = {
-            let (signal, order) = (signal.clone(), order.clone());
+            let signal = signal.clone();
+            let order = order.clone();
             thread::spawn(move || {
                 order.store(1, Ordering::SeqCst);
                 signal.wake();

@@ -96,7 +96,8 @@ impl<C> MessageHeader<C> {
 
     #[inline(always)]
     fn hinted(&self) -> [*const (); 2] {
-        let (word, near) = (self.word.addr(), ptr::from_ref(self).addr());
+        let word = self.word.addr();
+        let near = ptr::from_ref(self).addr();
         FIELDS.map(|(from, bits)| {
             let number = word >> from & ones(bits);
             let above = near >> LINE_BITS & !ones(bits);

@@ -53,7 +53,9 @@ fn traffic(queue: &Arc<Queue<u32>>, closes: bool) -> (usize, Vec<u32>) {
     let done = Arc::new(AtomicUsize::new(0));
     let mut threads: Vec<_> = (0..3)
         .map(|sender| {
-            let (queue, sent, done) = (queue.clone(), sent.clone(), done.clone());
+            let queue = queue.clone();
+            let sent = sent.clone();
+            let done = done.clone();
             thread::spawn(move || {
                 for sequence in 0..5 {
                     let queued = push(&queue, sender * 10 + sequence);

@@ -87,7 +87,9 @@ mod tests {
         let at = (&raw const *value).addr();
         give_back(value);
         assert_eq!(Arc::strong_count(&shared), 1);
-        let (larger, same, another) = (take::<[usize; 2]>(), take::<usize>(), take::<usize>());
+        let larger = take::<[usize; 2]>();
+        let same = take::<usize>();
+        let another = take::<usize>();
         assert_ne!(larger.as_ptr().addr(), at);
         assert_eq!(same.as_ptr().addr(), at);
         assert_ne!(another.as_ptr().addr(), at);

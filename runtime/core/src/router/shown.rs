@@ -12,7 +12,8 @@ impl<M: Send + 'static> Router<M> {
     /// A worker is `ready`, `ejected`, or `away` (stopping or restarting). Give each router a
     /// unique name.
     pub fn register_metrics(&self, system: &System, name: impl Into<Arc<str>>) {
-        let (name, inner) = (name.into(), Arc::downgrade(&self.inner));
+        let name = name.into();
+        let inner = Arc::downgrade(&self.inner);
         system.metrics().add(move || {
             let router = Router {
                 inner: inner.upgrade()?,
@@ -30,7 +31,9 @@ impl<M: Send + 'static> Router<M> {
 }
 
 fn family<M: Send + 'static>(name: &str, balancer: &Balancer, router: &Router<M>) -> MetricFamily {
-    let (mut ready, mut ejected, mut away) = (0, 0, 0);
+    let mut ready = 0;
+    let mut ejected = 0;
+    let mut away = 0;
     for worker in router.targets().iter() {
         match (worker.measured.is_ejected(), balancer.is_eligible(worker)) {
             (true, _) => ejected += 1,

@@ -212,8 +212,10 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn poll_keeps_its_budget_while_all_workers_are_awake() {
-        let (begun, over) = (Arc::<AtomicBool>::default(), Arc::<AtomicBool>::default());
-        let (begins, ends) = (begun.clone(), over.clone());
+        let begun = Arc::<AtomicBool>::default();
+        let over = Arc::<AtomicBool>::default();
+        let begins = begun.clone();
+        let ends = over.clone();
         let busy = tokio::spawn(async move {
             begins.store(true, Ordering::SeqCst);
             while !ends.load(Ordering::SeqCst) {

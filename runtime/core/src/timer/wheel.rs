@@ -186,7 +186,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn stale_key_does_not_remove_another_timer() {
         let wheel = Wheels::default().here();
-        let (first, second) = (Arc::new(Bell::default()), Arc::new(Bell::default()));
+        let first = Arc::new(Bell::default());
+        let second = Arc::new(Bell::default());
         let soon = Instant::now() + Duration::from_millis(1);
         let wheel_key = wheel.insert(first.clone(), soon);
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -212,7 +213,8 @@ mod tests {
         let handle = runtime.handle().clone();
         drop(runtime);
         let _entered = handle.enter();
-        let (wheel, timer) = (Wheels::default().here(), Arc::new(Bell::default()));
+        let wheel = Wheels::default().here();
+        let timer = Arc::new(Bell::default());
         let wheel_key = wheel.insert(timer.clone(), Instant::now() + Duration::from_secs(1));
         assert_eq!(Arc::strong_count(&timer), 1);
         wheel.remove(&*timer, &wheel_key);

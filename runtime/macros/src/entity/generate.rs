@@ -101,7 +101,8 @@ impl Entity {
                 let (get, is) = default_functions(command, field)?;
                 let default = field.default.as_ref()?;
                 let cfgs = selected(attributes, &["cfg"]);
-                let (ty, expression) = (&field.owned, &default.expression);
+                let ty = &field.owned;
+                let expression = &default.expression;
                 let expression = match default.is_explicit && field.borrowed.is_some() {
                     true => quote!(::core::convert::From::from(#expression)),
                     false => quote!(#expression),
@@ -132,10 +133,13 @@ impl Entity {
         let krate = self.facade();
         let app = quote!(#krate::app);
         let entity = &self.block.self_ty;
-        let (name, key) = (&self.arguments.name, &self.arguments.key);
-        let (command_name, client_name) = (self.command_name(), self.client_name());
+        let name = &self.arguments.name;
+        let key = &self.arguments.key;
+        let command_name = self.command_name();
+        let client_name = self.client_name();
         let at = entity.span();
-        let (this, event) = (this(at), local("event", at));
+        let this = this(at);
+        let event = local("event", at);
         let (model, event_type, apply) = match &self.arguments.event {
             Some(ty) => {
                 let apply = quote_spanned!(ty.span()=> <#entity>::apply(#this, #event));
@@ -166,10 +170,12 @@ impl Entity {
                 Snapshots::Every(events) => quote_spanned!(*span=> #app::Snapshots::every(#events)),
                 Snapshots::Policy(policy) => quote!(#policy),
             });
-        let (command, cx) = (local("command", at), local("cx", at));
+        let command = local("command", at);
+        let cx = local("cx", at);
         let arms = self.commands.iter().map(|command| self.arm(command));
         let repeatable = self.commands.iter().map(|command| {
-            let (cfgs, variant) = (selected(&command.attributes, &["cfg"]), &command.variant);
+            let cfgs = selected(&command.attributes, &["cfg"]);
+            let variant = &command.variant;
             let has_context = command.parameters.iter().any(|it| it.field.is_none());
             let value = if command.is_async && self.arguments.repeatable.is_none() {
                 quote!(No)
@@ -227,7 +233,9 @@ impl Entity {
             method, variant, ..
         } = command;
         let at = method.span();
-        let (this, cx, next) = (this(at), local("cx", at), local("next", at));
+        let this = this(at);
+        let cx = local("cx", at);
+        let next = local("next", at);
         let arguments = command.parameters.iter().map(|parameter| {
             let cfgs = selected(&parameter.attributes, &["cfg"]);
             match &parameter.field {
@@ -352,7 +360,8 @@ impl Entity {
         let bound = command.reply.as_ref().map(|ty| {
             quote_spanned!(ty.span()=> where #ty: #krate::__private::serde::de::DeserializeOwned,)
         });
-        let (entity, name) = (&self.block.self_ty, self.command_name());
+        let entity = &self.block.self_ty;
+        let name = self.command_name();
         quote! {
             #attributes
             #doc

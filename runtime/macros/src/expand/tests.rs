@@ -56,7 +56,8 @@ fn actor_in_the_docs_is_what_is_generated() {
     block.attrs.clear();
     let generated = super::actor(TokenStream::new(), block.into_token_stream());
     let by_hand: TokenStream = include_str!("../written/output.rs").parse().unwrap();
-    let (generated, by_hand) = (lines(generated), lines(by_hand));
+    let generated = lines(generated);
+    let by_hand = lines(by_hand);
     for (generated, by_hand) in generated.iter().zip(&by_hand) {
         assert_eq!(generated, by_hand);
     }

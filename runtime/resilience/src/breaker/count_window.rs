@@ -55,7 +55,8 @@ impl CountWindow {
 
     pub(super) fn counts(&self) -> Counts {
         let read = |sum: &AtomicI64| u64::try_from(sum.load(Ordering::SeqCst)).unwrap_or(0);
-        let (failed, slow) = (read(&self.sums.failed), read(&self.sums.slow));
+        let failed = read(&self.sums.failed);
+        let slow = read(&self.sums.slow);
         Counts {
             calls: read(&self.sums.calls),
             failed,

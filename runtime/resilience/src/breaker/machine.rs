@@ -186,7 +186,8 @@ impl Breaker {
                 State::ForcedClosed => return Ok(self.permit(word, Role::Uncounted, &now)),
                 State::ForcedOpen => return Err(rejected(word, None)),
                 State::Open => {
-                    let (now, until_ms) = (now(), word.time_ms());
+                    let now = now();
+                    let until_ms = word.time_ms();
                     let left_ms = until_ms.saturating_sub(self.ms(now));
                     if left_ms > 0 {
                         return Err(rejected(word, Some(Duration::from_millis(left_ms))));

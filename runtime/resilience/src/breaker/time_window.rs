@@ -51,7 +51,8 @@ impl TimeWindow {
         let sum = |counters: &[Counter; BUCKETS]| -> u64 {
             counters.iter().map(|counter| counter.read(bucket)).sum()
         };
-        let (failed, slow) = (sum(&self.failed), sum(&self.slow));
+        let failed = sum(&self.failed);
+        let slow = sum(&self.slow);
         Counts {
             calls: self.calls.iter().map(|stripe| sum(stripe)).sum(),
             failed,

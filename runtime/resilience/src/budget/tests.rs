@@ -56,7 +56,9 @@ fn requests_and_retries_are_forgotten_after_the_window() {
 fn under_a_total_outage_the_load_grows_by_the_ratio_and_no_more() {
     for_seeds(10, |random| {
         let budget = budget(0.2, 0.0);
-        let (mut now, mut requests, mut retries) = (Instant::now(), 0u64, 0u64);
+        let mut now = Instant::now();
+        let mut requests = 0u64;
+        let mut retries = 0u64;
         for _ in 0..20_000 {
             now += Duration::from_micros(random.below(5000));
             requests += 1;

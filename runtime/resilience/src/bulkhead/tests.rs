@@ -33,7 +33,8 @@ fn poll(acquire: &mut Acquire, alarm: &Arc<Alarm>) -> Poll<Result<Permit, Full>>
 
 /// Queues a caller by polling it once.
 fn in_line(pool: &Bulkhead, weight: u64) -> (Acquire, Arc<Alarm>) {
-    let (mut acquire, alarm) = (pool.acquire(weight), Arc::default());
+    let mut acquire = pool.acquire(weight);
+    let alarm = Arc::default();
     assert!(poll(&mut acquire, &alarm).is_pending());
     (acquire, alarm)
 }
@@ -53,7 +54,8 @@ fn permits_and_weight_limit_admission_and_return_on_drop() {
     let refused = |weight| pool.try_acquire(weight).map(drop).unwrap_err();
     let heavy = pool.try_acquire(8).unwrap();
     assert_eq!(refused(3), Full::NoRoom { waiting: 0 });
-    let (light, none) = (pool.try_acquire(2).unwrap(), pool.try_acquire(0).unwrap());
+    let light = pool.try_acquire(2).unwrap();
+    let none = pool.try_acquire(0).unwrap();
     assert_eq!((pool.permits_left(), pool.weight_left()), (0, Some(0)));
     assert_eq!(refused(0), Full::NoRoom { waiting: 0 });
     drop((heavy, light, none));
@@ -97,7 +99,8 @@ fn a_pool_that_does_not_count_weight_ignores_it() {
 fn light_request_does_not_overtake_a_heavy_one() {
     let pool = pool();
     let nine = pool.try_acquire(9).unwrap();
-    let (heavy, light) = (in_line(&pool, 5), in_line(&pool, 1));
+    let heavy = in_line(&pool, 5);
+    let light = in_line(&pool, 1);
     assert_eq!(
         pool.try_acquire(0).map(drop),
         Err(Full::NoRoom { waiting: 2 })
@@ -114,7 +117,8 @@ fn queue_is_bounded() {
     let pool = pool();
     let all = pool.try_acquire(10).unwrap();
     let queue: Vec<_> = (0..4).map(|_| in_line(&pool, 1)).collect();
-    let (mut one_too_many, alarm) = (pool.acquire(1), Arc::default());
+    let mut one_too_many = pool.acquire(1);
+    let alarm = Arc::default();
     let refused = poll(&mut one_too_many, &alarm).map(|outcome| outcome.map(drop));
     assert_eq!(refused, Poll::Ready(Err(Full::NoRoom { waiting: 4 })));
     drop(queue);
@@ -126,7 +130,8 @@ fn queue_is_bounded() {
 fn cancelled_waiter_is_removed_from_queue() {
     let pool = pool();
     let nine = pool.try_acquire(9).unwrap();
-    let (heavy, light) = (in_line(&pool, 5), in_line(&pool, 1));
+    let heavy = in_line(&pool, 5);
+    let light = in_line(&pool, 1);
     drop(heavy);
     let light = check_got_in(light);
     assert_eq!((pool.waiting(), pool.weight_left()), (0, Some(0)));
@@ -137,7 +142,8 @@ fn cancelled_waiter_is_removed_from_queue() {
 fn permit_of_a_dropped_future_goes_to_the_next_waiter() {
     let pool = pool();
     let all = pool.try_acquire(10).unwrap();
-    let (first, second) = (in_line(&pool, 10), in_line(&pool, 10));
+    let first = in_line(&pool, 10);
+    let second = in_line(&pool, 10);
     drop(all);
     assert_eq!(first.1.0.load(Ordering::Relaxed), 1);
     drop(first);
@@ -168,14 +174,13 @@ fn the_waker_of_the_last_poll_is_woken() {
 #[test]
 fn random_callers_are_admitted_in_fifo_order() {
     for_seeds(400, |random| {
-        let (permits, weight_max) = (1 + random.below(4), 1 + random.below(12));
+        let permits = 1 + random.below(4);
+        let weight_max = 1 + random.below(12);
         let waiting_max = random.below(6);
         let pool = BulkheadConfig::new(permits as u32).weight_max(weight_max);
         let pool = pool.waiting_max(waiting_max as u32).build().unwrap();
-        let (mut inside, mut queue) = (
-            Vec::<(Permit, u64)>::new(),
-            VecDeque::<(Acquire, u64)>::new(),
-        );
+        let mut inside = Vec::<(Permit, u64)>::new();
+        let mut queue = VecDeque::<(Acquire, u64)>::new();
         let alarm = Arc::default();
         for _ in 0..300 {
             match random.below(4) {
@@ -246,7 +251,8 @@ async fn concurrent_tasks_all_finish_within_the_weight_limit() {
     let held = Arc::new(AtomicU64::new(0));
     let tasks: Vec<_> = (1..=40)
         .map(|seed| {
-            let (pool, held) = (pool.clone(), held.clone());
+            let pool = pool.clone();
+            let held = held.clone();
             tokio::spawn(async move {
                 let mut random = Xorshift::new(seed);
                 for _ in 0..200 {

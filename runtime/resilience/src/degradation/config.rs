@@ -78,7 +78,8 @@ impl DegradationConfig {
     pub fn build(self) -> Result<Degradation, ConfigError> {
         let bounds = Bounds("degradation");
         bounds.within("level (how many)", self.levels.len(), 1..=16)?;
-        let (mut enter_below, mut leave_below) = (0.0, 0.0);
+        let mut enter_below = 0.0;
+        let mut leave_below = 0.0;
         for Level { enter, leave } in &self.levels {
             bounds.within("level(enter)", *enter, f64::MIN_POSITIVE..=1000.0)?;
             if *enter <= enter_below {

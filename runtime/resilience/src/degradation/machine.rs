@@ -136,7 +136,8 @@ impl Degradation {
     pub fn fix(&self, level: u8) -> Option<LevelChange> {
         let mut observed = self.0.observed.locked();
         observed.fixed = true;
-        let (from, to) = (self.level(), level.min(self.0.config.levels.len() as u8));
+        let from = self.level();
+        let to = level.min(self.0.config.levels.len() as u8);
         (from != to).then(|| self.change(from, to))
     }
 

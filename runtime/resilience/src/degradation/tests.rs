@@ -13,7 +13,8 @@ fn config() -> DegradationConfig {
 /// Runs a script of (second, pressure, expected level) steps.
 #[track_caller]
 fn check(script: &[(u64, f64, u8)]) {
-    let (degradation, epoch) = (config().build().unwrap(), Instant::now());
+    let degradation = config().build().unwrap();
+    let epoch = Instant::now();
     for (at_s, pressure, expected) in script {
         let before = degradation.level();
         let change = degradation.observe(*pressure, epoch + secs(*at_s));
@@ -96,7 +97,8 @@ fn level_disables_only_non_core_features() {
 
 #[test]
 fn an_operator_can_switch_any_feature_and_fix_the_level() {
-    let (degradation, now) = (config().build().unwrap(), Instant::now());
+    let degradation = config().build().unwrap();
+    let now = Instant::now();
     let feature = |name| degradation.feature(name).unwrap();
     assert_eq!(degradation.fix(200), Some(LevelChange { from: 0, to: 2 }));
     assert_eq!(degradation.observe(0.0, now), None);
@@ -116,7 +118,8 @@ fn an_operator_can_switch_any_feature_and_fix_the_level() {
 /// The features add to the load, so without hysteresis the level would flap.
 #[test]
 fn hysteresis_prevents_flapping() {
-    let (degradation, mut now) = (config().build().unwrap(), Instant::now());
+    let degradation = config().build().unwrap();
+    let mut now = Instant::now();
     let mut changes = 0;
     for _ in 0..36_000 {
         now += ms(100);
@@ -129,8 +132,10 @@ fn hysteresis_prevents_flapping() {
 #[test]
 fn it_never_changes_more_often_than_the_holds_allow() {
     for_seeds(100, |random| {
-        let (degradation, mut now) = (config().build().unwrap(), Instant::now());
-        let (mut up, mut down) = (None, None);
+        let degradation = config().build().unwrap();
+        let mut now = Instant::now();
+        let mut up = None;
+        let mut down = None;
         for _ in 0..2000 {
             now += ms(random.below(700));
             let pressure =

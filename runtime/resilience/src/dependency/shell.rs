@@ -67,7 +67,8 @@ impl Dependency {
         // This covers all attempts, because an earlier one may have been handled even if the last
         // one was rejected.
         let maybe_handled = AtomicBool::new(false);
-        let (classify, maybe_handled) = (&classify, &maybe_handled);
+        let classify = &classify;
+        let maybe_handled = &maybe_handled;
         let attempt = |_| {
             let call = call();
             let answer = async move {

@@ -114,7 +114,8 @@ async fn run(
     idempotency: Idempotency,
     script: &[(u64, Result<&'static str, &'static str>)],
 ) -> (Result<&'static str, &'static str>, Duration, Vec<u32>) {
-    let (begun, began) = (tokio::time::Instant::now(), RefCell::new(Vec::new()));
+    let begun = tokio::time::Instant::now();
+    let began = RefCell::new(Vec::new());
     let hedge = config.build().unwrap();
     let outcome = hedge.run(idempotency, |number| {
         began.borrow_mut().push(number);

@@ -29,7 +29,9 @@
 //! use treewarden_resilience::idempotency::{Begin, IdempotencyConfig};
 //!
 //! let store = IdempotencyConfig::default().build::<&str>()?;
-//! let (key, request_hash, now) = (IdempotencyKey::new(42), 7, Instant::now());
+//! let key = IdempotencyKey::new(42);
+//! let request_hash = 7;
+//! let now = Instant::now();
 //! match store.begin(key, request_hash, now) {
 //!     Begin::New(operation) => operation.finish("charged", now),
 //!     other => panic!("{other:?}"),

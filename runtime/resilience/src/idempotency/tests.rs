@@ -36,7 +36,8 @@ fn new(store: &IdempotencyStore<u32>, bits: u128, now: Instant) -> Operation<u32
 
 #[test]
 fn retry_gets_the_stored_result_until_it_expires() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     new(&store, 1, now).finish(42, now + secs(1));
     assert_eq!(begin(&store, 1, now + ms(10_999)), "Done(42)");
     assert_eq!(begin(&store, 1, now + secs(11)), "new");
@@ -44,7 +45,8 @@ fn retry_gets_the_stored_result_until_it_expires() {
 
 #[test]
 fn retry_of_a_running_operation_neither_waits_nor_runs() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     let operation = new(&store, 1, now);
     assert_eq!(begin(&store, 1, now), "UnderWay");
     assert_eq!(
@@ -58,7 +60,8 @@ fn retry_of_a_running_operation_neither_waits_nor_runs() {
 
 #[test]
 fn operation_marked_not_done_may_run_again() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     new(&store, 1, now).not_done();
     assert!(store.is_empty());
     assert_eq!(begin(&store, 1, now), "new");
@@ -66,7 +69,8 @@ fn operation_marked_not_done_may_run_again() {
 
 #[test]
 fn interrupted_operation_is_blocked_until_forgotten() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     let panicked = thread::scope(|scope| {
         let crash = || {
             let _operation = new(&store, 1, now);
@@ -82,7 +86,8 @@ fn interrupted_operation_is_blocked_until_forgotten() {
 
 #[test]
 fn retention_of_an_interruption_starts_after_it_happens() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     let operation = new(&store, 1, now);
     let interrupted = now + secs(1000);
     drop(operation);
@@ -93,14 +98,16 @@ fn retention_of_an_interruption_starts_after_it_happens() {
 
 #[test]
 fn the_same_key_for_another_request_is_refused() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     new(&store, 1, now).finish(42, now);
     assert!(matches!(store.begin(key(1), 8, now), Begin::Mismatch));
 }
 
 #[test]
 fn a_full_store_refuses_rather_than_forgets_early() {
-    let (store, now) = (store(), Instant::now());
+    let store = store();
+    let now = Instant::now();
     new(&store, 1, now).finish(1, now);
     let second = new(&store, 2, now);
     assert_eq!(begin(&store, 3, now + ms(9999)), "Full");
@@ -116,8 +123,10 @@ fn a_full_store_refuses_rather_than_forgets_early() {
 
 #[test]
 fn forgotten_operation_does_not_affect_its_successor() {
-    let (store, now) = (store(), Instant::now());
-    let (first, second) = (new(&store, 1, now), new(&store, 2, now));
+    let store = store();
+    let now = Instant::now();
+    let first = new(&store, 1, now);
+    let second = new(&store, 2, now);
     store.forget(key(1));
     store.forget(key(2));
     let again = [new(&store, 1, now), new(&store, 2, now)];
@@ -177,7 +186,8 @@ fn random_operations_run_at_most_once_in_a_bounded_store() {
 #[test]
 fn exactly_one_racing_thread_runs_each_key() {
     let store = IdempotencyConfig::default().build::<u32>().unwrap();
-    let (now, ran) = (Instant::now(), AtomicUsize::new(0));
+    let now = Instant::now();
+    let ran = AtomicUsize::new(0);
     thread::scope(|scope| {
         for _ in 0..4 {
             scope.spawn(|| {

@@ -75,7 +75,8 @@ impl std::error::Error for Saturated {}
 
 impl Limiter {
     pub(super) fn new(config: LimiterConfig) -> Self {
-        let (begin, lowest) = (f64::from(config.begin), f64::from(config.lowest));
+        let begin = f64::from(config.begin);
+        let lowest = f64::from(config.lowest);
         let (limit, baseline) = config.algorithm.first(begin, lowest);
         Self(Arc::new(Shared {
             config,
@@ -226,7 +227,8 @@ impl Limiter {
             sample,
             ..
         } = &mut *learning;
-        let (lowest, highest) = (f64::from(config.lowest), f64::from(*highest));
+        let lowest = f64::from(config.lowest);
+        let highest = f64::from(*highest);
         let next = config
             .algorithm
             .next(*limit, lowest, *sample, baseline, now);

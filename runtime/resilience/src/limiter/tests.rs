@@ -51,7 +51,8 @@ fn calls_are_limited_and_every_outcome_frees_a_slot() {
 
 #[test]
 fn aimd_adds_after_a_good_window_and_multiplies_after_an_overloaded_one() {
-    let (limiter, mut now) = (aimd().build().unwrap(), Instant::now());
+    let limiter = aimd().build().unwrap();
+    let mut now = Instant::now();
     let limits: Vec<_> = [".", ".", "x", ".", "x", "-"]
         .map(|letters| window(&limiter, letters, &mut now))
         .into();
@@ -63,7 +64,8 @@ fn aimd_adds_after_a_good_window_and_multiplies_after_an_overloaded_one() {
 fn a_limit_that_is_not_used_does_not_grow() {
     for algorithm in [Algorithm::aimd(), Algorithm::gradient()] {
         let config = aimd().algorithm(algorithm).limits(1, 100);
-        let (limiter, mut now) = (config.build().unwrap(), Instant::now());
+        let limiter = config.build().unwrap();
+        let mut now = Instant::now();
         for _ in 0..20 {
             let call = limiter.try_acquire(now).unwrap();
             now += ms(10);
@@ -84,7 +86,8 @@ fn one_call(limiter: &Limiter, latency_ms: u64, now: &mut Instant) -> u32 {
 #[test]
 fn gradient_periodically_replaces_its_baseline() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
-    let (limiter, mut now) = (config.build().unwrap(), Instant::now());
+    let limiter = config.build().unwrap();
+    let mut now = Instant::now();
     assert_eq!(limiter.limit(), 1, "it begins by measuring");
     assert_eq!(one_call(&limiter, 100, &mut now), 10);
     assert_eq!(
@@ -103,7 +106,8 @@ fn gradient_periodically_replaces_its_baseline() {
 #[test]
 fn overload_rejections_do_not_set_the_baseline() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
-    let (limiter, mut now) = (config.build().unwrap(), Instant::now());
+    let limiter = config.build().unwrap();
+    let mut now = Instant::now();
     // Rejections take 10 ms. After the service has recovered, a call takes 100 ms.
     for _ in 0..5 {
         assert_eq!(window(&limiter, "x", &mut now), 1, "it goes on measuring");
@@ -115,7 +119,8 @@ fn overload_rejections_do_not_set_the_baseline() {
 #[test]
 fn measurement_is_abandoned_if_all_calls_are_cancelled() {
     let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
-    let (limiter, mut now) = (config.build().unwrap(), Instant::now());
+    let limiter = config.build().unwrap();
+    let mut now = Instant::now();
     let begun = now;
     while limiter.limit() == 1 {
         let stream = limiter.try_acquire(now).unwrap();
@@ -135,7 +140,8 @@ fn aimd_can_treat_a_slow_success_as_overload() {
         decrease: 0.5,
         overloaded_after: Some(ms(9)),
     };
-    let (limiter, mut now) = (aimd().algorithm(slow).build().unwrap(), Instant::now());
+    let limiter = aimd().algorithm(slow).build().unwrap();
+    let mut now = Instant::now();
     assert_eq!(window(&limiter, ".", &mut now), 5);
 }
 
@@ -149,7 +155,8 @@ fn the_limit_never_leaves_its_bounds() {
             .algorithm(algorithm)
             .limits(lowest, highest)
             .begin(lowest);
-        let (limiter, mut now) = (config.build().unwrap(), Instant::now());
+        let limiter = config.build().unwrap();
+        let mut now = Instant::now();
         for _ in 0..300 {
             let letters: String = (0..5)
                 .map(|_| ['.', '.', 'x', '-'][random.below(4) as usize])
@@ -163,7 +170,8 @@ fn the_limit_never_leaves_its_bounds() {
 
 #[test]
 fn class_with_a_smaller_share_is_rejected_first() {
-    let (limiter, now) = (aimd().build().unwrap(), Instant::now());
+    let limiter = aimd().build().unwrap();
+    let now = Instant::now();
     let held: Vec<_> = (0..6)
         .map(|_| limiter.try_acquire_within(0.6, now).unwrap())
         .collect();
@@ -191,7 +199,8 @@ fn class_with_a_smaller_share_is_rejected_first() {
 
 #[test]
 fn call_from_an_earlier_window_is_ignored() {
-    let (limiter, mut now) = (aimd().build().unwrap(), Instant::now());
+    let limiter = aimd().build().unwrap();
+    let mut now = Instant::now();
     let old = limiter.try_acquire(now).unwrap();
     window(&limiter, ".", &mut now);
     let limit = limiter.limit();
@@ -202,11 +211,15 @@ fn call_from_an_earlier_window_is_ignored() {
 
 #[test]
 fn threads_never_pass_the_limit_and_leave_nothing_in_flight() {
-    let (limiter, now) = (aimd().limits(1, 10).build().unwrap(), Instant::now());
-    let (under_way, most) = (AtomicU32::new(0), AtomicU32::new(0));
+    let limiter = aimd().limits(1, 10).build().unwrap();
+    let now = Instant::now();
+    let under_way = AtomicU32::new(0);
+    let most = AtomicU32::new(0);
     thread::scope(|scope| {
         for seed in 1..=4 {
-            let (limiter, under_way, most) = (&limiter, &under_way, &most);
+            let limiter = &limiter;
+            let under_way = &under_way;
+            let most = &most;
             scope.spawn(move || {
                 let mut random = Xorshift::new(seed);
                 for _ in 0..20_000 {
@@ -243,7 +256,8 @@ fn offer(
     rate: u64,
     length: Duration,
 ) -> Vec<Duration> {
-    let (begun, step) = (*now, Duration::from_nanos(1_000_000_000 / rate));
+    let begun = *now;
+    let step = Duration::from_nanos(1_000_000_000 / rate);
     let mut latencies = Vec::new();
     while *now < begun + length {
         // FIFO with equal service times: calls end in the order in which they began.

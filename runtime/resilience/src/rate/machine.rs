@@ -227,10 +227,8 @@ impl Rate {
         let now_ns = self.ns(now);
         let wait_max_ns = self.pace().own_length(saturating_ns(wait_max));
         // The builder limits this to a million hours, which is a fifth of `u64::MAX` nanoseconds.
-        let (burst_ns, weight_ns) = (
-            self.permit_ns * u64::from(burst),
-            self.permit_ns * u64::from(weight),
-        );
+        let burst_ns = self.permit_ns * u64::from(burst);
+        let weight_ns = self.permit_ns * u64::from(weight);
         let mut full_at_ns = self.full_at_ns.load(Ordering::Relaxed);
         loop {
             let taken_ns = full_at_ns.max(now_ns).saturating_add(weight_ns);

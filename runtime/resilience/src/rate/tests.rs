@@ -16,7 +16,8 @@ fn rate() -> Rate {
 /// 0 means admitted.
 #[track_caller]
 fn check(requests: &[(u64, u32, u64)]) {
-    let (rate, epoch) = (rate(), Instant::now());
+    let rate = rate();
+    let epoch = Instant::now();
     for (at_ms, weight, expected_ms) in requests {
         let got_ms = match rate.try_acquire(*weight, epoch + ms(*at_ms)) {
             Ok(()) => 0,
@@ -65,7 +66,8 @@ fn zero_weight_is_admitted_and_excess_weight_is_rejected() {
 
 #[test]
 fn reservation_queues_in_order_up_to_wait_max() {
-    let (rate, now) = (rate(), Instant::now());
+    let rate = rate();
+    let now = Instant::now();
     let reserve = |weight, wait_max_ms| rate.reserve(weight, ms(wait_max_ms), now);
     assert_eq!(reserve(3, 0), Ok(ms(0)));
     assert_eq!(reserve(2, 1000), Ok(ms(200)));
@@ -85,7 +87,9 @@ fn admissions_match_a_token_bucket() {
             .unwrap();
         let permit_ns = period.as_nanos().div_ceil(u128::from(permits)) as u64;
         let full_ns = permit_ns * u64::from(burst);
-        let (epoch, mut now_ns, mut tokens_ns) = (Instant::now(), 0, full_ns);
+        let epoch = Instant::now();
+        let mut now_ns = 0;
+        let mut tokens_ns = full_ns;
         for _ in 0..500 {
             let step_ns = random.below(permit_ns * 3);
             now_ns += step_ns;
@@ -116,10 +120,12 @@ fn admissions_match_a_token_bucket() {
 fn threads_share_one_burst_exactly() {
     for _ in 0..50 {
         let rate = RateConfig::new(1, secs(1)).burst(1000).build().unwrap();
-        let (now, admitted) = (Instant::now(), AtomicU64::new(0));
+        let now = Instant::now();
+        let admitted = AtomicU64::new(0);
         thread::scope(|scope| {
             for weight in [1, 1, 2, 5] {
-                let (rate, admitted) = (&rate, &admitted);
+                let rate = &rate;
+                let admitted = &admitted;
                 scope.spawn(move || {
                     while rate.try_acquire(weight, now).is_ok() {
                         admitted.fetch_add(u64::from(weight), Ordering::Relaxed);
@@ -138,7 +144,8 @@ fn threads_share_one_burst_exactly() {
 #[test]
 fn rounding_lowers_the_fastest_rate_by_a_thousandth() {
     let rate = RateConfig::new(999_983, secs(1)).burst(1).build().unwrap();
-    let (epoch, mut admitted) = (Instant::now(), 0);
+    let epoch = Instant::now();
+    let mut admitted = 0;
     for tick in 0..1_000_000 {
         admitted += u32::from(
             rate.try_acquire(1, epoch + Duration::from_micros(tick))
@@ -182,7 +189,8 @@ async fn acquire_waits_or_fails_immediately_beyond_wait_max() {
         admitted_ms.push(begun.elapsed().as_millis());
     }
     assert_eq!(admitted_ms, [0, 0, 0, 100, 200, 300]);
-    let (refused, before) = (rate.acquire(3, ms(299)).await, begun.elapsed());
+    let refused = rate.acquire(3, ms(299)).await;
+    let before = begun.elapsed();
     assert_eq!(refused, Err(Limited::NotYet { retry_after: ms(1) }));
     assert_eq!(before, ms(300));
 }
@@ -194,7 +202,8 @@ async fn crowd(rate: &Arc<Rate>, patiences: &[u64]) -> Vec<Option<u64>> {
     let callers: Vec<_> = patiences
         .iter()
         .map(|patience_ms| {
-            let (rate, patience) = (rate.clone(), ms(*patience_ms));
+            let rate = rate.clone();
+            let patience = ms(*patience_ms);
             tokio::spawn(async move {
                 let turn = tokio::time::timeout(patience, rate.acquire(1, secs(60)));
                 let is_in = turn.await.is_ok_and(|turn| turn.is_ok());
@@ -259,7 +268,8 @@ fn waiters_match_a_token_bucket_despite_cancellations() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(6) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
-        let (epoch, permit_ns) = (Instant::now(), 1_000_000);
+        let epoch = Instant::now();
+        let permit_ns = 1_000_000;
         let mut bucket = Bucket {
             full_at_ns: 0,
             full_ns: permit_ns * u64::from(burst),
@@ -339,15 +349,18 @@ fn late_cancellation_does_not_exceed_the_rate() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(3) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
-        let (epoch, permit_ns) = (Instant::now(), 1_000_000);
+        let epoch = Instant::now();
+        let permit_ns = 1_000_000;
         let mut bucket = Bucket {
             full_at_ns: 0,
             full_ns: permit_ns * u64::from(burst),
         };
-        let (mut awake, mut asleep) = (Vec::<Caller>::new(), Vec::<Caller>::new());
+        let mut awake = Vec::<Caller>::new();
+        let mut asleep = Vec::<Caller>::new();
         rate.try_acquire(0, epoch).unwrap();
         for now_ms in 0..200 {
-            let (now, now_ns) = (epoch + ms(now_ms), now_ms * permit_ns);
+            let now = epoch + ms(now_ms);
+            let now_ns = now_ms * permit_ns;
             let busy = now_ms % 50 < 25;
             for _ in 0..random.below(if busy { 4 } else { 2 }) {
                 if random.chance(0.5) && !asleep.is_empty() {
@@ -379,10 +392,13 @@ fn late_polls_neither_postpone_turns_nor_exceed_the_rate() {
     for_seeds(500, |random| {
         let burst = 1 + random.below(4) as u32;
         let rate = RateConfig::new(1, ms(1)).burst(burst).build().unwrap();
-        let (epoch, permit_ns) = (Instant::now(), 1_000_000);
+        let epoch = Instant::now();
+        let permit_ns = 1_000_000;
         rate.try_acquire(0, epoch).unwrap();
         let mut queue: Vec<Caller> = Vec::new();
-        let (mut now_ns, mut served, mut offered) = (0, 0, 0);
+        let mut now_ns = 0;
+        let mut served = 0;
+        let mut offered = 0;
         for _ in 0..200 {
             let now = epoch + Duration::from_nanos(now_ns);
             offered += 1;

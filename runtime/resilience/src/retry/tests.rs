@@ -263,7 +263,8 @@ fn layers_that_share_a_budget_do_not_multiply() {
             (Some(budget), true) => config().budget(budget.clone()).build().unwrap(),
             (Some(budget), false) => config().shared_budget(budget.clone()).build().unwrap(),
         };
-        let (layers, reached) = ([layer(true), layer(false), layer(false)], Cell::new(0));
+        let layers = [layer(true), layer(false), layer(false)];
+        let reached = Cell::new(0);
         let now = Instant::now();
         for _ in 0..1000 {
             let _ = call(&layers, now, &reached);
@@ -485,7 +486,8 @@ async fn seed_determines_the_delays() {
 async fn run_can_be_spawned_and_can_borrow_state() {
     let retry = Arc::new(config().build().unwrap());
     let task = tokio::spawn(async move {
-        let (mut seen, word) = (Vec::new(), String::from("borrowed"));
+        let mut seen = Vec::new();
+        let word = String::from("borrowed");
         let word = &word;
         let classify = |_: &Class| Class::Permanent.into();
         let outcome = retry

@@ -39,7 +39,8 @@ impl Describe for Breaker {
 
 impl Describe for Limiter {
     fn status(&self, _: Instant) -> Status {
-        let (in_flight, limit) = (self.in_flight(), self.limit());
+        let in_flight = self.in_flight();
+        let limit = self.limit();
         at_limit("limiter", in_flight >= limit)
             .gauge("in_flight", in_flight)
             .gauge("limit", limit)

@@ -30,7 +30,8 @@ fn check(watched: &Watched, now: Instant, state: &str, passage: Passage, figures
 fn breaker_reports_its_state_duration_and_counts() {
     let breaker = BreakerConfig::default().min_calls(2).probes(1);
     let breaker = Arc::new(breaker.build().unwrap());
-    let (watched, now) = (breaker.watch("payments"), Instant::now());
+    let watched = breaker.watch("payments");
+    let now = Instant::now();
     check(
         &watched,
         now,
@@ -123,7 +124,8 @@ fn limiter_and_rate_report_saturation_and_rejections() {
 fn bulkhead_reports_occupancy_and_cancellations() {
     let pool = BulkheadConfig::new(1).waiting_max(1).weight_max(9);
     let pool = pool.build().unwrap();
-    let (watched, now) = (pool.watch("database"), Instant::now());
+    let watched = pool.watch("database");
+    let now = Instant::now();
     let permit = pool.try_acquire(4).unwrap();
     assert!(pool.try_acquire(4).is_err());
     let mut waits = Box::pin(pool.acquire(4));
@@ -210,7 +212,8 @@ fn throttle_and_degradation_report_their_degree() {
 
 #[test]
 fn dropped_policy_has_no_status() {
-    let (now, limiter) = (Instant::now(), LimiterConfig::default().build().unwrap());
+    let now = Instant::now();
+    let limiter = LimiterConfig::default().build().unwrap();
     let watched = limiter.watch("entrance");
     let clone = limiter.clone();
     drop(limiter);

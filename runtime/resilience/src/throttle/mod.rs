@@ -26,7 +26,8 @@
 //! use treewarden_resilience::throttle::ThrottleConfig;
 //!
 //! let throttle = ThrottleConfig::default().build()?;
-//! let (dice, now) = (Dice::unseeded(), Instant::now());
+//! let dice = Dice::unseeded();
+//! let now = Instant::now();
 //! match throttle.admit(now, dice.roll()) {
 //!     Ok(()) => { /* ask; unless the answer is "overloaded": */ throttle.accepted(now) }
 //!     Err(throttled) => eprintln!("{throttled}"),

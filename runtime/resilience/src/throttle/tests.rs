@@ -57,9 +57,11 @@ fn offer(
     capacity: u64,
     random: &mut Xorshift,
 ) -> (u64, u64) {
-    let (mut sent, mut accepted) = (0, 0);
+    let mut sent = 0;
+    let mut accepted = 0;
     for second in 0..60 {
-        let (mut sent_now, mut accepted_now) = (0, 0);
+        let mut sent_now = 0;
+        let mut accepted_now = 0;
         for _ in 0..1000 {
             *now += ms(1);
             if throttle.admit(*now, random.next()).is_ok() {

@@ -55,7 +55,8 @@ impl<A: Actor> Actor for Faulty<A> {
 
     async fn handle(&mut self, message: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         let faults = self.plan.faults_for(&message);
-        let (nth, label) = (faults.nth, A::label(&message));
+        let nth = faults.nth;
+        let label = A::label(&message);
         let plan = self.plan.clone();
         let record = |fault| {
             plan.record(Injected {

@@ -255,7 +255,8 @@ impl<M: Send + 'static> FaultPlan<M> {
     {
         let plan = self.clone();
         move |init| {
-            let (plan, making) = (plan.clone(), factory(init));
+            let plan = plan.clone();
+            let making = factory(init);
             Box::pin(async move {
                 let actor = making.await.map_err(Into::into)?;
                 Ok(plan.wrap(actor))

@@ -43,7 +43,8 @@ pub trait Operations: Send + Sync + 'static {
 
 /// Returns the actions of one entity type.
 pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 3] {
-    let (path, name) = (format!("entities/{kind}"), kind.to_owned());
+    let path = format!("entities/{kind}");
+    let name = kind.to_owned();
     let effect = "Lists the keys of the stored entities. Changes nothing.";
     let list = move |admin, value| keys(admin, name.clone(), value);
     let list = action(admin, (&path, "keys", effect), list);

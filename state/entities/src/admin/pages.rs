@@ -61,7 +61,8 @@ impl StoredEvent {
             Some(data) => ("data", data),
             None => ("hex", json::hex(&self.payload).into()),
         };
-        let (sequence, version) = (self.sequence, self.version);
+        let sequence = self.sequence;
+        let version = self.version;
         let name = serde_json::Value::from(&*self.name);
         format!(r#"{{"sequence":{sequence},"name":{name},"version":{version},"{field}":{value}}}"#)
     }
@@ -118,7 +119,8 @@ pub async fn stored_events(
     limit: usize,
 ) -> Result<EventPage, Failure> {
     let journal = store.journal(journal);
-    let (last, first) = (journal.load().await?, journal.first_sequence());
+    let last = journal.load().await?;
+    let first = journal.first_sequence();
     let from = from.max(first);
     let mut replay = journal.replay(from..from.saturating_add(limit as u64));
     let mut events = Vec::new();

@@ -44,7 +44,8 @@ impl WaitScope {
     /// Returns the asks of handlers on this node that have waited for ten seconds or more.
     #[must_use]
     pub fn long_waits(self) -> Vec<LongWait> {
-        let (now, mut waits) = (Instant::now(), Vec::new());
+        let now = Instant::now();
+        let mut waits = Vec::new();
         for table in &*GRAPH.get() {
             for (waiter, edges) in &table.locked().edges {
                 for edge in edges {

@@ -102,7 +102,8 @@ pub(crate) async fn unless_deadlocked<F: Future>(
     target: usize,
     future: F,
 ) -> Option<F::Output> {
-    let (mut future, mut wait) = (pin!(future), None);
+    let mut future = pin!(future);
+    let mut wait = None;
     poll_fn(|cx| {
         if let Poll::Ready(output) = future.as_mut().poll(cx) {
             return Poll::Ready(Some(output));
@@ -201,7 +202,8 @@ impl Drop for Wait {
 
 /// Searches breadth-first. `targets` returns the entities that an entity waits for.
 fn has_path<T: Copy + PartialEq>(from: T, to: T, targets: impl Fn(T) -> Vec<T>) -> bool {
-    let (mut found, mut visited) = (vec![from], 0);
+    let mut found = vec![from];
+    let mut visited = 0;
     while let Some(&next) = found.get(visited) {
         if next == to {
             return true;

@@ -25,7 +25,8 @@ where
     pub(super) fn failed(&mut self, resident: &mut Resident<E>, work: Work, reason: ExitReason) {
         let limit = self.config.failures;
         let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
-        let (now, was_starting) = (Instant::now(), work == Work::Starting);
+        let now = Instant::now();
+        let was_starting = work == Work::Starting;
         let path = self.entities().path_of(&resident.key);
         let is_outage = is_outage(&reason);
         let extra = resident.extra();
@@ -89,7 +90,8 @@ where
 
     /// Ends the pause or the downtime of a failed entity, if it is over.
     pub(super) fn end_rest(&mut self, resident: &mut Resident<E>, token: Token) {
-        let (now, limit) = (Instant::now(), self.config.failures);
+        let now = Instant::now();
+        let limit = self.config.failures;
         let extra = resident.extra();
         // It has failed again since then, and a later timer is set.
         if extra.rests_until.is_some_and(|until| now < until) {

@@ -627,7 +627,8 @@ where
 
     /// Returns whether entities must be evicted to meet the limits.
     pub(super) fn is_over(&self) -> bool {
-        let (config, metrics) = (&self.config, self.metrics());
+        let config = &self.config;
+        let metrics = self.metrics();
         let leaving = self.leaving as u64;
         let awake = metrics.awake.get().saturating_sub(leaving);
         let is_above =

@@ -60,7 +60,8 @@ where
         protection: Protection<E::Msg>,
     ) {
         self.note_enqueued();
-        let (hash, extra) = (resident.hash, resident.extra());
+        let hash = resident.hash;
+        let extra = resident.extra();
         let id = (protection.id_of)(&envelope.message);
         if id.is_some() && id == extra.running {
             while extra
@@ -77,7 +78,8 @@ where
                 return extra.queue.push_back(envelope);
             }
         }
-        let (now, context) = (Instant::now().into_std(), envelope.travelling.get());
+        let now = Instant::now().into_std();
+        let context = envelope.travelling.get();
         let criticality = context.map(MessageContext::criticality).unwrap_or_default();
         let terms = Terms {
             criticality: (!(protection.is_delivery)(&envelope.message)).then_some(criticality),
@@ -101,7 +103,8 @@ where
 
     /// Takes the next request from a backlog, and queues its repetitions.
     pub(super) fn next_admitted(&mut self, extra: &mut Extra<E>) -> Option<EnvelopeOf<E>> {
-        let (join, mut shed) = (self.protection?.join, Vec::new());
+        let join = self.protection?.join;
+        let mut shed = Vec::new();
         let next = extra
             .backlog
             .as_mut()?
@@ -142,12 +145,15 @@ where
         let now = Instant::now().into_std();
         let is_overloaded = self.lifecycle.overload.congestion.is_overloaded();
         // These cover the entities that wait for the host, and not for their own handlers.
-        let (mut longest, mut calls, mut refused) = (None, 0, 0);
+        let mut longest = None;
+        let mut calls = 0;
+        let mut refused = 0;
         for hash in self.lifecycle.overload.take_waiting() {
             let Some((resident, _)) = self.shards.find_by(hash, Resident::has_queue) else {
                 continue;
             };
-            let (extra, mut shed) = (resident.extra(), Vec::new());
+            let extra = resident.extra();
+            let mut shed = Vec::new();
             let Some(backlog) = &mut extra.backlog else {
                 continue;
             };

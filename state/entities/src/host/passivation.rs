@@ -94,7 +94,8 @@ where
 
     fn sweep_shard(&mut self, place: usize) -> usize {
         let (id, shard) = self.shards.at(place);
-        let (count, token) = (shard.table.len(), shard.token.unwrap_or_default());
+        let count = shard.table.len();
+        let token = shard.token.unwrap_or_default();
         let now = self.lifecycle.now;
         for resident in shard.table.iter_mut() {
             if now.wrapping_sub(resident.used_at) > TICKS && resident.is_idle() {

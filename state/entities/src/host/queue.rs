@@ -30,7 +30,8 @@ where
 
     /// Adds a message to the queue of its entity.
     pub(super) fn enqueue(&mut self, resident: &mut Resident<E>, envelope: EnvelopeOf<E>) {
-        let (hash, capacity) = (resident.hash, self.config.queue);
+        let hash = resident.hash;
+        let capacity = self.config.queue;
         if matches!(resident.stage, Stage::Down) {
             // The message was sent before the gate closed.
             return self.discard(envelope, DeadLetterReason::Stopped);

@@ -91,7 +91,8 @@ impl<E: Entity> Shards<E> {
     /// Returns the entry for this key, and creates it if necessary.
     #[inline]
     pub(super) fn resident(&mut self, hash: u64, key: &E::Key) -> (&mut Resident<E>, Token) {
-        let (place, seed) = (self.place_of(hash), self.seed);
+        let place = self.place_of(hash);
+        let seed = self.seed;
         let shard = self.of(hash);
         let token = shard.token.unwrap_or_default();
         let entry = shard.table.entry(

@@ -142,7 +142,9 @@ impl KeyCheck {
     /// Programs can keep other journals under the same prefix. So the key type is rejected only if
     /// at least half of the names are unreachable, and one of those holds data of this entity type.
     async fn infer<K: Key, E: Stored>(&self, store: &Store) -> Result<(), Failure> {
-        let (mut reachable, mut unreachable, mut samples) = (0_u64, 0_u64, Vec::new());
+        let mut reachable = 0_u64;
+        let mut unreachable = 0_u64;
+        let mut samples = Vec::new();
         let mut count = |text: &str| match text.contains('/') {
             true => {}
             false if key_of::<K>(text).is_some() => reachable += 1,

@@ -57,7 +57,8 @@ impl Record {
     }
 
     pub(super) async fn write(&self, store: &Store, kind: &str) -> Result<(), AppendError> {
-        let (journal, payload) = (store.journal(journal_of(kind)), self.encode());
+        let journal = store.journal(journal_of(kind));
+        let payload = self.encode();
         let state = NewEvent::new(FORMAT.0, FORMAT.1, payload.as_bytes());
         journal.put(Expected::Any, state).await.map(drop)
     }

@@ -65,7 +65,8 @@ impl ReminderCheck {
             );
             AskError::NotEncoded
         };
-        let (mut bytes, (format, version)) = (Vec::new(), message.format());
+        let mut bytes = Vec::new();
+        let (format, version) = message.format();
         message.encode(&mut bytes).map_err(reject)?;
         if key.len() + name.len() + format.len() + bytes.len() > BYTES_MAX {
             return Err(too_large(BYTES_MAX));

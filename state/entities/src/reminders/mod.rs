@@ -158,10 +158,12 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         M: From<R> + Send + 'static,
     {
         let (reminders, outcomes) = Self::unstarted(name, store, entities);
-        let (address, entities) = (reminders.scheduler.clone(), entities.clone());
+        let address = reminders.scheduler.clone();
+        let entities = entities.clone();
         let child = Child::actor(format!("{name}-reminders"), move |init| {
             address.get_or_init(|| init.myself());
-            let (entities, outcomes) = (entities.clone(), outcomes.clone());
+            let entities = entities.clone();
+            let outcomes = outcomes.clone();
             std::future::ready(Ok(Scheduler::<K, M, R>::new(
                 entities, outcomes, wall_clock,
             )))
@@ -242,7 +244,8 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         delay: Duration,
         message: R,
     ) -> Result<(), AskError> {
-        let (key, name) = (self.check.key(key)?, name.into());
+        let key = self.check.key(key)?;
+        let name = name.into();
         let bytes = self.check.message(&key, &name, &message)?;
         let record = Record::new(&key, &name, message.format(), &bytes);
         self.ask(|reply| Command::Set(record, delay, reply)).await
@@ -258,7 +261,8 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     ///
     /// See the [errors of all changes](Self#errors-of-changes).
     pub async fn cancel(&self, key: &K, name: impl Into<String>) -> Result<bool, AskError> {
-        let (key, name) = (key.text().into_owned(), name.into());
+        let key = key.text().into_owned();
+        let name = name.into();
         self.ask(|reply| Command::Cancel(key, name, reply)).await
     }
 

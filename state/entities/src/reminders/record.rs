@@ -127,7 +127,8 @@ impl Encoded {
     }
 
     pub(super) fn gone(id: u64) -> Self {
-        let (name, payload) = ("gone", id.to_le_bytes().into());
+        let name = "gone";
+        let payload = id.to_le_bytes().into();
         Self { name, payload }
     }
 
@@ -192,7 +193,8 @@ pub(super) fn decode_snapshot<'a>(
         return Err("unknown snapshot format".into());
     }
     let from = &mut bytes;
-    let (last_id, mut events) = (take(from)?, Vec::new());
+    let last_id = take(from)?;
+    let mut events = Vec::new();
     for _ in 0..take(from)? {
         events.push(Event::Set(take_record(from)?));
     }
@@ -212,7 +214,10 @@ fn put_bytes(into: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 fn take_record(from: &mut &[u8]) -> Result<Record, CodecError> {
-    let (id, key, name, due_ms) = (take(from)?, take_text(from)?, take_text(from)?, take(from)?);
+    let id = take(from)?;
+    let key = take_text(from)?;
+    let name = take_text(from)?;
+    let due_ms = take(from)?;
     let format = (take_text(from)?, take(from)?.try_into()?);
     Ok(Record {
         id,

@@ -194,7 +194,9 @@ where
     fn next_delivery(&mut self, now: Now) -> Option<Envelope<K, M>> {
         loop {
             let (record, ticket) = self.machine.dispatch(now)?;
-            let (id, outcomes, tag) = (record.id, self.outcomes.clone(), ticket.clone());
+            let id = record.id;
+            let outcomes = self.outcomes.clone();
+            let tag = ticket.clone();
             let receipt = Receipt::new(move |is_handled| {
                 let outcome = match (ticket.is_withdrawn(), is_handled) {
                     (true, _) => Outcome::Withdrawn,
@@ -230,7 +232,8 @@ where
 
     /// Activates the remembered entities one at a time, so that requests are served in between.
     async fn activate_remembered(&mut self, cx: &mut Context<Self>) {
-        let (keys, entities) = (self.machine.remembered(), self.entities.clone());
+        let keys = self.machine.remembered();
+        let entities = self.entities.clone();
         let keys: Vec<_> = keys.map(K::parse).collect();
         let unreadable = keys.iter().filter(|key| key.is_none()).count();
         if unreadable > 0 {
@@ -374,7 +377,8 @@ fn report_dead<K: Key, M: Send + 'static>(
         record.failures
     );
     tracing::error!(%path, "{text}");
-    let (reminder, reason) = (describe(record), DeadLetterReason::Expired);
+    let reminder = describe(record);
+    let reason = DeadLetterReason::Expired;
     guest::discard(
         system,
         || path.clone(),

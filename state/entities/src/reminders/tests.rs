@@ -136,7 +136,8 @@ impl World {
     }
 
     fn set(&mut self, name: Name) {
-        let (serial, delay) = (self.not_before.len() as u64, self.random.below(20));
+        let serial = self.not_before.len() as u64;
+        let delay = self.random.below(20);
         self.not_before.push(self.ms + delay);
         let record = Record::new(&name.0, &name.1, ("serial", 1), &serial.to_le_bytes());
         self.machine
@@ -186,7 +187,8 @@ impl World {
 
     fn dispatch(&mut self) {
         while let Some((record, ticket)) = self.machine.dispatch(at(self.ms)) {
-            let (name, serial) = (name_of(record), serial_of(record));
+            let name = name_of(record);
+            let serial = serial_of(record);
             assert_eq!(self.durable.reminders[&name], (serial, record.failures));
             assert!(!record.is_dead && self.not_before[serial as usize] <= self.ms);
             assert!(self.sent.iter().all(|sent| sent.serial != serial));
@@ -300,7 +302,9 @@ fn reminder_uses_at_most_200_bytes_beyond_its_payload() {
     let count: usize =
         std::env::var("TREEWARDEN_REMINDERS").map_or(16_385, |text| text.parse().unwrap());
     let mut machine = Machine::new(Limits::default());
-    let (name, format, message) = ("trial-over", "over", [0; 8]);
+    let name = "trial-over";
+    let format = "over";
+    let message = [0; 8];
     for number in 0..count {
         let record = Record::new(&format!("{number:036}"), name, (format, 1), &message);
         machine.set(record, Duration::from_secs(86_400), at(0));

@@ -253,7 +253,8 @@ impl<T> Backlog<T> {
             (call, delivery) => call.or(delivery)?.lane,
         };
         let waiting = &mut self.lanes[lane];
-        let (oldest, newest) = (waiting.front()?, waiting.back()?);
+        let oldest = waiting.front()?;
+        let newest = waiting.back()?;
         let takes_newest = self.congestion.get_mut(lane).is_some_and(|congestion| {
             congestion.observe(now, now - oldest.since, oldest.patience);
             congestion.prefers_newest(now, newest.since, self.served_at, waiting.len())

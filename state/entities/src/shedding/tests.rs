@@ -35,7 +35,8 @@ impl Model {
     /// Runs for `millis`. Each class of `load` has one arrival per period.
     fn run(&mut self, millis: u64, load: &[(Option<Criticality>, u64)]) {
         for _ in 0..millis {
-            let (now, mut shed) = (self.start + Duration::from_millis(self.now), Vec::new());
+            let now = self.start + Duration::from_millis(self.now);
+            let mut shed = Vec::new();
             for &(criticality, _) in load.iter().filter(|it| self.now.is_multiple_of(it.1)) {
                 let deadline = Some(now + Duration::from_millis(self.timeout));
                 let terms = Terms {
@@ -109,7 +110,8 @@ fn fixed_number_of_callers_is_never_refused() {
 
 #[test]
 fn overload_spares_critical_calls_and_deliveries() {
-    let (critical, sheddable) = (Some(Criticality::Critical), Some(Criticality::Sheddable));
+    let critical = Some(Criticality::Critical);
+    let sheddable = Some(Criticality::Sheddable);
     let mut model = Model::new(10, 30_000);
     model.run(
         20_000,
@@ -155,7 +157,8 @@ fn pause_refuses_only_calls_that_would_take_too_much_memory() {
 
 #[test]
 fn repetition_joins_the_waiting_request_or_outlives_it() {
-    let (start, mut shed) = (Instant::now(), Vec::new());
+    let start = Instant::now();
+    let mut shed = Vec::new();
     let at = |seconds| start + Duration::from_secs(seconds);
     let mut backlog = Backlog::new(start, 256);
     for (request, id, deadline) in [("a", 1, 30), ("b", 2, 5), ("a2", 1, 30), ("b2", 2, 30)] {

@@ -132,7 +132,9 @@ impl<A: EventSourced> PersistentOptions<A> {
     {
         let journal = journal.clone();
         Child::actor(id, move |init| {
-            let (instance, journal, options) = (factory(init), journal.clone(), self.clone());
+            let instance = factory(init);
+            let journal = journal.clone();
+            let options = self.clone();
             async move {
                 let actor = instance.await.map_err(Into::into)?;
                 Ok(options.actor(actor, &journal))

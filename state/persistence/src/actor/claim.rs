@@ -45,7 +45,8 @@ impl Claim {
         if self.is_reserved {
             return Ok(());
         }
-        let (name, actor_type) = (self.journal.name(), TypeId::of::<A>());
+        let name = self.journal.name();
+        let actor_type = TypeId::of::<A>();
         let mut in_use = IN_USE.locked();
         let types = in_use.entry(self.store_address()).or_default();
         let mut others = types.iter().filter(|users| users.actor_type != actor_type);
@@ -89,7 +90,8 @@ impl Drop for Claim {
         if !self.is_reserved {
             return;
         }
-        let (store, name) = (self.store_address(), self.journal.name());
+        let store = self.store_address();
+        let name = self.journal.name();
         let mut in_use = IN_USE.locked();
         let Some(types) = in_use.get_mut(&store) else {
             return;

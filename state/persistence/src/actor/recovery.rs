@@ -184,7 +184,9 @@ async fn replay<A: EventSourced>(
     from: Recovered<A::State>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
-    let (mut state, mut last, mut bytes) = (from.state, from.last, from.bytes);
+    let mut state = from.state;
+    let mut last = from.last;
+    let mut bytes = from.bytes;
     let snapshot = last;
     let mut replay = journal.replay(last + 1..);
     let mut progress = Progress::new(journal);
@@ -358,7 +360,9 @@ mod tests {
         let taken = store.inner.recoveries.acquire().await.expect("it is free");
         let system = System::new("test");
         let spawn = || system.spawn(PersistentOptions::new().actor(Idle, &store.journal("idle")));
-        let (stopped, killed, patient) = (spawn(), spawn(), spawn());
+        let stopped = spawn();
+        let killed = spawn();
+        let patient = spawn();
         tokio::time::sleep(Duration::from_secs(100)).await;
         stopped.stop();
         killed.kill();

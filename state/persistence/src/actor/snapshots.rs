@@ -303,7 +303,8 @@ impl Drop for IsSaving {
 
 impl Saving {
     async fn run(self, encode: Encode) {
-        let (journal, sequence) = (&self.journal, self.sequence);
+        let journal = &self.journal;
+        let sequence = self.sequence;
         if let Err(error) = self.save(encode).await {
             tracing::warn!(journal = %Abbreviated(journal.name()), sequence, %error, "failed to save a snapshot; no events are lost, but recovery takes longer");
         }

@@ -75,7 +75,8 @@ pub trait Stored: Sized {
     /// Encodes the value, and returns it as a recovery would. Not part of the public API.
     #[doc(hidden)]
     fn encode_and_decode(&self, into: &mut Vec<u8>) -> Result<Self, CodecError> {
-        let ((name, version), start) = (self.format(), into.len());
+        let (name, version) = self.format();
+        let start = into.len();
         self.encode(into)?;
         Self::decode(name, version, &into[start..])
     }

@@ -131,7 +131,8 @@ impl Backup {
         mut live: Option<&mut StoreFiles>,
     ) -> Result<Drill, BackupError> {
         if let Some(live) = live.as_deref_mut() {
-            let (backup, store) = (self.info()?.store, live.view()?.store());
+            let backup = self.info()?.store;
+            let store = live.view()?.store();
             if backup != store {
                 return Err(BackupError::OtherStore { backup, store });
             }

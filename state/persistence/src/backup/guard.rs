@@ -29,7 +29,8 @@ pub(super) fn check_continues(
     let Some(last) = backup.manifest.segments.last() else {
         return Ok(());
     };
-    let (file, position) = (file_of(last.segment), last.end.position);
+    let file = file_of(last.segment);
+    let position = last.end.position;
     let lost = |what: String| Err(BackupError::SourceLostData { what });
     let same = store.iter().find(|header| header.segment == last.segment);
     if let Some(header) = same

@@ -117,7 +117,8 @@ impl Manifest {
                 position,
                 previous,
             } = kept.end;
-            let (file, first) = (file_of(kept.segment), kept.first);
+            let file = file_of(kept.segment);
+            let first = kept.first;
             let latest = kept.latest_ms;
             let _ = writeln!(
                 text,
@@ -126,7 +127,9 @@ impl Manifest {
         }
         let older = self.cuts.len().saturating_sub(CUTS_MAX);
         for cut in &self.cuts[older..] {
-            let (position, at, written) = (cut.position, cut.at_ms, cut.written_ms);
+            let position = cut.position;
+            let at = cut.at_ms;
+            let written = cut.written_ms;
             let _ = writeln!(text, "cut {position} at {at} written {written}");
         }
         let checksum = crc32c::crc32c(text.as_bytes());

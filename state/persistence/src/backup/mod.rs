@@ -305,7 +305,8 @@ impl Store {
     /// Dropping the future does not stop the backup. If the backup is interrupted in another way,
     /// the previous one stays intact, and the next run continues from it.
     pub async fn backup(&self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
-        let (store, mut backup) = (self.clone(), to.into());
+        let store = self.clone();
+        let mut backup = to.into();
         let run = move || store.back_up(&mut backup);
         crate::store::blocking_long(self, run).await
     }

@@ -60,7 +60,9 @@ impl fmt::Display for Utc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = (self.0 / 1000) as i64;
         let (year, month, day) = date_of(seconds / DAY_S);
-        let (hour, minute, second) = (seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
+        let hour = seconds / 3600 % 24;
+        let minute = seconds / 60 % 60;
+        let second = seconds % 60;
         write!(
             f,
             "{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02} UTC"
@@ -85,7 +87,8 @@ fn time(text: &str) -> Option<u64> {
     };
     let mut date = date.splitn(3, '-');
     let year = date.next().filter(|year| year.len() == 4)?;
-    let (year, month) = (number(year, 9999)?, number(date.next()?, 12)?);
+    let year = number(year, 9999)?;
+    let month = number(date.next()?, 12)?;
     let day = number(date.next()?, 31)?;
     let days = days_to(year, month, day);
     // An invalid date, such as February 30, converts back to another date.
@@ -93,7 +96,8 @@ fn time(text: &str) -> Option<u64> {
         return None;
     }
     let mut clock = clock.splitn(3, ':');
-    let (hour, minute) = (number(clock.next()?, 23)?, number(clock.next()?, 59)?);
+    let hour = number(clock.next()?, 23)?;
+    let minute = number(clock.next()?, 59)?;
     let (seconds, fraction) = match clock.next() {
         None => ("00", "0"),
         Some(seconds) => seconds.split_once('.').unwrap_or((seconds, "0")),
@@ -125,7 +129,8 @@ fn days_to(year: i64, month: i64, day: i64) -> i64 {
 
 fn date_of(days: i64) -> (i64, i64, i64) {
     let days = days + 719_468;
-    let (era, day) = (days / 146_097, days % 146_097);
+    let era = days / 146_097;
+    let day = days % 146_097;
     let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
     let day = day - (year * 365 + year / 4 - year / 100);
     let month = (day * 5 + 2) / 153;

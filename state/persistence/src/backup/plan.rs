@@ -31,10 +31,8 @@ pub(super) struct Diverged {
 /// Checks that the backup can continue with this store. The store must have the same entries as the
 /// backup at the same positions.
 pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Diverged> {
-    let (own, store) = (
-        without_openings(&backup.histories),
-        without_openings(&newest.histories),
-    );
+    let own = without_openings(&backup.histories);
+    let store = without_openings(&newest.histories);
     let Some(last) = own.last() else {
         return Ok(());
     };
@@ -187,7 +185,9 @@ mod tests {
 
     #[test]
     fn diverged_store_is_refused() {
-        let (a, b, c) = (history(1, 0), history(2, 15), history(3, 12));
+        let a = history(1, 0);
+        let b = history(2, 15);
+        let c = history(3, 12);
         let check = |backup_has: &[History], store_has: &[History]| {
             let backup = backup(backup_has, &[kept(1, 0, 15)]);
             check_history(&backup, &header(2, 20, store_has)).map_err(|error| error.position)

@@ -41,7 +41,8 @@ impl Reading<'_> {
         match moment {
             Moment::Newest => Ok(*last),
             Moment::Position(position) if position > last.end.position => {
-                let (end, at) = (last.end.position, Utc(cut.at_ms));
+                let end = last.end.position;
+                let at = Utc(cut.at_ms);
                 out_of_reach(format!("it ends at position {end}; it was made at {at}"))
             }
             Moment::Position(position) => {

@@ -144,8 +144,10 @@ impl Writing<'_> {
             ..header.clone()
         };
         self.shared.index().format = new.format;
-        let (place, limit) = (new.place(), self.end.position);
-        let (shared, frame) = (&self.shared, &mut self.frame);
+        let place = new.place();
+        let limit = self.end.position;
+        let shared = &self.shared;
+        let frame = &mut self.frame;
         let mut out = Out::new(self.storage, &file, 0, &mut self.buffer);
         out.put(0, &new.encode());
         let mut expected = start_of(&new);
@@ -165,7 +167,8 @@ impl Writing<'_> {
             for _ in 0..left {
                 let (entry, _) = Entry::take(&mut body)?;
                 let offset = frame.push(&entry);
-                let (mut index, mut types) = (shared.index(), shared.types_mut());
+                let mut index = shared.index();
+                let mut types = shared.types_mut();
                 take_over(&mut index, &mut types, &entry, kept.segment as u32, offset)?;
             }
             let head = FrameHead {

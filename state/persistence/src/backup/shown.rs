@@ -23,7 +23,8 @@ use super::Backup;
 /// backup::register(&system, "orders", "/mnt/backup");
 /// ```
 pub fn register(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBuf>) {
-    let (path, place) = (format!("backup/{}", store.into()), place.into());
+    let path = format!("backup/{}", store.into());
+    let place = place.into();
     system.setups().add(move || {
         let found = Found::look(&place);
         let setup = Setup::new("backup", path.clone())

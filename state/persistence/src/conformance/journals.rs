@@ -90,7 +90,8 @@ fn conflict(reopened: &mut Reopened<'_>) {
 
 fn together(reopened: &mut Reopened<'_>) {
     let store = reopened.reopen();
-    let (a, b) = (store.journal("a"), store.journal("b"));
+    let a = store.journal("a");
+    let b = store.journal("b");
     let refused = store
         .transaction()
         .append(&a, Expected::At(0), &[event("no")])

@@ -28,7 +28,8 @@ fn read(storage: &dyn Storage, file: &FileName, offset: u64, length: usize) -> V
 }
 
 fn kept(open: Open<'_>) {
-    let (a, b) = (name("a"), name("b-2.x"));
+    let a = name("a");
+    let b = name("b-2.x");
     let mut storage = open();
     storage.claim(Epoch(0)).expect("a claim");
     assert_eq!(storage.list().expect("a list"), []);

@@ -123,8 +123,9 @@ impl Existing {
             if self.unlisted.start > resumed {
                 crate::pool::yield_now().await;
             }
-            let (Range { start, end }, mut numbers, rest) =
-                (self.unlisted.clone(), Vec::new(), &mut self.rest);
+            let Range { start, end } = self.unlisted.clone();
+            let mut numbers = Vec::new();
+            let rest = &mut self.rest;
             let mut add = |number, journal: &Journal| {
                 numbers.push(number);
                 rest.extend(Rest::of(number, journal, &filter.follow).filter(|_| number < end));
@@ -163,7 +164,9 @@ impl Existing {
         } else {
             u64::MAX
         };
-        let (mut left, mut visited, mut share) = (0, 0, 1.0);
+        let mut left = 0;
+        let mut visited = 0;
+        let mut share = 1.0;
         let has_states = filter.knows_states(shared) == Some(true);
         let mut add = |number, journal: &Journal| {
             let rest =
@@ -311,7 +314,8 @@ pub(super) async fn find_deleted(
     if follow.without_deleted {
         return Ok(None);
     }
-    let (shared, follow) = (store.inner.shared.clone(), follow.clone());
+    let shared = store.inner.shared.clone();
+    let follow = follow.clone();
     let search = async move {
         if let Some(table) = &shared.rows {
             let test = |name: &str, it: &crate::rows::head::Head| {
@@ -329,7 +333,8 @@ pub(super) async fn find_deleted(
         let mut error = None;
         let mut visit = |_, it: &Journal| {
             if !super::selection::is_state(it) && it.deleted > 0 && follow.has_journal(&it.name) {
-                let (journal, first) = (it.name.clone(), it.deleted + 1);
+                let journal = it.name.clone();
+                let first = it.deleted + 1;
                 error = Some(FollowError::Deleted { journal, first });
             }
             error.is_none()
@@ -355,14 +360,12 @@ struct Appended {
 impl Appended {
     /// Reads the appends up to the current end of the log.
     async fn read(&mut self, shared: &Shared, journals: Range<u64>) -> Result<(), FollowError> {
-        let (
-            end,
-            Self {
-                begun,
-                tail,
-                firsts,
-            },
-        ) = (shared.index().position, self);
+        let end = shared.index().position;
+        let Self {
+            begun,
+            tail,
+            firsts,
+        } = self;
         tail.read(shared, end, &mut |frame| {
             for (position, entry) in frame.entries() {
                 let is_change = matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;

@@ -133,7 +133,8 @@ impl Follower {
     /// See [`FollowError`].
     pub async fn page(&mut self) -> Result<Batch, FollowError> {
         self.is_done();
-        let (shared, keep) = (&self.store.inner.shared, self.follow.keep);
+        let shared = &self.store.inner.shared;
+        let keep = self.follow.keep;
         self.bookmark.move_to(shared, self.segment, keep);
         if let Some(name) = &self.follow.name {
             self.store.remember(name, &self.bookmark).await;
@@ -164,8 +165,10 @@ impl Follower {
 
     /// Reads one batch of the available events.
     async fn read(&mut self) -> Result<Batch, FollowError> {
-        let (reading, store) = (self.reading.take(), self.store.clone());
-        let (follow, cursor) = (self.follow.clone(), self.cursor.clone());
+        let reading = self.reading.take();
+        let store = self.store.clone();
+        let follow = self.follow.clone();
+        let cursor = self.cursor.clone();
         let read = async move {
             let shared = &store.inner.shared;
             let mut reading = match reading {

@@ -102,8 +102,10 @@ impl Names {
     ) -> Result<(), FollowError> {
         let ahead = self.ahead.take();
         let ahead = ahead.filter(|ahead| ahead.position() > reader.position());
-        let (mut ahead, known) = (ahead.unwrap_or(*reader), &mut self.known);
-        let (end, mut bytes) = (shared.index().position, 0);
+        let mut ahead = ahead.unwrap_or(*reader);
+        let known = &mut self.known;
+        let end = shared.index().position;
+        let mut bytes = 0;
         let search = ahead
             .read(shared, end, &mut |frame| {
                 for (_, entry) in frame.entries() {

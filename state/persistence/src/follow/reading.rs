@@ -204,7 +204,8 @@ fn add_frame(
     let is_change =
         |entry: &Entry<'_>| matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
     // The names come first, so that a frame is added as a whole or not at all.
-    let (mut journals, mut unnamed) = (Vec::new(), Vec::new());
+    let mut journals = Vec::new();
+    let mut unnamed = Vec::new();
     for (_, entry) in new().filter(|(_, entry)| is_change(entry)) {
         match filter.journal(shared, entry.subject) {
             Ok(Some(name)) if entry.kind == Kind::State => {
@@ -219,7 +220,8 @@ fn add_frame(
         return Err(Problem::Unnamed(unnamed));
     }
     let mut journals = journals.into_iter();
-    let (mut open_transaction, before) = (None, batch.len());
+    let mut open_transaction = None;
+    let before = batch.len();
     for (position, entry) in new() {
         let transaction = open_transaction.unwrap_or(position);
         open_transaction = entry.is_more.then_some(transaction);

@@ -187,7 +187,8 @@ impl Filter {
         if let Some(has_states) = self.knows_states(shared) {
             return Ok(has_states);
         }
-        let (follow, mut has_events) = (&self.follow, false);
+        let follow = &self.follow;
+        let mut has_events = false;
         let mut visit = |_, it: &index::Journal| {
             has_events = it.last > 0 && !is_state(it) && follow.has_journal(&it.name);
             !has_events

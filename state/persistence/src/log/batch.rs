@@ -47,7 +47,8 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<(), StorageError
     }
     let mut note = [0; NOTE];
     storage.reader().read_at(&file(), 0, &mut note).await?;
-    let (segment, mut offset) = (file_of(u64_at(&note, 0)), u64_at(&note, 8));
+    let segment = file_of(u64_at(&note, 0));
+    let mut offset = u64_at(&note, 8);
     // If the note is torn, the batch was never started.
     if crc32c::crc32c(&note[..16]) == u32_at(&note, 16) && length(&segment).is_some() {
         let mut source = Buffered::new(storage.reader(), segment.clone(), PIECE);

@@ -143,7 +143,8 @@ impl Transaction {
         {
             return Err(error.clone());
         }
-        let (bytes, bytes_max) = (self.size(), TRANSACTION_MAX);
+        let bytes = self.size();
+        let bytes_max = TRANSACTION_MAX;
         match bytes > bytes_max {
             true => Err(AppendError::TooLarge { bytes, bytes_max }),
             false => Ok(()),
@@ -291,7 +292,8 @@ impl Log {
 
     /// Returns the format of a new segment, if these transactions need one.
     fn next_segment_for<T: Borrow<Transaction>>(&self, all: &[T], size: usize) -> Option<u32> {
-        let (mut erases, mut is_requested) = (false, false);
+        let mut erases = false;
+        let mut is_requested = false;
         for transaction in all.iter().map(T::borrow) {
             is_requested |= matches!(transaction, Transaction::InNewSegment(_));
             erases |= (transaction.writes().iter()).any(|write| write.kind == Kind::Erased);
@@ -390,7 +392,8 @@ impl Log {
             time_ms,
         };
         let (bytes, checksum) = self.frame.finish(head);
-        let (file, end) = (&self.segment.file, self.segment.end);
+        let file = &self.segment.file;
+        let end = self.segment.end;
         if let Err(error) = self.storage.io().append(file, end, bytes).await {
             // A partly written frame must not stay in front of the next frame.
             let is_cut = error.kind == StorageErrorKind::Full
@@ -406,7 +409,8 @@ impl Log {
             return Err(error);
         }
         self.segment.end = end + bytes.len() as u64;
-        let (writer, segment) = ((self.shared.store, self.epoch), &self.segment);
+        let writer = (self.shared.store, self.epoch);
+        let segment = &self.segment;
         self.recorder
             .record(&mut *self.storage, writer, &segment.file, segment.end)
             .await;

@@ -71,7 +71,8 @@ mod tests {
 
     #[test]
     fn old_openings_are_forgotten_without_refusing_their_readers() {
-        let (mut histories, mut seen) = (Vec::new(), Vec::new());
+        let mut histories = Vec::new();
+        let mut seen = Vec::new();
         for first in 0..300 {
             open(&mut histories, (first * 10, first % 100 == 0), LOG_OPENINGS).unwrap();
             seen.push((histories.last().unwrap().id, first * 10 + 10));

@@ -171,7 +171,8 @@ impl Log {
                 (segments, Some(Box::new(indexer)))
             }
         };
-        let (headers, end) = (&segments.headers, &segments.end);
+        let headers = &segments.headers;
+        let end = &segments.end;
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());
 
         let newest = headers.iter().map(|header| header.epoch).max();
@@ -315,7 +316,8 @@ impl Log {
         };
         let first = self.position;
         self.write_frame(time_ms).await?;
-        let (mut index, mut types) = (self.shared.index(), self.shared.types_mut());
+        let mut index = self.shared.index();
+        let mut types = self.shared.types_mut();
         index.begin(self.segment.number as u32, first);
         index.position = self.position;
         for (entry, offset) in entries {
@@ -349,7 +351,8 @@ impl Log {
             segment::write_table(&mut *self.storage, &self.shared, &finished, epoch).await?;
             if let Some(indexer) = &mut self.indexer {
                 // The size of the frames locates the table.
-                let (number, bytes) = (segment.number as u32, segment.end.offset - header::LENGTH);
+                let number = segment.number as u32;
+                let bytes = segment.end.offset - header::LENGTH;
                 self.shared.index().finish(number, bytes);
                 indexer.scanned.push(number);
             }

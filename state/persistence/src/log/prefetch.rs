@@ -87,7 +87,8 @@ impl Prefetch {
         upcoming: &[Upcoming],
         bytes: usize,
     ) -> Result<Self, ReadError> {
-        let (mut plan, mut left) = (Self::default(), bytes.min(BYTES_MAX));
+        let mut plan = Self::default();
+        let mut left = bytes.min(BYTES_MAX);
         if shared.reader.as_ranges().is_none() {
             plan.covered = upcoming.len();
             return Ok(plan);
@@ -208,12 +209,14 @@ impl Spans {
     /// Reads these places, and merges those that are close together.
     async fn read(shared: &Shared, mut places: Vec<(Place, usize)>) -> Result<Self, ReadError> {
         places.sort_unstable();
-        let (mut ranges, mut bounds) = (Vec::new(), Vec::new());
+        let mut ranges = Vec::new();
+        let mut bounds = Vec::new();
         let is_close = |(a, length): &(Place, usize), (b, _): &(Place, usize)| {
             a.0 == b.0 && (b.1 - a.1) as usize <= length + GAP_MAX
         };
         for close in places.chunk_by(is_close) {
-            let ((first, _), ((_, last), length)) = (close[0], close[close.len() - 1]);
+            let (first, _) = close[0];
+            let ((_, last), length) = close[close.len() - 1];
             ranges.push(range(first, 0..(last - first.1) as usize + length));
             bounds.push((first, last));
         }
@@ -225,7 +228,9 @@ impl Spans {
     /// Reads the rest of the last entry of each span. All other entries are complete.
     async fn complete_entries(&mut self, shared: &Shared) -> Result<(), ReadError> {
         // The lengths have not been verified yet, so their sum needs a limit.
-        let (mut ranges, mut incomplete, mut left) = (Vec::new(), Vec::new(), BYTES_MAX);
+        let mut ranges = Vec::new();
+        let mut incomplete = Vec::new();
+        let mut left = BYTES_MAX;
         for (&place, Span { last, bytes }) in &mut self.0 {
             let start = (*last - place.1) as usize;
             let length = bytes.get(start..start + PREFIX).map_or(0, Entry::length);

@@ -181,7 +181,8 @@ impl Cursor {
     pub(crate) async fn written_ms(mut self, shared: &Shared) -> Result<u64, ReadError> {
         self.find_run(shared, 1, 1).await?;
         let Some(run) = &self.run else { return Ok(0) };
-        let (segment, offset) = (run.segment, run.offsets[run.at]);
+        let segment = run.segment;
+        let offset = run.offsets[run.at];
         let bytes = entry_bytes(shared, &self.prefetched, segment, offset, ENTRY_MIN).await?;
         match check_entry(shared, segment, offset, &bytes)?.is_copy {
             true => Ok(0),
@@ -197,7 +198,8 @@ impl Cursor {
         bytes_max: usize,
         events_max: usize,
     ) -> Result<bool, ReadError> {
-        let (bytes, events) = (bytes_max - batch.size(), events_max - batch.len());
+        let bytes = bytes_max - batch.size();
+        let events = events_max - batch.len();
         if !self.has_entries() && !self.find_run(shared, bytes, events).await? {
             self.prefetched = Prefetched::default();
             return Ok(false);
@@ -250,7 +252,8 @@ impl Cursor {
                 }),
             };
         };
-        let (first, segment) = (run.first, run.segment);
+        let first = run.first;
+        let segment = run.segment;
         // If the run has grown since the last lookup, only its new offsets are copied.
         let passed = match &self.run {
             Some(old) if old.first == first && old.segment == segment => {
@@ -358,9 +361,12 @@ impl Cursor {
         run: &OpenRun,
         likely: usize,
     ) -> Result<usize, ReadError> {
-        let (mut low, mut middle, mut high) = (0, likely, run.offsets.len());
+        let mut low = 0;
+        let mut middle = likely;
+        let mut high = run.offsets.len();
         while high - low > 1 {
-            let (segment, offset) = (run.segment, run.offsets[middle]);
+            let segment = run.segment;
+            let offset = run.offsets[middle];
             let length = run.entry_length.max(ENTRY_MIN);
             let bytes = entry_bytes(shared, &self.prefetched, segment, offset, length).await?;
             let entry = check_entry(shared, segment, offset, &bytes)?;
@@ -452,7 +458,8 @@ impl OpenRun {
         if buffer.len() < wanted {
             *buffer = vec![0; wanted];
         }
-        let (file, into) = (file_of(self.segment.into()), &mut buffer[..wanted]);
+        let file = file_of(self.segment.into());
+        let into = &mut buffer[..wanted];
         let read = shared.reader.read_at(&file, start.into(), into).await?;
         Ok((&buffer[..read], end))
     }
@@ -491,7 +498,8 @@ async fn read_whole(
     prefetched: &Prefetched,
     located: Located,
 ) -> Result<(u32, u32, Vec<u8>), ReadError> {
-    let (segment, offset) = (located.segment, located.offset);
+    let segment = located.segment;
+    let offset = located.offset;
     let length = likely_length(located.length, 1);
     let bytes = entry_bytes(shared, prefetched, segment, offset, length).await?;
     let entry = check_entry(shared, segment, offset, &bytes)?;
@@ -524,7 +532,8 @@ async fn entry_bytes(
     if let Some(bytes) = prefetched.entry(segment, offset) {
         return Ok(bytes.to_vec());
     }
-    let (file, mut bytes) = (file_of(segment.into()), vec![0; length]);
+    let file = file_of(segment.into());
+    let mut bytes = vec![0; length];
     let read = shared
         .reader
         .read_at(&file, offset.into(), &mut bytes)
@@ -540,7 +549,8 @@ async fn complete_entry(
     offset: u32,
     mut bytes: Vec<u8>,
 ) -> Result<Vec<u8>, ReadError> {
-    let (file, read) = (file_of(segment.into()), bytes.len());
+    let file = file_of(segment.into());
+    let read = bytes.len();
     let too_long = super::TRANSACTION_MAX + HEAD_MAX;
     let length = match bytes.len() >= PREFIX {
         true => Entry::length(&bytes),

@@ -223,7 +223,8 @@ async fn ends_in_a_prefix(
     }
     let claimed = FrameHead::length_claimed(source.at(offset, HEADER).await?);
     let bytes = source.at(offset, claimed.unwrap_or(HEADER)).await?;
-    let (position, previous) = (expected.position, expected.previous);
+    let position = expected.position;
+    let previous = expected.previous;
     Ok(FrameHead::is_cut_short(
         place, offset, bytes, position, previous,
     ))

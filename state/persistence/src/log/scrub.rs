@@ -75,7 +75,8 @@ impl Pacer {
     /// Returns how long `bytes` must wait for their share of the shared rate.
     fn reserve_shared(&self, bytes: u64) -> Duration {
         let shared = SHARED_UNTIL.get();
-        let (now, mut until) = (env::now(), shared.locked());
+        let now = env::now();
+        let mut until = shared.locked();
         let start = until.map_or(now, |until| until.max(now));
         *until = Some(start + time_for(bytes, self.bytes_per_second.max(SHARED_RATE)));
         start - now

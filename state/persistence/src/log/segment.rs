@@ -88,7 +88,8 @@ pub(crate) async fn write_table(
     let segment = finished.number as u32;
     let mut body = Vec::new();
     let runs = {
-        let (index, types) = (shared.index(), shared.types());
+        let index = shared.index();
+        let types = shared.types();
         table::encode(&index, &types, segment, finished.touched, start, &mut body)
     };
     frame.body().append(&mut body);

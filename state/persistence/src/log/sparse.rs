@@ -107,7 +107,8 @@ mod tests {
     fn sparse_map_behaves_like_an_ordered_map_and_shrinks() {
         for_seeds(20, |seed| {
             let mut random = Random::new(seed);
-            let (mut sparse, mut model) = (Sparse::default(), BTreeMap::new());
+            let mut sparse = Sparse::default();
+            let mut model = BTreeMap::new();
             for step in 0..1000 {
                 let key = random.below(200) + (random.below(2) << 40);
                 assert_eq!(sparse.get(key), model.get(&key));

@@ -268,7 +268,8 @@ impl Survey {
         bound: Option<u64>,
         visit: impl FnMut(&Found),
     ) -> Result<End, ScanError> {
-        let (place, mut source) = (header.place(), self.source(header.segment));
+        let place = header.place();
+        let mut source = self.source(header.segment);
         match self.is_replicated {
             true => {
                 let length = self.length(header.segment);
@@ -417,7 +418,8 @@ impl Survey {
         header: &Header,
         bound: Option<u64>,
     ) -> Result<Option<Found>, OpenError> {
-        let (place, length) = (header.place(), self.length(header.segment));
+        let place = header.place();
+        let length = self.length(header.segment);
         let Some(at) = length.checked_sub(table::TRAILER as u64) else {
             return Ok(None);
         };
@@ -446,7 +448,8 @@ impl Survey {
         let offset = found.offset;
         let start = offset + HEADER as u64;
         let segment = header.segment as u32;
-        let (index, types) = (&mut self.index, &mut self.types);
+        let index = &mut self.index;
+        let types = &mut self.types;
         if table::decode(index, types, segment, start, found.body()).is_none() {
             let what = "its index table has a valid checksum, but is malformed";
             return Err(self.refusal(Damage::new(header.segment, offset, what)));
@@ -460,8 +463,10 @@ impl Survey {
         bound: Option<u64>,
     ) -> Result<End, OpenError> {
         let number = header.segment;
-        let (mut index, mut types) = (take(&mut self.index), take(&mut self.types));
-        let (mut nonsense, mut deferred) = (None, Deferred::default());
+        let mut index = take(&mut self.index);
+        let mut types = take(&mut self.types);
+        let mut nonsense = None;
+        let mut deferred = Deferred::default();
         let scanned = self
             .scan(header, start_of(header), bound, |found| {
                 let mut offset = found.offset + HEADER as u64;
@@ -491,7 +496,8 @@ impl Survey {
                 if self.on_damage == OnDamage::GiveUpFrom(expected.position) =>
             {
                 self.has_given_up = true;
-                let (offset, position) = (expected.offset, expected.position);
+                let offset = expected.offset;
+                let position = expected.position;
                 tracing::warn!(file = %file_of(number), offset, position, "deleted the log from the damage on, as requested");
                 End::given_up(expected)
             }

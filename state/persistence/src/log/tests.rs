@@ -304,7 +304,8 @@ fn random_writes_during_compaction_lose_nothing() {
 #[test]
 fn refusal_fails_only_its_own_series_within_a_frame() {
     let mut written = Written::new(1);
-    let (one, other) = (Series::default(), Series::default());
+    let one = Series::default();
+    let other = Series::default();
     let event = |series: &Series, expected| {
         let write = Write {
             expected,
@@ -362,7 +363,8 @@ fn deleted_journals_leave_nothing_in_the_index() {
 #[test]
 fn cursors_read_uneven_entries_from_any_event_while_the_log_changes() {
     for_seeds(20, |seed| {
-        let (mut random, mut written) = (Random::new(seed), Written::new(seed));
+        let mut random = Random::new(seed);
+        let mut written = Written::new(seed);
         let mut cursors = Vec::new();
         for _ in 0..60 {
             let mut entry = write(0, Kind::Events, 0, &[]);
@@ -380,8 +382,10 @@ fn cursors_read_uneven_entries_from_any_event_while_the_log_changes() {
             let last = written.journals[0].last;
             cursors.push(Cursor::new(0, 1 + random.below(last)));
             for cursor in cursors.iter_mut().rev().take(8) {
-                let (first, mut batch) = (cursor.next(), Batch::default());
-                let (bytes, events) = (1 << random.below(16), 1 << random.below(6));
+                let first = cursor.next();
+                let mut batch = Batch::default();
+                let bytes = 1 << random.below(16);
+                let events = 1 << random.below(6);
                 block_on(cursor.read(&written.log.shared, &mut batch, bytes, events)).unwrap();
                 let found = batch.events().map(|(at, event)| (at, event.payload[0]));
                 assert!(found.eq((first..cursor.next()).map(|at| (at, at as u8))));

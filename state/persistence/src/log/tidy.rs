@@ -238,7 +238,8 @@ async fn write_again(
     piece: usize,
     submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
-    let (mut journals, next) = (Vec::new(), u64::from(segment) + 1);
+    let mut journals = Vec::new();
+    let next = u64::from(segment) + 1;
     // The table is a shortcut that avoids reading all index files. It can be missing.
     if shared.index().has_files() {
         if shared.index().usage().needs_before(next) {
@@ -271,7 +272,8 @@ async fn write_again(
 
 /// Returns what these journals need of the oldest segment.
 async fn needs_of(shared: &Shared, journals: &[u64], segment: u32) -> Result<Vec<Need>, Stopped> {
-    let (mut needs, is_wanted) = (Vec::new(), |run: &Run| run.segment <= segment);
+    let mut needs = Vec::new();
+    let is_wanted = |run: &Run| run.segment <= segment;
     for &number in journals {
         let add = |journal: &Journal| {
             let runs = journal.runs.iter().filter(|run| run.segment == segment);
@@ -319,7 +321,8 @@ async fn copy_needs(
     needs: &[Need],
     copies: &mut Copies<'_, impl Submit>,
 ) -> Result<(), Stopped> {
-    let (upcoming, mut covered) = (Vec::from_iter(needs.iter().map(Need::upcoming)), 0);
+    let upcoming = Vec::from_iter(needs.iter().map(Need::upcoming));
+    let mut covered = 0;
     for (at, need) in needs.iter().enumerate() {
         if at == covered {
             let prefetch = Prefetch::new(shared, &upcoming[at..], copies.piece).await?;
@@ -388,7 +391,8 @@ impl<S: Submit> Copies<'_, S> {
             let Some((mut first, _)) = batch.events().next() else {
                 return Ok(());
             };
-            let (mut records, mut count) = (Vec::with_capacity(batch.size().min(PIECE)), 0);
+            let mut records = Vec::with_capacity(batch.size().min(PIECE));
+            let mut count = 0;
             for (sequence, record) in batch.events() {
                 if count > 0 && records.len() + record.payload.len() > COMBINED_MAX {
                     let earlier = std::mem::take(&mut records);

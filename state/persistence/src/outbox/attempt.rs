@@ -75,7 +75,8 @@ where
 fn read<T: Stored>(bytes: &[u8], attempt: u32) -> Result<Delivery<T>, NotDelivered> {
     let letter = Letter::take(bytes).ok_or_else(|| NotDelivered::permanent("it cannot be read"))?;
     let message = T::decode(letter.name, letter.version, letter.payload).map_err(|error| {
-        let (name, version) = (letter.name, letter.version);
+        let name = letter.name;
+        let version = letter.version;
         let what = format!("{name:?} version {version} cannot be read by this program: {error}");
         NotDelivered::permanent(what)
     })?;

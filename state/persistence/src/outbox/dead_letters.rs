@@ -188,7 +188,9 @@ impl Inner {
     /// Deletes the events up to the last unreadable one, after it has moved their dead letters to
     /// the end.
     pub(super) async fn discard_damaged(&self) -> Result<(), OutboxError> {
-        let (journal, mut letters, mut damaged) = (&self.dead, BTreeSet::new(), 0);
+        let journal = &self.dead;
+        let mut letters = BTreeSet::new();
+        let mut damaged = 0;
         let all = journal.first_sequence()..=journal.last_sequence();
         let replay = journal
             .replay_past_damage(all, &mut |piece| {
@@ -204,7 +206,8 @@ impl Inner {
             .await;
         replay?;
         for &sequence in letters.range(..damaged) {
-            let (mut replay, taken) = (journal.replay(sequence..=sequence), numbers(&[sequence]));
+            let mut replay = journal.replay(sequence..=sequence);
+            let taken = numbers(&[sequence]);
             let letter = replay.next().await?.and_then(|events| events.iter().next());
             if let Some(Event {
                 name,

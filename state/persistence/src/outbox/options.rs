@@ -114,7 +114,8 @@ impl SenderOptions {
         F: Fn(Delivery<T>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<(), NotDelivered>> + Send + 'static,
     {
-        let (outbox, deliver) = (outbox.clone(), Arc::new(deliver));
+        let outbox = outbox.clone();
+        let deliver = Arc::new(deliver);
         Child::task(id, move |context| {
             Sender::run(outbox.clone(), self.clone(), deliver.clone(), context)
         })

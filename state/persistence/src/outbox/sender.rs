@@ -164,7 +164,8 @@ where
             .begin(Instant::now().into_std(), self.dice.roll())
         {
             let bytes = self.bytes_of(begin.id).await?;
-            let (options, deliver) = (self.options.clone(), self.deliver.clone());
+            let options = self.options.clone();
+            let deliver = self.deliver.clone();
             let task = self.running.spawn(erased(async move {
                 attempt::<T, F, Fut>(&bytes, begin.attempt, &options, &deliver).await
             }));

@@ -53,7 +53,8 @@ fn run_to_end(future: Pin<&mut dyn Future<Output = ()>>) {
 
 /// Waits until one of two futures has finished.
 pub(crate) async fn race(one: impl Future, other: impl Future) {
-    let (mut one, mut other) = (pin!(one), pin!(other));
+    let mut one = pin!(one);
+    let mut other = pin!(other);
     std::future::poll_fn(|cx| {
         match one.as_mut().poll(cx).is_ready() || other.as_mut().poll(cx).is_ready() {
             true => Poll::Ready(()),

@@ -89,7 +89,8 @@ impl Task {
         if self.is_simulated || !std::mem::take(&mut state.is_on_runtime) {
             return;
         }
-        let (proxy, phase) = (state.proxy.take(), state.phase);
+        let proxy = state.proxy.take();
+        let phase = state.phase;
         drop(state);
         match phase {
             Phase::Scheduled => self.lane.push(self.clone()),
@@ -142,7 +143,8 @@ impl Task {
     }
 
     fn dispatch(self: &Arc<Self>, state: MutexGuard<'_, State>) {
-        let (is_on_runtime, proxy) = (state.is_on_runtime, state.proxy.clone());
+        let is_on_runtime = state.is_on_runtime;
+        let proxy = state.proxy.clone();
         drop(state);
         match is_on_runtime {
             true => proxy.into_iter().for_each(Waker::wake),

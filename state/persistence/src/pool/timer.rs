@@ -127,6 +127,7 @@ impl Drop for Alarm {
 }
 
 pub(crate) async fn sleep(duration: Duration) {
-    let (mut alarm, deadline) = (Alarm::default(), env::now().checked_add(duration));
+    let mut alarm = Alarm::default();
+    let deadline = env::now().checked_add(duration);
     std::future::poll_fn(|cx| alarm.poll(cx, deadline)).await;
 }

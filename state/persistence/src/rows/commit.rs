@@ -297,7 +297,8 @@ impl RowWriter {
     }
 
     fn publish(&self, changed: HashMap<&Arc<str>, Option<Head>>, kept: Vec<Kept<'_>>) {
-        let (mut heads, header) = (self.table.heads.locked(), &self.header);
+        let mut heads = self.table.heads.locked();
+        let header = &self.header;
         let mut index = self.shared.index();
         changed
             .into_iter()
@@ -391,7 +392,8 @@ impl<'t> Draft<'_, 't> {
                 });
             }
         }
-        let (position, mut sequence) = (self.header.position, 0);
+        let position = self.header.position;
+        let mut sequence = 0;
         (self.new.position, self.header.position) = (position, position + 1);
         for (binding, write) in named(transaction) {
             let before = *self.head(&binding.name);
@@ -410,7 +412,9 @@ impl<'t> Draft<'_, 't> {
     fn write(&mut self, binding: &'t Binding, write: &Write) -> u64 {
         let found = *self.head(&binding.name);
         let mut head = found.unwrap_or(Head::new(self.header.next_journal));
-        let (number, position, start) = (head.number, self.new.position, self.new.entries.len());
+        let number = head.number;
+        let position = self.new.position;
+        let start = self.new.entries.len();
         let row = || JournalRow {
             number,
             name: binding.name.clone(),

@@ -234,7 +234,8 @@ impl<'a> Conversion<'a> {
 
     /// Returns whether the store has switched to its rows.
     async fn run(&mut self, is_verified: bool) -> Result<bool, ConvertError> {
-        let (store, shared) = (self.store, &self.store.inner.shared);
+        let store = self.store;
+        let shared = &self.store.inner.shared;
         if !is_verified {
             let pinned = {
                 let _paused = store.inner.queue.committing.lock().await;
@@ -277,7 +278,8 @@ impl<'a> Conversion<'a> {
 
     /// Copies until little is left. It slows the writer down if the backlog does not shrink.
     async fn catch_up(&mut self) -> Result<(), ConvertError> {
-        let (store, mut previous) = (self.store, u64::MAX);
+        let store = self.store;
+        let mut previous = u64::MAX;
         loop {
             let backlog = store.position().saturating_sub(self.header.position);
             if backlog <= LAST_POSITIONS {
@@ -302,7 +304,8 @@ impl<'a> Conversion<'a> {
 
     /// Completes the header.
     fn describe(&mut self, shared: &Shared) {
-        let (index, header) = (shared.index(), &mut self.header);
+        let index = shared.index();
+        let header = &mut self.header;
         header.segments = Vec::from_iter(
             index
                 .begun()
@@ -315,7 +318,8 @@ impl<'a> Conversion<'a> {
     }
 
     async fn copy(&mut self, end: u64, phase: Phase) -> Result<(), ConvertError> {
-        let (shared, queue) = (&self.store.inner.shared, &self.store.inner.queue);
+        let shared = &self.store.inner.shared;
+        let queue = &self.store.inner.queue;
         while self.header.position < end {
             let Translated { journals, new, .. } = self.read(end).await?;
             let entries = self.without_duplicates(new.entries).await?;
@@ -354,8 +358,10 @@ impl<'a> Conversion<'a> {
 
     /// Translates the next frames, and advances the header past them.
     async fn read(&mut self, end: u64) -> Result<Translated, ConvertError> {
-        let (shared, start) = (&self.store.inner.shared, self.header.position);
-        let (mut rows, mut is_valid) = (Translated::default(), true);
+        let shared = &self.store.inner.shared;
+        let start = self.header.position;
+        let mut rows = Translated::default();
+        let mut is_valid = true;
         let mut visit = |frame: &Frame<'_>| {
             if frame.head.position >= start {
                 is_valid &= rows.add(shared, frame).is_some();
@@ -413,7 +419,8 @@ struct Translated {
 
 impl Translated {
     fn add(&mut self, shared: &Shared, frame: &Frame<'_>) -> Option<()> {
-        let (new, mut open) = (&mut self.new, None);
+        let new = &mut self.new;
+        let mut open = None;
         self.bytes += frame.head.length;
         for (position, entry) in frame.entries() {
             let transaction = open.unwrap_or(position);
@@ -422,7 +429,9 @@ impl Translated {
                 true => (0, 0),
                 false => (transaction.max(1), frame.head.time_ms),
             };
-            let (number, sequence, mut records) = (entry.subject, entry.sequence, entry.records);
+            let number = entry.subject;
+            let sequence = entry.sequence;
+            let mut records = entry.records;
             let mut name = |name, erased| {
                 let name = str::from_utf8(name).ok()?.into();
                 self.journals.insert(

@@ -53,7 +53,8 @@ impl Unreadable {
         let range = range
             .map(|it| format!(" in range {it}"))
             .unwrap_or_default();
-        let (shown, remedy) = (Abbreviated(name), remedy(name));
+        let shown = Abbreviated(name);
+        let remedy = remedy(name);
         format!("entry {first} of the journal {shown:?}{range} is missing or damaged; {remedy}")
     }
 }

@@ -63,7 +63,8 @@ impl Head {
 
     /// Returns the state or the last two snapshots, the newest first.
     pub(crate) fn values(&self) -> impl Iterator<Item = Span> + use<> {
-        let (journal, state) = (self.number, self.state);
+        let journal = self.number;
+        let state = self.state;
         let snapshots = self.snapshots.into_iter().flatten();
         let snapshots = snapshots.filter(move |it| state.is_none_or(|state| it.0 >= state.0));
         let state = state.filter(|state| snapshots.clone().all(|it| it.0 != state.0));

@@ -127,11 +127,14 @@ impl Header {
             ..Self::default()
         };
         for _ in 0..take()? {
-            let (id, first) = (take()?, take()?);
+            let id = take()?;
+            let first = take()?;
             header.histories.push(History { id, first });
         }
         for _ in 0..take()? {
-            let (number, first, bytes) = (take()?.try_into().ok()?, take()?, take()?);
+            let number = take()?.try_into().ok()?;
+            let first = take()?;
+            let bytes = take()?;
             header.segments.push(Segment {
                 number,
                 first,

@@ -136,7 +136,8 @@ impl Integrity {
     }
 
     pub(super) fn found(&self, found: Unreadable) {
-        let (text, mut is_new) = (found.describe(), false);
+        let text = found.describe();
+        let mut is_new = false;
         self.findings.send_modify(|it| is_new = it.add(found));
         if is_new {
             tracing::error!("a row of the store is unreadable: {text}");
@@ -258,7 +259,8 @@ impl Integrity {
         };
         let mut page = heads(backend, select(""), position).await?;
         page.retain(|(row, _)| row.number < end && !row.is_erased_before(position));
-        let (mut state, placement) = (self.state.locked(), backend.options().placement);
+        let mut state = self.state.locked();
+        let placement = backend.options().placement;
         if state.floor > position {
             let attempt = "verify the rows, because a sweep has overtaken the query; retry";
             return Err(StorageError::new(StorageErrorKind::InUse, attempt));
@@ -278,7 +280,9 @@ impl Integrity {
         purpose: &mut Purpose<'_>,
     ) -> Result<u64, StorageError> {
         let spans = || page.iter().flat_map(|(_, head)| needed(head));
-        let (mut ahead, mut bytes, mut cost) = (ReadAhead::new(spans()), 0, 0);
+        let mut ahead = ReadAhead::new(spans());
+        let mut bytes = 0;
+        let mut cost = 0;
         for mut span in spans() {
             while span.first <= span.last {
                 let entries = ahead.read_unverified(backend, span, RESPONSE_BYTES).await?;

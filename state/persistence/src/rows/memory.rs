@@ -119,7 +119,8 @@ impl MemoryRows {
     /// Runs a query.
     #[must_use]
     pub fn read(&self, mut query: Query) -> Found {
-        let (mut found, mut size) = (Found::default(), 0);
+        let mut found = Found::default();
+        let mut size = 0;
         if let Request::Changes { positions, .. } | Request::Heads(Select::Changed(positions), _) =
             &mut query.0
         {

@@ -30,7 +30,8 @@ pub(crate) async fn heads(
 }
 
 pub(super) fn heads_in(found: Found, before: u64) -> Vec<(JournalRow, Head)> {
-    let (mut heads, mut journals) = (HashMap::new(), BTreeMap::new());
+    let mut heads = HashMap::new();
+    let mut journals = BTreeMap::new();
     for entry in &found.entries {
         heads
             .entry(entry.journal)

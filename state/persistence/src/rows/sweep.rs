@@ -64,7 +64,8 @@ async fn sweep(table: &Table, floor: u64) -> Result<(), StorageError> {
     while start < floor {
         let changed = Request::Heads(Select::Changed(start..floor), floor);
         let found = table.backend.read(Query(changed)).await?;
-        let (end, page) = (found.reached, heads_in(found, floor));
+        let end = found.reached;
+        let page = heads_in(found, floor);
         let mut spans = Vec::new();
         for (row, head) in page {
             match row.is_erased_before(floor) {

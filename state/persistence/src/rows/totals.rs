@@ -135,7 +135,8 @@ impl Totals {
         let mut totals = Self::default();
         while !bytes.is_empty() {
             let mut take = || varint::take(&mut bytes);
-            let (first, length) = (u16::try_from(take()?).ok()?, u16::try_from(take()?).ok()?);
+            let first = u16::try_from(take()?).ok()?;
+            let length = u16::try_from(take()?).ok()?;
             for index in first..first.checked_add(length)? {
                 totals.add(Slot::at(index.into()), take()?);
             }

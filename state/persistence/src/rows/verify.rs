@@ -22,7 +22,9 @@ pub(super) async fn verify(
     backend: &dyn RowBackend,
     progress: &mut Progress,
 ) -> Result<(), ConvertError> {
-    let (total, mut done, mut next) = (live.index().len() as u64, 0, Some(0));
+    let total = live.index().len() as u64;
+    let mut done = 0;
+    let mut next = Some(0);
     while let Some(first) = next {
         let mut journals = Vec::new();
         next = pinned
@@ -120,10 +122,8 @@ impl Sides<'_> {
                     .rows
                     .read(&self.log, self.backend, span, RESPONSE_BYTES)
                     .await?;
-                let (mut cursor, mut events) = (
-                    Cursor::new(head.number, span.first).with(&self.prefetched),
-                    Batch::default(),
-                );
+                let mut cursor = Cursor::new(head.number, span.first).with(&self.prefetched);
+                let mut events = Batch::default();
                 cursor
                     .read(&self.log, &mut events, usize::MAX, rows.len())
                     .await?;

@@ -151,7 +151,8 @@ impl StoreReplica {
     /// Finds the end of the last segment. A last frame that a crash may have left only in the page
     /// cache is written again.
     fn go_on(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
-        let (place, file) = (header.place(), file_of(header.segment));
+        let place = header.place();
+        let file = file_of(header.segment);
         let mut source = Buffered::new(self.storage.reader(), file.clone(), PIECE);
         let end = block_on(survey.scan(&header, start_of(&header), None, |_| {}));
         let end = end.map_err(|_| damaged(header.segment, 0))?;
@@ -259,7 +260,8 @@ impl StoreReplica {
     ///
     /// See [`StandbyError`].
     pub fn answer(&mut self, ask: &[u8]) -> Result<Vec<u8>, StandbyError> {
-        let (mut files, reader) = (self.storage.list()?, self.storage.reader());
+        let mut files = self.storage.list()?;
+        let reader = self.storage.reader();
         if let Some(gap) = self.gap {
             files.retain(|file| segment_of(&file.name) < Some(gap.behind));
         }
@@ -306,7 +308,8 @@ impl StoreReplica {
         let Some(at) = self.at.as_ref().filter(|_| self.had.is_none()) else {
             return;
         };
-        let (header, length) = (&at.header, at.expected.offset);
+        let header = &at.header;
+        let length = at.expected.offset;
         let is_reached = |mark: &DurableEnd| end::reaches(mark, header, length);
         if self.mark.as_ref().is_none_or(is_reached) {
             let writer = (header.store, Epoch(header.epoch));
@@ -453,12 +456,14 @@ impl StoreReplica {
     /// Ends the current segment at `position`. The entries after it are kept, because they may have
     /// been acknowledged. They remain valid until the next segment has them again.
     fn end_at(&mut self, position: u64) -> Result<(), StandbyError> {
-        let (reader, had) = (self.storage.reader(), self.position());
+        let reader = self.storage.reader();
+        let had = self.position();
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
         };
         let mut source = Buffered::new(reader, at.file.clone(), PIECE);
-        let (place, start) = (at.header.place(), start_of(&at.header));
+        let place = at.header.place();
+        let start = start_of(&at.header);
         let end = block_on(scan(place, &mut source, start, Some(position), |_| {}));
         let end = end.map_err(|_| StandbyError::Diverged { position })?;
         at.expected = end.expected;
@@ -487,7 +492,8 @@ impl Current {
 /// Verifies that `bytes` are the next frames of the segment, and returns their end, or `None` if
 /// they are not. `visit` gets the entries and the end offset of each frame.
 fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8], u64)) -> Option<Expected> {
-    let (place, mut expected) = (at.header.place(), at.expected);
+    let place = at.header.place();
+    let mut expected = at.expected;
     while !bytes.is_empty() {
         let length = FrameHead::length_claimed(bytes)?;
         let head = FrameHead::check(place, expected.offset, bytes.get(..length)?)?;

@@ -71,7 +71,8 @@ impl Ask {
             return bytes;
         };
         bytes.extend_from_slice(&at.store.0.to_le_bytes());
-        let (offset, position) = (at.expected.offset, at.expected.position);
+        let offset = at.expected.offset;
+        let position = at.expected.position;
         for number in [at.segment, at.epoch, at.history, offset, position] {
             bytes.extend_from_slice(&number.to_le_bytes());
         }

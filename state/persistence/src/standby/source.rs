@@ -84,7 +84,8 @@ impl Source {
         loop {
             let position = *written.borrow_and_update();
             let (next, oldest) = {
-                let (store, ask) = (self.store()?, ask.clone());
+                let store = self.store()?;
+                let ask = ask.clone();
                 let shared = store.inner.shared.clone();
                 let look = move || next(&shared, ask.at.as_ref());
                 let (next, oldest, common) = crate::store::blocking(&store, look).await?;
@@ -276,7 +277,8 @@ impl Log<'_> {
         let place = header.place();
         let file = file_of(header.segment);
         let mut source = Buffered::new(self.reader.clone(), file, PIECE);
-        let (mut bytes, mut expected) = (Vec::new(), from);
+        let mut bytes = Vec::new();
+        let mut expected = from;
         while bytes.len() < BYTES {
             let found = block_on(frame_at(place, &mut source, expected.offset))?;
             let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {

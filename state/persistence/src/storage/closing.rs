@@ -76,7 +76,8 @@ fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
     let runtime = Handle::try_current()
         .ok()
         .filter(|_| !env::is_simulated())?;
-    let (before, tokio_now) = (Instant::now(), tokio::time::Instant::now().into_std());
+    let before = Instant::now();
+    let tokio_now = tokio::time::Instant::now().into_std();
     let is_real_time = (before..=Instant::now()).contains(&tokio_now);
     if is_real_time || runtime.runtime_flavor() != RuntimeFlavor::CurrentThread {
         return None;

@@ -94,9 +94,11 @@ impl CompactionBudget {
 impl Budget {
     fn start(&self) -> watch::Sender<()> {
         let (notify, mut notified) = watch::channel(());
-        let (joined, bytes) = (self.joined.clone(), self.bytes);
+        let joined = self.joined.clone();
+        let bytes = self.bytes;
         Task::spawn(Lane::Background, async move {
-            let (mut members, mut retries) = (Vec::new(), 0);
+            let mut members = Vec::new();
+            let mut retries = 0;
             while until_due(&mut notified, retries).await {
                 members.append(&mut joined.locked());
                 // Boxed, so that the task is small while it waits.
@@ -226,7 +228,8 @@ mod tests {
 
     async fn overwrite(store: &Store, times: u8) {
         for byte in 1..=times {
-            let (journal, payload) = (store.journal("a"), [byte; STATE]);
+            let journal = store.journal("a");
+            let payload = [byte; STATE];
             let put = journal.put(Expected::Any, NewEvent::new("state", 1, &payload));
             put.await.unwrap();
         }
@@ -262,7 +265,8 @@ mod tests {
     #[tokio::test]
     async fn stores_share_one_budget_before_any_has_finished_a_file() {
         let options = StoreOptions::new().compaction_budget(CompactionBudget::new(100_000));
-        let (disks, mut stores) = ([(); 8].map(|()| disk()), Vec::new());
+        let disks = [(); 8].map(|()| disk());
+        let mut stores = Vec::new();
         for disk in &disks {
             let store = options.clone().open(disk.storage()).await.unwrap();
             overwrite(&store, 50).await;
@@ -280,7 +284,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_stores_with_the_most_garbage_are_compacted() {
-        let ((small, a), (large, b)) = (member().await, member().await);
+        let (small, a) = member().await;
+        let (large, b) = member().await;
         overwrite(&small, 20).await;
         overwrite(&large, 40).await;
         settle(&mut vec![a, b], 100_000).await;
@@ -290,7 +295,8 @@ mod tests {
     #[tokio::test]
     async fn tiny_live_values_are_not_compacted_again_and_again() {
         let (store, member) = member().await;
-        let (event, mut transaction) = ([NewEvent::new("added", 1, b"")], store.transaction());
+        let event = [NewEvent::new("added", 1, b"")];
+        let mut transaction = store.transaction();
         for key in 0..3000 {
             let journal = store.journal(key.to_string());
             transaction = transaction.append(&journal, Expected::Any, &event);
@@ -303,7 +309,8 @@ mod tests {
 
     #[tokio::test]
     async fn forgotten_follower_can_return_also_to_the_next_owner() {
-        let (disk, follow) = (disk(), Follow::journals("a").with_states().named("view"));
+        let disk = disk();
+        let follow = Follow::journals("a").with_states().named("view");
         let mut store = Store::open(disk.storage()).await.unwrap();
         let mut follower = follow.open(&store, Cursor::start()).unwrap();
         let cursor = follower.page().await.unwrap().cursor().clone();
@@ -330,7 +337,8 @@ mod tests {
                 .await
                 .unwrap()
         };
-        let (store, follow) = (open().await, Follow::journals("a").named("view"));
+        let store = open().await;
+        let follow = Follow::journals("a").named("view");
         let mut follower = follow.open(&store, Cursor::start()).unwrap();
         disk.inject(Operation::Append, 0, Fault::IsFull);
         for _ in 0..2 {

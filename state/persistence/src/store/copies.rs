@@ -150,7 +150,8 @@ impl Copies {
             Waiting::Yes(limit) => limit.unwrap_or(CLOSING_MAX),
             Waiting::No => return,
         };
-        let (mut alarm, deadline) = (Alarm::default(), env::now().checked_add(limit));
+        let mut alarm = Alarm::default();
+        let deadline = env::now().checked_add(limit);
         let mut all_answered = pin!(async {
             while !self.state.locked().held.is_empty() {
                 self.answered.notified().await;

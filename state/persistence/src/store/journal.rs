@@ -365,7 +365,8 @@ impl Journal {
     ) -> Result<Option<Snapshot>, SnapshotError> {
         if let Err(error) = self.load_here().await {
             // No older snapshot can be read either.
-            let (sequence, error) = (1, error.into());
+            let sequence = 1;
+            let error = error.into();
             return Err(SnapshotError { sequence, error });
         }
         let shared = &self.store.inner.shared;

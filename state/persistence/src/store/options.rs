@@ -291,8 +291,10 @@ impl StoreOptions {
                 (Engine::Log(Box::new(log)), opened.scanned)
             }
         };
-        let (shared, epoch) = (log.shared().clone(), log.epoch());
-        let (store, position) = (&shared.store, log.position());
+        let shared = log.shared().clone();
+        let epoch = log.epoch();
+        let store = &shared.store;
+        let position = log.position();
         // A node opens hundreds of stores with fencing tokens, one for each of its ranges.
         match self.is_internal || self.token.is_some() {
             true => tracing::debug!(%store, position, scanned, "opened a store"),

@@ -138,7 +138,8 @@ impl Replay {
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
         };
-        let (mut memory, end) = (std::mem::take(&mut self.memory), self.end);
+        let mut memory = std::mem::take(&mut self.memory);
+        let end = self.end;
         let journal = self.journal.clone();
         let read = async move {
             let outcome = read(&journal, &mut cursor, end, &mut memory).await;

@@ -37,7 +37,8 @@ impl Journal {
         sequences: RangeInclusive<u64>,
         visit: &mut (dyn FnMut(Piece<'_>) -> bool + Send),
     ) -> Result<(), ReadError> {
-        let ((mut next, last), mut count) = (sequences.into_inner(), u64::MAX);
+        let (mut next, last) = sequences.into_inner();
+        let mut count = u64::MAX;
         while next <= last {
             let end = last.min(next.saturating_add(count - 1));
             let mut replay = self.replay(next..=end);
@@ -69,10 +70,8 @@ impl Journal {
         let Some((table, number)) = self.store().rows().zip(self.number()) else {
             return Ok(None);
         };
-        let (mut reader, span) = (
-            ReadAhead::default(),
-            Span::events(number, sequence, sequence),
-        );
+        let mut reader = ReadAhead::default();
+        let span = Span::events(number, sequence, sequence);
         let mut entries = reader.read_unverified(&*table.backend, span, 1).await?;
         Ok(entries.pop().map(|it| it.payload.to_vec()))
     }

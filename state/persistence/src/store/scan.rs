@@ -147,14 +147,17 @@ impl Store {
 
 impl Store {
     async fn read_states(&self, names: Vec<Arc<str>>) -> Result<Vec<Option<Snapshot>>, ReadError> {
-        let (shared, mut upcoming) = (&self.inner.shared, Vec::new());
+        let shared = &self.inner.shared;
+        let mut upcoming = Vec::new();
         for name in &names {
             upcoming.push(Upcoming {
                 snapshots: [shared.locate_state(name).await?, None],
                 ..Upcoming::default()
             });
         }
-        let (mut states, mut prefetched, mut covered) = (Vec::new(), Prefetched::default(), 0);
+        let mut states = Vec::new();
+        let mut prefetched = Prefetched::default();
+        let mut covered = 0;
         for (at, name) in names.into_iter().enumerate() {
             if at == covered {
                 let prefetch = Prefetch::new(shared, &upcoming[at..], usize::MAX).await?;
@@ -240,7 +243,8 @@ mod tests {
         let storage = SimulatedDisk::seeded(1).storage();
         let store = Store::open(storage).await.unwrap();
         for name in ["b/2", "a", "b/1", "b0", "b/3", "b/\u{10ffff}"] {
-            let (journal, state) = (store.journal(name), NewEvent::new("s", 1, name.as_bytes()));
+            let journal = store.journal(name);
+            let state = NewEvent::new("s", 1, name.as_bytes());
             assert_eq!(journal.load().await.unwrap(), 0);
             journal.put(Expected::Any, state).await.unwrap();
         }

@@ -56,7 +56,8 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>, mut pacer: Pacer) ->
 }
 
 async fn until_next_pass(table: &Table) {
-    let (mut findings, ended) = (table.integrity.findings.subscribe(), env::now());
+    let mut findings = table.integrity.findings.subscribe();
+    let ended = env::now();
     pool::race(findings.wait_for(|it| it.has_damage()), pool::sleep(EVERY)).await;
     let due = (env::now() + EVERY_WITH_DAMAGE).min(ended + EVERY);
     while env::now() < due {
@@ -75,10 +76,8 @@ async fn pass(
     let Some(table) = &shared.rows else {
         return Ok(());
     };
-    let (is_accepted, is_for_totals) = (
-        matches!(purpose, Purpose::AcceptLoss),
-        matches!(purpose, Purpose::Totals),
-    );
+    let is_accepted = matches!(purpose, Purpose::AcceptLoss);
+    let is_for_totals = matches!(purpose, Purpose::Totals);
     let had_totals = table.integrity.current().1.is_some();
     if had_totals && is_for_totals {
         return Ok(());
@@ -151,10 +150,8 @@ impl Store {
         component: &str,
         stores: &[Self],
     ) -> Option<treewarden_runtime::HealthProblem> {
-        let (detail, mut ranges) = (
-            stores.iter().find_map(Self::row_damage)?,
-            std::collections::BTreeSet::new(),
-        );
+        let detail = stores.iter().find_map(Self::row_damage)?;
+        let mut ranges = std::collections::BTreeSet::new();
         for table in stores.iter().filter_map(Self::rows) {
             ranges.extend(table.integrity.findings.borrow().ranges());
         }

@@ -43,7 +43,8 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
     let (notify, mut notified) = watch::channel(());
     notified.mark_changed();
     Task::spawn(Lane::Background, async move {
-        let (mut queue, mut failures) = (Queued(queue), 0);
+        let mut queue = Queued(queue);
+        let mut failures = 0;
         while until_due(&mut notified, failures).await {
             let _compacting = shared.compacting.lock().await;
             // Boxed, so that the task is small while it waits.
@@ -60,7 +61,8 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
 /// Waits for a notification or a retry. Returns `false` if the store has closed.
 pub(super) async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
     let retry_at = (failures > 0).then(|| env::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
-    let (mut changed, mut alarm) = (pin!(notified.changed()), Alarm::default());
+    let mut changed = pin!(notified.changed());
+    let mut alarm = Alarm::default();
     poll_fn(|cx| match changed.as_mut().poll(cx) {
         Poll::Ready(changed) => Poll::Ready(changed.is_ok()),
         Poll::Pending => alarm.poll(cx, retry_at).map(|()| true),
@@ -132,10 +134,8 @@ mod tests {
 
     /// Returns a store whose compaction fails, because the returned file is damaged.
     async fn degraded_store() -> (Store, System, SimulatedDisk, FileName) {
-        let (disk, system) = (
-            SimulatedDisk::seeded(1).file_length(64 << 10),
-            System::new("test"),
-        );
+        let disk = SimulatedDisk::seeded(1).file_length(64 << 10);
+        let system = System::new("test");
         let store = Store::open(disk.storage()).await.unwrap();
         store.register_metrics(&system, "shop");
         let put = async |journal: &str| {

@@ -103,9 +103,11 @@ impl Writer {
         seal_after: Duration,
         gather: Gather,
     ) -> Result<(), StorageError> {
-        let (mut gathering, mut alarm) = (Gathering::default(), Alarm::default());
+        let mut gathering = Gathering::default();
+        let mut alarm = Alarm::default();
         let mut requests = Vec::new();
-        let (mut wrote_at, mut is_released) = (env::now(), false);
+        let mut wrote_at = env::now();
+        let mut is_released = false;
         loop {
             let seal_at = wrote_at.checked_add(seal_after);
             let seal_at = seal_at.filter(|_| self.log.has_idle_work());
@@ -182,7 +184,8 @@ impl Writer {
     pub(crate) async fn write(&mut self, requests: &mut Vec<Request>, queue: &Arc<Queue>) -> usize {
         let mut expected = 0;
         while !requests.is_empty() {
-            let (mut count, mut size) = (0, 0);
+            let mut count = 0;
+            let mut size = 0;
             while let Some(next) = requests.get(count)
                 && (size == 0 || size + next.weight as usize <= FRAME_TARGET)
             {

@@ -124,7 +124,8 @@ impl<A: EventSourced> Effects<'_, A> {
         self.forget_beside(&timers.journal);
         self.persist_beside(&timers.journal, Expected::Any, event);
         timers.changed();
-        let (journal, shared) = (timers.journal.clone(), timers.shared.clone());
+        let journal = timers.journal.clone();
+        let shared = timers.shared.clone();
         self.then(move || {
             // A separate handle stays tied to the current journal. If a deletion is already queued,
             // the store rejects `delete_to` instead of applying it to the next journal.

@@ -188,7 +188,8 @@ impl Schedule {
             self.timers.remove(&ring.name);
             return Some(ring);
         }
-        let (late_ms, period_ms) = (millis_down(late_by), timer.period_ms);
+        let late_ms = millis_down(late_by);
+        let period_ms = timer.period_ms;
         ring.missed = late_ms / period_ms;
         let next_ms = period_ms.saturating_mul(ring.missed + 1);
         let next_in = Duration::from_millis(next_ms).saturating_sub(late_by);

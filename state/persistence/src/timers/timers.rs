@@ -161,7 +161,8 @@ impl<M: Send + 'static> Timers<M> {
         if self.task.is_some() {
             self.shared.changed.notify_one();
         } else if !self.shared.schedule().is_empty() {
-            let (shared, actor) = (self.shared.clone(), self.actor.clone());
+            let shared = self.shared.clone();
+            let actor = self.actor.clone();
             let ringing = ring(shared, actor, self.message);
             self.task = Some(Task(tokio::spawn(erased(ringing))));
         }

@@ -11,7 +11,8 @@ use super::*;
 fn backed_up(seed: u64) -> (Store, SimulatedDisk, SimulatedDisk, Known) {
     let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
     let target = SimulatedDisk::seeded(!seed);
-    let (store, mut known) = (open(disk.storage()), Known::default());
+    let store = open(disk.storage());
+    let mut known = Known::default();
     known.work(&store, &mut Random::new(seed), 80);
     let made = store.backup_blocking(Backup::on(target.storage()));
     made.expect("a backup");
@@ -205,7 +206,8 @@ fn a_check_passes_only_what_can_be_restored_or_opened() {
 
 #[test]
 fn an_internal_store_is_neither_backed_up_nor_reported_as_sound() {
-    let (labeled, earlier) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let labeled = SimulatedDisk::seeded(1);
+    let earlier = SimulatedDisk::seeded(2);
     let options = StoreOptions::new().inline().internal();
     drop(options.open_blocking(labeled.storage()).expect("it opens"));
     // Earlier releases wrote no label, but their journals have recognizable names.

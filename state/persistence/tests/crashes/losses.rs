@@ -234,7 +234,8 @@ fn a_rollback_to_a_release_without_marks_raises_no_alarm() {
 fn replicated(seed: u64) -> (SimulatedDisk, Callers, u64) {
     let disk = SimulatedDisk::seeded(seed).file_length(1 << 20);
     let store = open_unmarked(&disk, true).expect("it opens");
-    let (mut callers, mut random) = (Callers::default(), Random::new(seed));
+    let mut callers = Callers::default();
+    let mut random = Random::new(seed);
     callers.work(&store, &mut random, seed % 3);
     let last_frame = disk.used();
     callers.work(&store, &mut random, 1);

@@ -6,14 +6,16 @@ use treewarden_persistence::actor::PersistentOptions;
 use super::*;
 
 async fn two_stores() -> (Store, Store) {
-    let (one, other) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
+    let one = SimulatedDisk::seeded(1);
+    let other = SimulatedDisk::seeded(2);
     (open(&one).await, open(&other).await)
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_transaction_refuses_journals_and_outboxes_of_another_store() {
     let (store, other) = two_stores().await;
-    let (own, foreign) = (store.journal("own"), other.journal("foreign"));
+    let own = store.journal("own");
+    let foreign = other.journal("foreign");
     let event = NewEvent::new("paid", 1, b"");
     let begin = || store.transaction().append(&own, Expected::Any, &[event]);
     let appended = begin().append(&foreign, Expected::Any, &[event]);
@@ -211,7 +213,8 @@ async fn a_journal_with_a_misplaced_message_can_be_repaired() {
         .await
         .expect("it writes");
 
-    let (outbox, receiver) = (Outbox::new(&other, "mails"), Receiver::new());
+    let outbox = Outbox::new(&other, "mails");
+    let receiver = Receiver::new();
     let letters = other.journal("$outbox/mails");
     let mut replay = alice.replay(..);
     while let Some(events) = replay.next().await.expect("it reads") {

@@ -166,7 +166,8 @@ async fn scrubber_finds_a_loss_that_no_reader_meets() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn passes_beside_writes_deletions_and_purges_find_nothing() {
-    let (database, random) = (Database::default(), &mut Random::new(3));
+    let database = Database::default();
+    let random = &mut Random::new(3);
     let mut store = open(&database).await;
     let mut model = Model::new(&store).await;
     put_all(&store, 600, 1).await;
@@ -175,7 +176,8 @@ async fn passes_beside_writes_deletions_and_purges_find_nothing() {
         database.contents().rows.forget_totals();
         store = open(&database).await;
         let is_done = Arc::new(AtomicBool::new(false));
-        let (checked, has_ended) = (store.clone(), is_done.clone());
+        let checked = store.clone();
+        let has_ended = is_done.clone();
         let checking = tokio::spawn(async move {
             while !has_ended.load(Relaxed) {
                 match checked.check_rows().await {

@@ -49,7 +49,8 @@ async fn failed_commit_is_whole_or_absent() {
     for (seed, fault) in
         (0..30).zip([Fault::Full, Fault::KilledBefore, Fault::KilledAfter].repeat(10))
     {
-        let (database, random) = (Database::default(), &mut Random::new(seed));
+        let database = Database::default();
+        let random = &mut Random::new(seed);
         let mut store = open(&database).await;
         // The model's follower holds all segments, so no sweep can meet the fault.
         let mut model = Model::new(&store).await;
@@ -74,7 +75,8 @@ async fn failed_commit_is_whole_or_absent() {
 
 #[tokio::test]
 async fn conversion_survives_a_kill_at_every_change() {
-    let (original, random) = (Database::default(), &mut Random::new(1));
+    let original = Database::default();
+    let random = &mut Random::new(1);
     let store = Store::open(original.storage(false)).await.unwrap();
     let mut before = Model::new(&store).await;
     before.write_many(&store, random, 30).await;
@@ -85,7 +87,8 @@ async fn conversion_survives_a_kill_at_every_change() {
 
     for changes in 0.. {
         for fault in [Fault::KilledBefore, Fault::KilledAfter] {
-            let (database, mut model) = (original.copy(), before.clone());
+            let database = original.copy();
+            let mut model = before.clone();
             let store = open(&database).await;
             database.contents().fault = Some((changes, fault));
             if store.convert_to_rows().await.is_ok() {
@@ -255,7 +258,8 @@ async fn new_follower_gets_each_state_once_while_states_are_replaced() {
     let store = open(&Database::default()).await;
     put_all(&store, 2100, 1).await;
     let follow = Follow::all().with_states().named("view");
-    let (mut cursor, mut seen) = (Cursor::start(), Vec::new());
+    let mut cursor = Cursor::start();
+    let mut seen = Vec::new();
     for page in 0.. {
         // Another selection cannot use the previous follower's memory.
         let mut follower = follow
@@ -332,7 +336,8 @@ async fn conversion_overtakes_a_writer_that_never_pauses() {
             .commit()
     };
     let writing = async {
-        let (mut pending, mut last) = (std::collections::VecDeque::from([write(), write()]), 1);
+        let mut pending = std::collections::VecDeque::from([write(), write()]);
+        let mut last = 1;
         while let Ok(appended) = pending.pop_front().unwrap().await {
             last = appended.sequence;
             pending.push_back(write());

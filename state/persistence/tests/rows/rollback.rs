@@ -9,10 +9,8 @@ use super::*;
 
 async fn write(store: &Store, text: &str, count: usize) {
     for key in 0..count {
-        let (journal, event) = (
-            store.journal(format!("key/{key}")),
-            NewEvent::new("set", 1, text.as_bytes()),
-        );
+        let journal = store.journal(format!("key/{key}"));
+        let event = NewEvent::new("set", 1, text.as_bytes());
         journal.append(Expected::Any, &[event]).await.unwrap();
     }
 }
@@ -52,7 +50,8 @@ async fn backup_after_a_rollback_starts_a_new_chain() {
         let dir = temp_dir();
         let take = async |store: &Store| backups(store, dir.path()).take().await.unwrap();
         let (store, _) = rolled_back(has_rows, take).await;
-        let (after, next) = (take(&store).await, take(&store).await);
+        let after = take(&store).await;
+        let next = take(&store).await;
         let backup = RestoreSource::new(dir.path()).open("shop").await.unwrap();
         let restored = open(&Database::default()).await;
         backup.restore_into(&restored, |_, _| true).await.unwrap();
@@ -82,7 +81,8 @@ async fn cursor_and_history_survive_more_openings_than_a_header_lists() {
         let store = Store::open(database.storage(has_rows)).await.unwrap();
         let mut store = reopen(store, &database).await;
         write(&store, "first", 1).await;
-        let (cursor, history) = (end_of(&store).await, store.history());
+        let cursor = end_of(&store).await;
+        let history = store.history();
         for _ in 0..130 {
             store = reopen(store, &database).await;
             write(&store, "later", 1).await;

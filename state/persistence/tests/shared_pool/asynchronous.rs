@@ -22,7 +22,8 @@ fn an_asynchronous_storage_conforms() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn no_path_of_a_store_calls_a_blocking_method() {
-    let (gate, disk) = (Gate::default(), disk(1));
+    let gate = Gate::default();
+    let disk = disk(1);
     for _ in 0..2 {
         let options = StoreOptions::new().scrub_rate(1 << 30).check_all();
         let store = options.open(gate.asynchronous(&disk)).await.unwrap();
@@ -60,7 +61,8 @@ async fn no_path_of_a_store_calls_a_blocking_method() {
 async fn any_number_of_waiting_stores_stall_nothing() {
     // More than any lane can have threads.
     const EACH: u64 = 60;
-    let (gate, mut stores) = (Gate::default(), Vec::new());
+    let gate = Gate::default();
+    let mut stores = Vec::new();
     for seed in 0..2 * EACH {
         let store = open_quiet(gate.asynchronous(&disk(seed))).await;
         append(&store, 10).await.unwrap();
@@ -69,8 +71,10 @@ async fn any_number_of_waiting_stores_stall_nothing() {
     gate.shut();
     let mut waiting = JoinSet::new();
     for pair in stores.chunks(2) {
-        let (appending, read) = (append(&pair[0], 10), count(pair[0].clone()));
-        let (closed, storage) = (pair[1].clone(), gate.asynchronous(&disk(0)));
+        let appending = append(&pair[0], 10);
+        let read = count(pair[0].clone());
+        let closed = pair[1].clone();
+        let storage = gate.asynchronous(&disk(0));
         waiting.spawn(async { appending.await.is_ok() });
         waiting.spawn(async { read.await > 0 });
         waiting.spawn(async move { closed.close().await.is_ok() });
@@ -85,7 +89,8 @@ async fn any_number_of_waiting_stores_stall_nothing() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn acknowledged_appends_survive_a_power_cut_at_any_change() {
     for changes in 0..80 {
-        let (gate, disk) = (Gate::default(), disk(changes));
+        let gate = Gate::default();
+        let disk = disk(changes);
         let store = Store::open(gate.asynchronous(&disk)).await.unwrap();
         disk.cut_power_after(changes);
         let mut acknowledged = 0;
@@ -121,7 +126,8 @@ fn finishes(test: impl FnOnce() + Send + 'static) {
 #[test]
 fn commits_run_on_the_runtime_and_go_on_after_its_shutdown() {
     finishes(|| {
-        let (gate, runtime) = (Gate::default(), one_worker());
+        let gate = Gate::default();
+        let runtime = one_worker();
         let store = runtime.block_on(async { open_quiet(gate.asynchronous(&disk(1))).await });
         runtime.block_on(append(&store, 10)).unwrap();
         assert_eq!(gate.state().thread, "worker");

@@ -31,7 +31,8 @@ fn append(store: &Store, bytes: usize) -> Appending {
 }
 
 async fn count(store: Store) -> u64 {
-    let (mut replay, mut count) = (store.journal("a").replay(..), 0);
+    let mut replay = store.journal("a").replay(..);
+    let mut count = 0;
     while let Some(events) = replay.next().await.expect("it reads") {
         count += events.iter().len() as u64;
     }
@@ -51,7 +52,8 @@ async fn hanging_blocking_stores_do_not_stall_the_others() {
     if !in_own_process() {
         return;
     }
-    let (gate, mut stores) = (Gate::default(), Vec::new());
+    let gate = Gate::default();
+    let mut stores = Vec::new();
     // More than there are threads for commits or for reads, on any machine.
     for seed in 0..20 {
         let store = open_quiet(gate.blocking(&disk(seed))).await;
@@ -77,7 +79,8 @@ async fn an_internal_store_works_when_all_commit_threads_hang() {
     if !in_own_process() {
         return;
     }
-    let (gate, mut stores) = (Gate::default(), Vec::new());
+    let gate = Gate::default();
+    let mut stores = Vec::new();
     for seed in 0..60 {
         stores.push(open_quiet(gate.blocking(&disk(seed))).await);
     }
@@ -92,7 +95,8 @@ async fn commits_and_reads_go_on_when_all_background_threads_hang() {
     if !in_own_process() {
         return;
     }
-    let (gate, mut stores) = (Gate::default(), Vec::new());
+    let gate = Gate::default();
+    let mut stores = Vec::new();
     for seed in 0..60 {
         let options = StoreOptions::new().scrub_rate(2 << 20);
         stores.push(options.open(gate.blocking(&disk(seed))).await.unwrap());
@@ -119,7 +123,8 @@ async fn a_panicking_storage_fails_its_own_store_only() {
 
 #[tokio::test(start_paused = true)]
 async fn a_paused_clock_does_not_jump_ahead_during_an_open_or_a_read() {
-    let (gate, disk) = (Gate::default(), disk(1));
+    let gate = Gate::default();
+    let disk = disk(1);
     let open_later = || {
         gate.shut();
         let gate = gate.clone();
@@ -138,7 +143,8 @@ async fn a_paused_clock_does_not_jump_ahead_during_an_open_or_a_read() {
 /// Returns the storage calls of an open and of an append, after `events` were written to a log, and
 /// the number of files that the log had.
 async fn costs(events: usize, file_length: u64) -> (usize, usize, usize) {
-    let (gate, disk) = (Gate::default(), disk(1).file_length(file_length));
+    let gate = Gate::default();
+    let disk = disk(1).file_length(file_length);
     let store = open_quiet(disk.storage()).await;
     for _ in 0..events / 20 {
         let appends: Vec<_> = (0..20).map(|_| append(&store, 100)).collect();

@@ -87,7 +87,8 @@ async fn next_line(
     line: &mut Vec<u8>,
 ) -> std::io::Result<Option<usize>> {
     line.clear();
-    let (mut cut, mut any) = (0, false);
+    let mut cut = 0;
+    let mut any = false;
     loop {
         let buffer = stream.fill_buf().await?;
         if buffer.is_empty() {
@@ -120,7 +121,8 @@ mod tests {
         let text = format!("one\r\n\n{long}\nlast without an end");
         // Use a small buffer, so that lines span several reads.
         let mut stream = BufReader::with_capacity(7, text.as_bytes());
-        let (mut line, mut found) = (Vec::new(), Vec::new());
+        let mut line = Vec::new();
+        let mut found = Vec::new();
         while let Some(cut) = next_line(&mut stream, &mut line).await.unwrap() {
             found.push((line.len(), cut));
         }

@@ -146,7 +146,8 @@ mod tests {
 
     #[test]
     fn survivors_of_a_crash_get_sigterm_then_sigkill() {
-        let (mut termination, now) = (termination(), Instant::now());
+        let mut termination = termination();
+        let now = Instant::now();
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
             termination.handle_left_over(now),
@@ -175,7 +176,8 @@ mod tests {
 
     #[test]
     fn stop_after_a_crash_sends_no_second_sigterm() {
-        let (mut termination, now) = (termination(), Instant::now());
+        let mut termination = termination();
+        let now = Instant::now();
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
             termination.handle_left_over(now),

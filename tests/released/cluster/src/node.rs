@@ -78,13 +78,15 @@ async fn start_tree(system: &System, node: &Arc<Node>, name: &str) -> Result<Tre
     let margin = Duration::from_millis(300);
     let mut keeping = KeeperConfig::new(margin);
     keeping.pace.settling = Duration::from_millis(500);
-    let (host, here) = (node.clone(), name.to_owned());
+    let host = node.clone();
+    let here = name.to_owned();
     let office = singleton::child(
         "office",
         node.clone(),
         SingletonConfig::new(margin),
         move |_term| {
-            let (node, here) = (host.clone(), here.clone());
+            let node = host.clone();
+            let here = here.clone();
             let clerk = Child::task("clerk", move |cx| sit(cx, node.clone(), here.clone()));
             Supervisor::one_for_one("office").child(clerk)
         },

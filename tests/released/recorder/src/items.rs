@@ -387,7 +387,8 @@ impl<'c> Writer<'c> {
         let own = owner.scope.parameters(&inner["generics"])?;
         let turbofish = with_arguments(if own.names.is_empty() { "" } else { "::" }, &own.names);
         let mut parameters = owner.parameters.clone().and(own);
-        let (mut declared, mut passed) = (Vec::new(), Vec::new());
+        let mut declared = Vec::new();
+        let mut passed = Vec::new();
         let mut returns = owner.scope.clone();
         for (at, input) in array(&inner["sig"]["inputs"]).enumerate() {
             let mut scope = owner.scope.clone();
@@ -420,7 +421,8 @@ impl<'c> Writer<'c> {
         self.functions += 1;
         let number = self.functions;
         let is_async = if it.is_async { "async " } else { "" };
-        let (generics, condition) = (it.parameters.declaration(), it.parameters.condition());
+        let generics = it.parameters.declaration();
+        let condition = it.parameters.condition();
         let Function {
             inputs,
             output,

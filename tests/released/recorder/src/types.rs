@@ -161,7 +161,8 @@ impl Scope<'_> {
             let (kind, it) = variant(predicate)?;
             all.conditions.push(match kind {
                 "bound_predicate" => {
-                    let (subject, bounds) = (self.ty(&it["type"])?, self.bounds(&it["bounds"])?);
+                    let subject = self.ty(&it["type"])?;
+                    let bounds = self.bounds(&it["bounds"])?;
                     format!("{}{subject}: {bounds}", higher(&it["generic_params"]))
                 }
                 "lifetime_predicate" => {

@@ -35,7 +35,8 @@ pub fn handshake(data: &[u8]) {
         .start_paused(true)
         .build()
         .expect("a runtime");
-    let (is_called, hangs_up) = (how & 1 == 1, how & 2 == 2);
+    let is_called = how & 1 == 1;
+    let hangs_up = how & 2 == 2;
     let (head, tail) = says.split_at(usize::from(*cut).min(says.len()));
     let stranger = Stranger {
         says: [head.to_vec(), tail.to_vec()].into(),

@@ -99,7 +99,8 @@ pub fn stream(data: &[u8]) {
             is_caller,
         )
     };
-    let (mut caller, mut answerer) = (new_end(true), new_end(false));
+    let mut caller = new_end(true);
+    let mut answerer = new_end(false);
     let mut said: u64 = 0;
     for _ in 0..64 {
         if choices.is_empty() {
@@ -164,8 +165,10 @@ fn new_sessions(boot: u64) -> SecureSessions {
 /// unauthenticated sender must never receive more bytes than it sent.
 pub fn sessions(data: &[u8]) {
     let mut choices = Choices::new(data);
-    let (mut a, mut b) = (new_sessions(10), new_sessions(20));
-    let (mut sealed, mut opened): (Vec<Vec<u8>>, Vec<Vec<u8>>) = (Vec::new(), Vec::new());
+    let mut a = new_sessions(10);
+    let mut b = new_sessions(20);
+    let mut sealed: Vec<Vec<u8>> = Vec::new();
+    let mut opened: Vec<Vec<u8>> = Vec::new();
     // The intercepted datagrams, and whether each is addressed to b.
     let mut seen: Vec<(Vec<u8>, bool)> = Vec::new();
     let mut now = Duration::from_secs(1);
@@ -239,7 +242,8 @@ pub fn machine(data: &[u8]) {
     let mut choices = Choices::new(data);
     let mut now = Duration::from_secs(1);
     let config = Config::local();
-    let (bytes_max, members_max) = (config.packet_bytes_max, config.members_max);
+    let bytes_max = config.packet_bytes_max;
+    let members_max = config.members_max;
     let identity = Identity {
         id: NodeId {
             name: NodeName::new("me").expect("a name"),

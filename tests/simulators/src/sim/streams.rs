@@ -67,7 +67,8 @@ impl World {
     }
 
     pub(super) fn converse(&mut self, words: Words) {
-        let (from, to) = (words.from, words.to);
+        let from = words.from;
+        let to = words.to;
         let generations = (
             self.processes[from].generation,
             self.processes[to].generation,

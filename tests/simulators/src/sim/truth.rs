@@ -77,7 +77,8 @@ pub fn differences(processes: &[Process]) -> Vec<String> {
                     }
                 }
                 (Some(truth), Some(row)) => {
-                    let (id, incarnation) = (truth.id(), truth.incarnation());
+                    let id = truth.id();
+                    let incarnation = truth.incarnation();
                     let held = row.incarnation;
                     found.push(format!(
                         "{} believes {} {} at {held}, but {id} at {incarnation} lives",

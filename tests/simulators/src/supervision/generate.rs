@@ -19,7 +19,8 @@ pub fn script(seed: u64) -> String {
     );
     let dynamic = strategy == "dynamic";
     let auto = pick(&mut random, &["", "", " any", " all"]);
-    let (limit, period) = (random.below(5), 1 + random.below(6));
+    let limit = random.below(5);
+    let period = 1 + random.below(6);
     let mut steps = vec![format!(
         "supervisor {strategy} intensity {limit} {period}s seconds otp{auto}"
     )];
@@ -66,10 +67,8 @@ pub fn script(seed: u64) -> String {
             12 => format!("restart {id}"),
             13 => format!("delete {id}"),
             14 | 15 if hanging.is_some() => {
-                let (verb, id) = (
-                    pick(&mut random, &["started", "failed"]),
-                    hanging.take().unwrap_or_default(),
-                );
+                let verb = pick(&mut random, &["started", "failed"]);
+                let id = hanging.take().unwrap_or_default();
                 // Cancel the hang, in case the child has not started since.
                 steps.push(format!("obey {id}"));
                 format!("{verb} {id}")

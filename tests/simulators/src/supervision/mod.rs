@@ -50,10 +50,10 @@ pub fn difference(script: &str, ours: (&str, &str), theirs: (&str, &str)) -> Opt
         (true, false) => in_any_order(trace),
         (false, _) => trace.to_owned(),
     };
-    let ((name_a, a), (name_b, b)) = (
-        (ours.0, comparable(ours.1)),
-        (theirs.0, comparable(theirs.1)),
-    );
+    let name_a = ours.0;
+    let a = comparable(ours.1);
+    let name_b = theirs.0;
+    let b = comparable(theirs.1);
     let mut step = "step 0";
     for (line_a, line_b) in a.lines().chain(["(end)"]).zip(b.lines().chain(["(end)"])) {
         if line_a == CUT || line_b == CUT {

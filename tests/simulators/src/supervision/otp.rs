@@ -207,7 +207,8 @@ fn flags_term(flags: &Flags) -> String {
         AutoShutdown::AnySignificant => "any_significant",
         AutoShutdown::AllSignificant => "all_significant",
     };
-    let (intensity, period) = (flags.intensity.limit, flags.intensity.period.as_secs());
+    let intensity = flags.intensity.limit;
+    let period = flags.intensity.period.as_secs();
     format!(
         "#{{strategy => {strategy}, intensity => {intensity}, period => {period}, auto_shutdown => {auto_shutdown}}}"
     )
@@ -231,7 +232,8 @@ fn child_term(ChildLine { spec, .. }: &ChildLine, stubborn: &[std::sync::Arc<str
         ChildRole::Worker => "worker",
         ChildRole::Supervisor => "supervisor",
     };
-    let (id, significant) = (&spec.id, spec.significant);
+    let id = &spec.id;
+    let significant = spec.significant;
     let mut term = String::new();
     write!(
         term,

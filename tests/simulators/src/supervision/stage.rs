@@ -80,7 +80,8 @@ impl Stage {
             Step::Failed(id) => self.world.release(id, Fate::Fail),
             Step::Add(child) => {
                 self.added.insert(child.spec.id.clone());
-                let (id, handles) = (child.spec.id.clone(), self.handles.clone());
+                let id = child.spec.id.clone();
+                let handles = self.handles.clone();
                 let child = self.world.child(child);
                 self.call(|tree| async move {
                     let started = tree.start_child(child).await;
@@ -91,7 +92,8 @@ impl Stage {
                 });
             }
             Step::Terminate(id) => {
-                let (id, handle) = (id.clone(), self.handles.locked().get(id).cloned());
+                let handle = self.handles.locked().get(id).cloned();
+                let id = id.clone();
                 let is_dynamic = self.flags.strategy == Strategy::Dynamic;
                 if is_dynamic && handle.is_none() && self.added.contains(&id) {
                     // The caller knows a child's key only after its first start.
@@ -244,7 +246,8 @@ impl Stage {
         }
         self.write(&format!("children {}", lines.join(", ")));
         let counts = tree.count_children().await.expect("it runs");
-        let (specs, active) = (counts.specs, counts.active);
+        let specs = counts.specs;
+        let active = counts.active;
         self.write(&format!(
             "counts {specs} {active} {} {}",
             counts.supervisors, counts.workers
@@ -288,7 +291,8 @@ impl World {
     }
 
     fn child(&self, ChildLine { spec, .. }: &ChildLine) -> Child {
-        let (world, id) = (self.clone(), spec.id.clone());
+        let world = self.clone();
+        let id = spec.id.clone();
         let child = Child::custom(spec.id.clone(), move |place| {
             Ok(Box::new(Scripted {
                 world: world.clone(),

@@ -108,10 +108,8 @@ fn scale_start_stop_many_children() {
         Strategy::RestForOne,
         Strategy::Dynamic,
     ] {
-        let (few, many) = (
-            cost_of(strategy, MANY / 5, stop),
-            cost_of(strategy, MANY, stop),
-        );
+        let few = cost_of(strategy, MANY / 5, stop);
+        let many = cost_of(strategy, MANY, stop);
         assert!(
             many.0 <= few.0 * 1.01 && many.1 <= few.1 * 1.01,
             "{strategy:?}: {few:?} each, then {many:?}"
@@ -123,10 +121,8 @@ fn scale_start_stop_many_children() {
 #[test]
 fn scale_mass_exit_children() {
     for strategy in [Strategy::OneForOne, Strategy::Dynamic] {
-        let (few, many) = (
-            cost_of(strategy, MANY / 5, mass_exit),
-            cost_of(strategy, MANY, mass_exit),
-        );
+        let few = cost_of(strategy, MANY / 5, mass_exit);
+        let many = cost_of(strategy, MANY, mass_exit);
         assert!(
             many.0 <= few.0 * 1.01 && many.1 <= few.1 * 1.01,
             "{strategy:?}: {few:?} each, then {many:?}"

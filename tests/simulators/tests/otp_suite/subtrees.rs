@@ -62,10 +62,8 @@ async fn tree() {
         .start(&System::new("test"))
         .await
         .expect("the tree starts");
-    let (sup1, sup2) = (
-        top.supervisor("sup1").expect("there"),
-        top.supervisor("sup2").expect("there"),
-    );
+    let sup1 = top.supervisor("sup1").expect("there");
+    let sup2 = top.supervisor("sup2").expect("there");
     assert_eq!(
         (counts(&top).await, counts(&sup1).await, counts(&sup2).await),
         ([2, 2, 2, 0], [2, 2, 0, 2], [0; 4])

@@ -89,7 +89,8 @@ impl<'l> Cluster<'l> {
             .spawn()?;
         self.views[node].fill(None);
         let output = child.stdout.take().expect("the output is piped");
-        let (system, sender) = (self.system.clone(), self.sender.clone());
+        let system = self.system.clone();
+        let sender = self.sender.clone();
         thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
                 let at = Instant::now();
@@ -168,7 +169,8 @@ impl<'l> Cluster<'l> {
         time: Duration,
         findings: &mut Findings,
     ) -> io::Result<()> {
-        let (begun, before) = (self.log.len(), self.traffic()?);
+        let begun = self.log.len();
+        let before = self.traffic()?;
         self.watch(time);
         findings.rest_bytes_per_node_s = self.traffic()?.rate_since(&before);
         findings.false_losses += self.losses_since(begun, |_, _| true);

@@ -132,7 +132,8 @@ fn terms(log: &[Record], done: &Done, broken: &mut Vec<String>, counts: &mut Cou
     counts.terms = terms.len();
     for (place, one) in terms.iter().enumerate() {
         for other in &terms[place + 1..] {
-            let (from, to) = (one.from_us.max(other.from_us), one.to_us.min(other.to_us));
+            let from = one.from_us.max(other.from_us);
+            let to = one.to_us.min(other.to_us);
             for (from, to) in without_stops(done, [one.node, other.node], from, to) {
                 let ms = if to == u64::MAX {
                     0

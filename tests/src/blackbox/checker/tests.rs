@@ -179,7 +179,8 @@ fn apply(key: Key, call: Call, state: &mut Vec<u64>) -> Outcome {
 /// Runs a few operations on an object that sometimes loses its newest value, with jittered times.
 fn random_history(random: &mut Random) -> Vec<Operation> {
     let key = [Key::List(0), Key::Register(0)][random.below(2)];
-    let (mut state, mut history) = (Vec::new(), Vec::new());
+    let mut state = Vec::new();
+    let mut history = Vec::new();
     for value in 1..=5 {
         let call = match key {
             _ if random.one_in(3) => Call::Read,

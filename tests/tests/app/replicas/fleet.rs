@@ -37,7 +37,8 @@ pub(super) fn serve_if_replica() {
         return;
     }
     let serving = App::run("shop", async |app| {
-        let (tallies, sharding) = (app.entities::<Tally>()?, app.sharding().cloned());
+        let tallies = app.entities::<Tally>()?;
+        let sharding = app.sharding().cloned();
         let add = async move |Path((key, amount)): Path<(u64, u64)>| {
             let added = tallies.of(key).add(amount).await;
             added.map_or_else(|error| error.to_string(), |total| total.to_string())
@@ -79,7 +80,8 @@ impl Process {
         let operate = std::iter::repeat_with(free_port)
             .find(is_followed_by_free)
             .unwrap();
-        let (dir, http) = (temp_dir(), free_port());
+        let dir = temp_dir();
+        let http = free_port();
         let log = File::create(dir.path().join("log")).unwrap();
         let child = this_test()
             .current_dir(dir.path())
@@ -204,10 +206,8 @@ impl Load {
             load.1.push(thread::spawn(move || {
                 while !balancer.is_done.load(Relaxed) {
                     thread::sleep(Duration::from_millis(100));
-                    let (ports, number) = (
-                        balancer.ports.read().unwrap(),
-                        balancer.sent.fetch_add(1, Relaxed),
-                    );
+                    let ports = balancer.ports.read().unwrap();
+                    let number = balancer.sent.fetch_add(1, Relaxed);
                     let total = body(
                         ports[number as usize % ports.len()],
                         &format!("/add/{}/1", number % KEYS),

@@ -121,7 +121,8 @@ fn replicas_work_through_a_pooler_with_least_privilege() {
     assert_eq!(replicas[1].add_to_all(1), 2 * KEYS);
     let key =
         server.sql("SELECT encode(value, 'escape') FROM shop.cluster_entry WHERE name = 'secrets'");
-    let (key, log) = (key.rsplit('"').nth(1).unwrap(), replicas[0].log());
+    let key = key.rsplit('"').nth(1).unwrap();
+    let log = replicas[0].log();
     assert!(key.len() == 64 && !log.contains(key) && !log.contains("PRIVATE KEY"));
 }
 

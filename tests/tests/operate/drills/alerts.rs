@@ -366,7 +366,8 @@ fn config(name: &str) -> NodeConfig {
 #[tokio::test]
 async fn partitioned_member_raises_an_alert_until_the_network_heals() {
     let gates = [Gate::new(), Gate::new()];
-    let (a, b) = (system("a"), system("b"));
+    let a = system("a");
+    let b = system("b");
     let first = Node::start(&a, config("a").gate(gates[0].clone())).await;
     let first = first.expect("there are ports");
     let second = config("b")
@@ -388,18 +389,14 @@ async fn partitioned_member_raises_an_alert_until_the_network_heals() {
     let seen = figures_when(&a, &members("unreachable"), |count| count == 1.0).await;
     watch.pass(3, &seen);
     assert!(watch.fires("Unreachable"));
-    let (seen, alone) = (
-        figures_when(&a, &members("alive"), |alive| alive == 1.0).await,
-        figures_when(&b, &members("alive"), |alive| alive == 0.0).await,
-    );
+    let seen = figures_when(&a, &members("alive"), |alive| alive == 1.0).await;
+    let alone = figures_when(&b, &members("alive"), |alive| alive == 0.0).await;
     let mut watch_all = Watch::new();
     watch_all.pass_for_all(3, &[("a", &seen), ("b", &alone)]);
     assert!(watch_all.fires("ViewsDiffer"));
     gates.iter().for_each(Gate::heal_all);
-    let (seen, back) = (
-        figures_when(&a, &members("alive"), all).await,
-        figures_when(&b, &members("alive"), all).await,
-    );
+    let seen = figures_when(&a, &members("alive"), all).await;
+    let back = figures_when(&b, &members("alive"), all).await;
     watch.pass(1, &seen);
     watch_all.pass_for_all(1, &[("a", &seen), ("b", &back)]);
     assert!(!watch.fires("Unreachable") && !watch_all.fires("ViewsDiffer"));

@@ -27,7 +27,8 @@ impl Job {
 async fn hung_and_unreadable_entities_are_reported_until_the_operator_acts() {
     let dir = temp_dir();
     let start = async || {
-        let (system, config) = (system("shop"), AppConfig::new("shop").data_dir(dir.path()));
+        let system = system("shop");
+        let config = AppConfig::new("shop").data_dir(dir.path());
         let mut app = App::open(&system, config).await.unwrap();
         let jobs = app.entities::<Job>().unwrap();
         let tree = Supervisor::one_for_one("app").child(app.child());
@@ -68,10 +69,8 @@ async fn hung_and_unreadable_entities_are_reported_until_the_operator_acts() {
             &figures_when(&system, &series, |count| count == 1.0).await,
         );
         assert!(watch.fires(alert));
-        let (operate, order) = (
-            Operate::attach(&system),
-            ActionOrder::by("operator").value(key),
-        );
+        let operate = Operate::attach(&system);
+        let order = ActionOrder::by("operator").value(key);
         operate.act("entities/jobs", verb, order).await.unwrap();
         watch.pass(
             1,

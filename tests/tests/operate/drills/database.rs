@@ -15,7 +15,8 @@ async fn outage_and_lossy_failover_of_the_database_raise_alerts() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (dir, system) = (temp_dir(), system("shop"));
+    let dir = temp_dir();
+    let system = system("shop");
     let config = AppConfig::new("shop")
         .data_dir(dir.path())
         .database_url(server.url());

@@ -37,7 +37,8 @@ fn ten_minutes_later(text: &str, age: &str) -> String {
 
 #[tokio::test]
 async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
-    let (system, dir) = (system("shop"), temp_dir());
+    let system = system("shop");
+    let dir = temp_dir();
     let config = AppConfig::new("shop").data_dir(dir.path());
     let mut app = App::open(&system, config).await.unwrap();
     let server = Arc::new(Mutex::new(MailServer::Down));
@@ -48,7 +49,8 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
         |name| format!("treewarden_app_queue_{name}{{app=\"shop\",queue=\"outbox/mail\"}}");
     let retry = async |state| {
         *server.lock().unwrap() = state;
-        let (operate, order) = (Operate::attach(&system), ActionOrder::by("operator"));
+        let operate = Operate::attach(&system);
+        let order = ActionOrder::by("operator");
         let retried = operate.act("app/shop/outbox/mail", "retry", order).await;
         assert_eq!(retried.unwrap(), "retried: 1");
     };
@@ -103,7 +105,8 @@ async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
         *server.lock().unwrap() = MailServer::Hanging;
         app.restart(0).await.unwrap();
     }
-    let (series, mut watch) = ("treewarden_app_quarantined{app=\"test\"}", Watch::new());
+    let series = "treewarden_app_quarantined{app=\"test\"}";
+    let mut watch = Watch::new();
     watch.pass(
         2,
         &figures_when(app.system(0), series, |it| it == 1.0).await,
@@ -148,7 +151,8 @@ async fn read_model_is_reported_until_it_has_caught_up() {
     let tree = Supervisor::one_for_one("app").child(totals);
     let _tree = tree.start(&system).await.unwrap();
     let slow_query = connections.acquire().await.unwrap();
-    let (journal, event) = (store.journal("a"), [NewEvent::new("count", 1, &[0; 8])]);
+    let journal = store.journal("a");
+    let event = [NewEvent::new("count", 1, &[0; 8])];
     journal.append(Expected::Any, &event).await.unwrap();
 
     let age = "treewarden_projection_age_s{name=\"totals\"}";

@@ -91,7 +91,8 @@ async fn failing_read_model_is_reported_until_its_database_is_back() {
 
 #[tokio::test]
 async fn stuck_ranges_are_reported_until_they_have_an_owner() {
-    let (system, leases) = (system("a"), Server::new());
+    let system = system("a");
+    let leases = Server::new();
     // Without a session, no node can take the ranges.
     leases.set(Some(Fault::Unavailable));
     let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
@@ -120,7 +121,8 @@ async fn stuck_ranges_are_reported_until_they_have_an_owner() {
 
 #[tokio::test]
 async fn node_whose_stores_cannot_open_is_not_ready() {
-    let (system, dir) = (system("shop"), temp_dir());
+    let system = system("shop");
+    let dir = temp_dir();
     let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
     let sharding = Sharding::new(node, ShardingConfig::by_leases("shop", Server::new())).unwrap();
     let not_a_directory = crate::operate::common::write(&dir, "file", "");

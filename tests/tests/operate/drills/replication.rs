@@ -27,7 +27,9 @@ const NODES: [&str; 3] = ["a", "b", "c"];
 
 /// Starts three nodes that replicate one volume.
 async fn start_volumes(folder: &TempDir, systems: &[System; 3]) -> (Vec<Tree>, Vec<Volumes>) {
-    let (mut trees, mut handles, mut seed) = (Vec::new(), Vec::new(), None);
+    let mut trees = Vec::new();
+    let mut handles = Vec::new();
+    let mut seed = None;
     for (name, system) in NODES.iter().zip(systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
@@ -57,7 +59,8 @@ fn data_files(dir: &Path) -> Vec<PathBuf> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
-    let (folder, systems) = (temp_dir(), NODES.map(system));
+    let folder = temp_dir();
+    let systems = NODES.map(system);
     let (trees, volumes) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 3]| {
         until_async(&format!("the alerts of c are {expected:?}"), async || {
@@ -116,12 +119,15 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopped_voter_and_replica_raise_alerts_until_restarted() {
-    let (folder, systems) = (temp_dir(), NODES.map(system));
+    let folder = temp_dir();
+    let systems = NODES.map(system);
     let (trees, _) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 2]| {
         until_async("the alerts are as expected", async || {
             let [a, b, c] = &systems;
-            let (a, b, c) = (figures(a).await, figures(b).await, figures(c).await);
+            let a = figures(a).await;
+            let b = figures(b).await;
+            let c = figures(c).await;
             let mut watch = Watch::new();
             for _ in 0..12 {
                 watch.read(Duration::from_secs(60), &[("a", &a), ("b", &b), ("c", &c)]);
@@ -151,8 +157,10 @@ async fn stopped_voter_and_replica_raise_alerts_until_restarted() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_voter_raises_an_alert_and_votes_again() {
-    let (folder, systems) = (temp_dir(), NODES.map(system));
-    let (mut trees, mut seed) = (Vec::new(), None);
+    let folder = temp_dir();
+    let systems = NODES.map(system);
+    let mut trees = Vec::new();
+    let mut seed = None;
     for (name, system) in NODES.iter().zip(&systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
@@ -199,7 +207,8 @@ impl Replicated for Likes {
 #[tokio::test]
 async fn lagging_region_raises_an_alert_until_it_is_back() {
     let start = async |name, seed| {
-        let (system, config) = (system(name), RegionsConfig::new(name, ["eu", "us"]));
+        let system = system(name);
+        let config = RegionsConfig::new(name, ["eu", "us"]);
         let regions = Regions::join(&system, node(name, seed), config)
             .await
             .unwrap();

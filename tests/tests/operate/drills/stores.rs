@@ -32,7 +32,8 @@ async fn fires(system: &System, alert: &str) -> bool {
 
 #[tokio::test]
 async fn failing_store_raises_an_alert_until_it_can_write_again() {
-    let (disk, system) = (SimulatedDisk::seeded(1), system("shop"));
+    let disk = SimulatedDisk::seeded(1);
+    let system = system("shop");
     let store = open(&disk, &system);
     assert!(is_written(&store, 1).await && !fires(&system, "StoreNotWriting").await);
 
@@ -53,10 +54,8 @@ async fn failing_store_raises_an_alert_until_it_can_write_again() {
 
 #[tokio::test]
 async fn damaged_store_raises_an_alert_until_it_is_restored() {
-    let (disk, system) = (
-        SimulatedDisk::seeded(1).file_length(16 << 10),
-        system("shop"),
-    );
+    let disk = SimulatedDisk::seeded(1).file_length(16 << 10);
+    let system = system("shop");
     let store = open(&disk, &system);
     for byte in 1..=40 {
         assert!(is_written(&store, byte).await);
@@ -79,7 +78,8 @@ async fn damaged_store_raises_an_alert_until_it_is_restored() {
 
 #[tokio::test]
 async fn a_missing_backup_is_reported_until_one_is_taken() {
-    let (root, system) = (treewarden_test_support::temp_dir(), system("shop"));
+    let root = treewarden_test_support::temp_dir();
+    let system = system("shop");
     let store = open(&SimulatedDisk::seeded(1), &system);
     let source = OneStore {
         store: Box::new(move || Some(store.clone())),
@@ -101,7 +101,8 @@ async fn a_missing_backup_is_reported_until_one_is_taken() {
 
 #[tokio::test]
 async fn a_filling_or_failing_disk_is_reported() {
-    let (dir, system) = (treewarden_test_support::temp_dir(), system("shop"));
+    let dir = treewarden_test_support::temp_dir();
+    let system = system("shop");
     let probe = dir.path().join("disk.probe");
     std::fs::create_dir(&probe).unwrap();
     let app = App::open(&system, AppConfig::new("shop").data_dir(dir.path()))
@@ -118,7 +119,8 @@ async fn a_filling_or_failing_disk_is_reported() {
     assert!(!fires(&system, "DiskNotWriting").await);
 
     // The test cannot fill the machine's disk, so it changes the scrape.
-    let (samples, free) = (crate::operate::common::samples(&text), series("free_bytes"));
+    let samples = crate::operate::common::samples(&text);
+    let free = series("free_bytes");
     for (share, is_low) in [(0.2, false), (0.1, true)] {
         let line = |bytes: f64| format!("{free} {bytes}\n");
         let changed = line(share * samples[&*series("size_bytes")]);

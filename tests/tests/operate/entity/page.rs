@@ -69,10 +69,8 @@ async fn until_page(browser: &Browser, has_content: bool, text: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_shows_a_stuck_message_and_names_a_silent_node() {
     let (cluster, _) = start(3).await;
-    let (from, to) = (
-        key_on(&cluster, 1, "a").await,
-        key_on(&cluster, 2, "b").await,
-    );
+    let from = key_on(&cluster, 1, "a").await;
+    let to = key_on(&cluster, 2, "b").await;
     work(&cluster, &from, &[send(&to, note("bad"))]).await;
     let servers = [0, 1, 2].map(|node| serve(&Operate::attach(cluster.system(node))));
     for (_, _, page) in &servers {

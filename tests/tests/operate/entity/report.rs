@@ -16,10 +16,8 @@ fn key_beside(other: &str) -> String {
 fn any_node_reports_a_hung_entity_and_names_a_silent_node() {
     simulate(async || {
         let (mut cluster, script) = start(3).await;
-        let (key, other) = (
-            key_on(&cluster, 1, "a").await,
-            key_on(&cluster, 2, "b").await,
-        );
+        let key = key_on(&cluster, 1, "a").await;
+        let other = key_on(&cluster, 2, "b").await;
         let steps = [
             note("secret state"),
             send(&other, mail("far")),
@@ -193,7 +191,8 @@ fn message_behind_that_of_another_sender_is_reported_as_late() {
 fn failing_message_to_a_paused_receiver_is_shown_as_paused() {
     simulate(async || {
         let (cluster, _) = start(1).await;
-        let (system, key) = (cluster.system(0), key_beside("stock"));
+        let system = cluster.system(0);
+        let key = key_beside("stock");
         work(&cluster, &key, &[send("stock", note("bad"))]).await;
         pass(5).await;
         choose(system, &inspect(system, "stock").await, "pause").await;

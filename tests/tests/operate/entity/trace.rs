@@ -87,11 +87,9 @@ async fn span_of_a_delivery_is_a_child_of_the_command_that_sent_it() {
     let kept = spans.clone();
     let traces = Traces::new().keep(move |span| kept.lock().unwrap().push(span));
     let _subscribed = treewarden::testkit::subscribe(tracing_subscriber::registry().with(traces));
-    let (system, script, dir) = (
-        System::new("test"),
-        Script::default(),
-        treewarden_test_support::temp_dir(),
-    );
+    let system = System::new("test");
+    let script = Script::default();
+    let dir = treewarden_test_support::temp_dir();
     let config = AppConfig::new("test")
         .data_dir(dir.path())
         .call_timeout(Duration::from_secs(600));

@@ -69,18 +69,14 @@ impl Kubelet {
         certs::write(&plan).expect("certificates are issued");
 
         // Another user may have no access to the build directory.
-        let (built, image) = (
-            treewarden_test_support::built("examples/durable"),
-            root.path().join("image"),
-        );
+        let built = treewarden_test_support::built("examples/durable");
+        let image = root.path().join("image");
         if fs::hard_link(&built, &image).is_err() {
             fs::copy(&built, &image).expect("the program is copied");
         }
         let context = &set["template"]["spec"]["securityContext"];
-        let (user, group) = (
-            number(&context["runAsUser"]),
-            number(&context["runAsGroup"]),
-        );
+        let user = number(&context["runAsUser"]);
+        let group = number(&context["runAsGroup"]);
         let may_switch = chown(&plan.dir, Some(user), Some(group)).is_ok();
         Self {
             set,

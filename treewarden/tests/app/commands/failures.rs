@@ -105,7 +105,8 @@ fn running_handler_can_call_into_its_own_range_while_its_node_stops() {
         // A new cluster first moves its ranges to the leaders of their volumes.
         tokio::time::sleep(Duration::from_secs(8)).await;
         // Entities with equal keys are in one range.
-        let (key, owner) = ("t", app.owner("t").unwrap());
+        let key = "t";
+        let owner = app.owner("t").unwrap();
         let _call = spawn(note(&app, key, "hang, then look up"));
         until("it runs", || script.runs("hang, then look up") == 1).await;
         let remote = app

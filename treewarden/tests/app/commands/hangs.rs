@@ -34,7 +34,8 @@ fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
     simulate_small(async || {
         let (app, script) = start(1, |it| it.handler_timeout(Duration::from_millis(50))).await;
         assert!(is_cancelled(&note(&app, "a", "hang").await));
-        let (desks, texts) = (&app.node(0).desks, ["hang in a message", "next"]);
+        let desks = &app.node(0).desks;
+        let texts = ["hang in a message", "next"];
         desks
             .of("b")
             .send("a".into(), texts.map(Into::into).into())

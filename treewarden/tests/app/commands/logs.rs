@@ -60,16 +60,12 @@ impl Subscriber for Log {
 
 #[tokio::test]
 async fn log_names_the_entity_and_the_command() {
-    let (log, script, dir) = (
-        Log::default(),
-        Script::default(),
-        treewarden_test_support::temp_dir(),
-    );
+    let log = Log::default();
+    let script = Script::default();
+    let dir = treewarden_test_support::temp_dir();
     let _subscribed = treewarden::testkit::subscribe(log.clone());
-    let (system, config) = (
-        System::new("test"),
-        AppConfig::new("test").data_dir(dir.path()),
-    );
+    let system = System::new("test");
+    let config = AppConfig::new("test").data_dir(dir.path());
     let mut app = App::open(&system, config).await.unwrap();
     let desk = office(&mut app, &script).unwrap().desks.of("alice");
     let tree = Supervisor::one_for_one("test").child(app.child());

@@ -126,7 +126,8 @@ fn office(app: &mut App, script: &Script) -> Result<Office, Failure> {
 
 async fn start(nodes: usize, configure: fn(AppConfig) -> AppConfig) -> (Cluster, Script) {
     let script = Script::default();
-    let (builder, provided) = (TestClusterBuilder::new(nodes), script.clone());
+    let builder = TestClusterBuilder::new(nodes);
+    let provided = script.clone();
     let starting = builder
         .configure(configure)
         .start(move |app| office(app, &provided));

@@ -152,10 +152,8 @@ pub(super) fn build(
     move |app| {
         app.provide(outside.clone());
         app.activity_with("work", options.clone(), work)?;
-        let (script, sender) = (
-            outside.script.clone(),
-            SenderOptions::new().attempts_max(2).concurrency(2),
-        );
+        let script = outside.script.clone();
+        let sender = SenderOptions::new().attempts_max(2).concurrency(2);
         // A text that is a number is told to wait for that many seconds.
         app.outbox_with::<Text>("texts", sender, async move |delivery| {
             sleep(SECOND).await;
@@ -598,7 +596,8 @@ fn attempt_outlasts_a_range_move_and_can_still_be_cancelled() {
             .await;
         }
         sleep(2 * SECOND).await;
-        let (started, added) = (Instant::now(), app.add().await.unwrap());
+        let started = Instant::now();
+        let added = app.add().await.unwrap();
         app.inject(added, NodeFault::ClockJump(3600));
         while !(0..KEYS).any(|key| app.owner(key) == Some(added)) {
             sleep(SECOND).await;

@@ -35,7 +35,8 @@ fn hanging_retries_of_an_outbox_leave_slots_for_first_attempts() {
             let options = SenderOptions::new()
                 .concurrency(4)
                 .backoff(backoff.build()?);
-            let (options, outside) = (options.timeout(Duration::from_secs(3600)), provided.clone());
+            let options = options.timeout(Duration::from_secs(3600));
+            let outside = provided.clone();
             app.outbox_with::<Text>("texts", options, async move |it| {
                 if it.message.0 == "hang" && it.attempt == 1 {
                     outside.run("refused").await;

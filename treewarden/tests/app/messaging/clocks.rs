@@ -42,7 +42,8 @@ async fn key_from_the_future_expires_despite_frequent_restarts() {
     }
     const RETENTION: Duration = Duration::from_secs(1);
     let (mut app, _) = start_with(|config| config.idempotency_retention(RETENTION)).await;
-    let (wrong, started) = (set_off(YEAR_MS), Instant::now());
+    let wrong = set_off(YEAR_MS);
+    let started = Instant::now();
     append(&app, "1").await;
     drop(wrong);
     until_async("the key has expired", async || {

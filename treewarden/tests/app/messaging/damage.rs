@@ -16,7 +16,8 @@ const ALL: RangeInclusive<u64> = 1..=u64::MAX;
 
 /// Starts an app whose outbox fails permanently for the text `dead`.
 async fn start(nodes: usize, backups: &std::path::Path) -> (Cluster, Script) {
-    let (script, backups) = (Script::default(), backups.to_owned());
+    let script = Script::default();
+    let backups = backups.to_owned();
     let provided = script.clone();
     let builder = TestClusterBuilder::new(nodes).configure(move |config| {
         let config = config.database_url("postgres://simulated");

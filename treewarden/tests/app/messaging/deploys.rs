@@ -53,7 +53,8 @@ fn rolling_restart_fails_no_call_and_repeats_no_delivery() {
             })?;
             probes(app, &provided)
         });
-        let (mut cluster, backends) = (starting.await.unwrap(), Backends::default());
+        let mut cluster = starting.await.unwrap();
+        let backends = Backends::default();
         let add = |cluster: &Cluster, node| {
             let backend = Arc::new(RwLock::new(cluster.node(node).clone()));
             backends.lock().unwrap().insert(node, backend);

@@ -275,7 +275,8 @@ fn timers_move_to_disk_only_after_the_upgrade_and_despite_kills() {
 #[test]
 fn backup_with_timers_on_disk_restores_into_a_cluster_and_upgrades_it() {
     simulate_small(async || {
-        let (backups, build) = (temp_dir(), |app: &mut App| probes(app, &Script::default()));
+        let backups = temp_dir();
+        let build = |app: &mut App| probes(app, &Script::default());
         let dir = backups.path().to_owned();
         let app = TestClusterBuilder::new(1).configure(move |it| it.backup_dir(&dir));
         let app = app.start(build).await.unwrap();
@@ -312,7 +313,8 @@ fn unreadable_timer_is_reported_and_holds_back_no_other() {
         let (mut app, _) = start().await;
         act(&app, "k", timers(40, 2 * HOUR)).await;
         until_placed(&app, 0, 40).await;
-        let (system, dir) = (app.system(0).clone(), app.data_dir(0).join("store"));
+        let system = app.system(0).clone();
+        let dir = app.data_dir(0).join("store");
         let damage = async move {
             system.shutdown().await;
             let store = Store::open(Files::at(dir)).await.unwrap();

@@ -40,7 +40,8 @@ struct Process(Child);
 
 impl Process {
     fn start(dir: &Path, arguments: &str) -> Self {
-        let (test, mut shell) = (this_test(), Command::new("sh"));
+        let test = this_test();
+        let mut shell = Command::new("sh");
         shell
             .args(["-c", "ulimit -c 0; exec \"$@\"", "sh"])
             .arg(test.get_program())
@@ -100,9 +101,11 @@ struct Service {
 }
 
 async fn serve(config: AppConfig) -> Service {
-    let (system, script) = (System::new("test"), Script::default());
+    let system = System::new("test");
+    let script = Script::default();
     let mut app = App::open(&system, config).await.unwrap();
-    let (probes, outside) = (probes(&mut app, &script).unwrap(), script.clone());
+    let probes = probes(&mut app, &script).unwrap();
+    let outside = script.clone();
     let added = app.outbox::<Text>("texts", async move |it| {
         // An innocent call is in flight during the first crashes.
         let millis = if it.message.0 == "innocent" { 300 } else { 0 };
@@ -113,7 +116,8 @@ async fn serve(config: AppConfig) -> Service {
     added.unwrap();
     app.provide(Outside::default());
     app.activity("work", activities::work).unwrap();
-    let (view, admin) = (joined_notes(&mut app, &probes).unwrap(), app.admin());
+    let view = joined_notes(&mut app, &probes).unwrap();
+    let admin = app.admin();
     let tree = Supervisor::one_for_one("main").child(app.child());
     let tree = tree.start(&system).await.unwrap();
     Service {
@@ -141,7 +145,8 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
         App::record_aborts().unwrap();
     }
     let app = serve(AppConfig::new("test").data_dir(dir.join("data"))).await;
-    let (work, entity) = (vec![run("fatal"), note("done")], app.probes.of("a"));
+    let work = vec![run("fatal"), note("done")];
+    let entity = app.probes.of("a");
     if life == "deleted" {
         app.probes.delete("a").await.unwrap();
         assert!(!entity.notes().await.unwrap().contains(&"done".into()));

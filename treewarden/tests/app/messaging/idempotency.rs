@@ -64,10 +64,10 @@ async fn keys_are_sealed_in_blocks_while_the_app_runs() {
 #[test]
 fn old_key_returns_its_reply_after_a_crash_and_a_restore() {
     simulate_small(async || {
-        let (backups, minute) = (treewarden_test_support::temp_dir(), Duration::from_secs(60));
-        let (dir, build) = (backups.path().to_owned(), |app: &mut App| {
-            probes(app, &Script::default())
-        });
+        let backups = treewarden_test_support::temp_dir();
+        let minute = Duration::from_secs(60);
+        let dir = backups.path().to_owned();
+        let build = |app: &mut App| probes(app, &Script::default());
         let app = TestClusterBuilder::new(1)
             .configure(move |it| it.backup_dir(&dir).backup_every(minute));
         let mut app = app.start(build).await.unwrap();

@@ -235,7 +235,8 @@ async fn start() -> (Cluster, Script) {
 
 async fn start_with(configure: fn(AppConfig) -> AppConfig) -> (Cluster, Script) {
     let script = Script::default();
-    let (builder, provided) = (TestClusterBuilder::new(1), script.clone());
+    let builder = TestClusterBuilder::new(1);
+    let provided = script.clone();
     let starting = builder
         .configure(configure)
         .start(move |app| probes(app, &provided));
@@ -296,7 +297,8 @@ async fn operate_on(
     verb: &str,
     value: &str,
 ) -> Result<String, Failure> {
-    let (actions, path) = (system.actions().all(), format!("app/test/{queue}"));
+    let actions = system.actions().all();
+    let path = format!("app/test/{queue}");
     let action = actions
         .iter()
         .find(|it| *it.path == path && it.verb == verb);

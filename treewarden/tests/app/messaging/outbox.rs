@@ -44,7 +44,8 @@ fn build(remote: Arc<Remote>) -> impl Fn(&mut App) -> Result<Entities<Probe>, Fa
     move |app| {
         let backoff = BackoffConfig::default().first(Duration::from_millis(5));
         let options = SenderOptions::new().concurrency(3).attempts_max(3);
-        let (options, script) = (options.backoff(backoff.build()?), remote.script.clone());
+        let options = options.backoff(backoff.build()?);
+        let script = remote.script.clone();
         let remote = remote.clone();
         app.outbox_with::<Text>("texts", options, async move |delivery| {
             remote.call(delivery).await?;

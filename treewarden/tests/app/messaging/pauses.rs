@@ -7,7 +7,8 @@ const PENDING: &str = "app_queue_pending";
 
 async fn start(nodes: usize, configure: fn(AppConfig) -> AppConfig) -> (Cluster, Script) {
     let script = Script::default();
-    let (builder, provided) = (TestClusterBuilder::new(nodes), script.clone());
+    let builder = TestClusterBuilder::new(nodes);
+    let provided = script.clone();
     let starting = builder.configure(configure).start(move |app| {
         let outside = provided.clone();
         let options = treewarden::app::SenderOptions::new().timeout(Duration::from_secs(600));

@@ -25,7 +25,8 @@ pub(super) fn times(cx: &Context<Probe>) -> String {
 async fn runs(app: &Cluster, key: &str, start: i64) -> Vec<(i64, i64)> {
     let parse = |note: &String| {
         let (due, now) = note.split_once(' ')?;
-        let (due, now): (i64, i64) = (due.parse().ok()?, now.parse().ok()?);
+        let due: i64 = due.parse().ok()?;
+        let now: i64 = now.parse().ok()?;
         Some((due - start, now - due))
     };
     notes(app, key).await.iter().filter_map(parse).collect()

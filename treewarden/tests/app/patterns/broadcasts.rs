@@ -17,7 +17,8 @@ fn started<T>() -> Option<Broadcast<T>> {
 fn twenty_thousand_tokens_arrive_in_order_with_few_commits() {
     simulate_small(async || {
         let (app, _, desk) = start(1).await;
-        let (mut tokens, before) = (desk.broadcasts::<u32>().await.unwrap(), commits(&app));
+        let mut tokens = desk.broadcasts::<u32>().await.unwrap();
+        let before = commits(&app);
         desk.stream(20_000, Duration::ZERO).await.unwrap();
         assert_eq!(tokens.recv().await, started());
         for token in 0..20_000 {

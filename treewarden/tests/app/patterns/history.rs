@@ -4,7 +4,8 @@ use super::*;
 
 /// Returns the sequence numbers in each page.
 async fn pages(desk: &DeskClient, is_backward: bool, limit: usize) -> Vec<Vec<u64>> {
-    let (mut pages, mut next) = (Vec::new(), None);
+    let mut pages = Vec::new();
+    let mut next = None;
     while pages.is_empty() || next.is_some() {
         let page = match is_backward {
             true => desk.events_before(next, limit).await.unwrap(),

@@ -152,7 +152,8 @@ struct Office {
 type Cluster = TestCluster<Office>;
 
 fn build(app: &mut App) -> Result<Office, Failure> {
-    let (items, desks) = (app.entities::<Item>()?, app.entities()?);
+    let items = app.entities::<Item>()?;
+    let desks = app.entities()?;
     let view = app.view(&items, "items", |row, _, it: &Item| *row = Some(it.clone()))?;
     let by_total = app.index_many(&view, "total", |it| [it.0, it.0 + 1])?;
     app.activity("count", count_aloud)?;

@@ -105,9 +105,11 @@ async fn keys(query: &dyn Fn() -> IndexQuery<Lot, Lot>, limit: usize) -> Vec<Str
 fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
     simulate_small(async || {
         let mut app = TestCluster::start(3, market("price")).await.unwrap();
-        let (mut model, mut token) = (BTreeMap::new(), WriteToken::default());
+        let mut model = BTreeMap::new();
+        let mut token = WriteToken::default();
         for step in 0..90 {
-            let (lots, key) = (&app.node(0).lots, Simulation::random(0..50).to_string());
+            let lots = &app.node(0).lots;
+            let key = Simulation::random(0..50).to_string();
             let tags = ["a", "ab", "b a", "b", ""][Simulation::random(0..5) as usize];
             let price = Simulation::random(0..5) as i64 - 2;
             let call = match tags {
@@ -148,7 +150,8 @@ fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
         };
         let found = keys(&|| market.by_price.prefix(&-1), 3).await;
         assert_eq!(found, priced(&|lot| lot.0 == -1));
-        let (low, high) = (sorted[5].1, sorted[sorted.len() - 5].1);
+        let low = sorted[5].1;
+        let high = sorted[sorted.len() - 5].1;
         for range in [
             (Bound::Included(low), Bound::Excluded(high)),
             (Bound::Excluded(low), Bound::Included(high)),
@@ -165,7 +168,8 @@ fn queries_agree_with_a_sorted_list_through_changes_and_a_failover() {
 fn encoded_keys_sort_like_their_values() {
     fn check<K: IndexKey>(ascending: &[K]) {
         for pair in ascending.windows(2) {
-            let (mut lower, mut higher) = (Vec::new(), Vec::new());
+            let mut lower = Vec::new();
+            let mut higher = Vec::new();
             pair[0].encode_key(&mut lower);
             pair[1].encode_key(&mut higher);
             assert!(
@@ -192,14 +196,17 @@ fn long_keys_are_indexed_and_invalid_queries_are_typed_errors() {
             TestCluster::start(1, market(name)).await.unwrap_err();
         }
         let app = TestCluster::start(1, market("price")).await.unwrap();
-        let (market, by_tag) = (app.node(0), &app.node(0).by_tag);
-        let (long_key, tag) = ("é./".repeat(254), "t".repeat(255));
+        let market = app.node(0);
+        let by_tag = &app.node(0).by_tag;
+        let long_key = "é./".repeat(254);
+        let tag = "t".repeat(255);
         market.set("short", &tag, 1).await;
         market.set(&long_key, &tag.repeat(9), 1).await;
         assert_eq!(keys(&|| by_tag.find(&tag), 1).await, ["short"]);
         assert_eq!(keys(&|| by_tag.prefix(&tag), 1).await, ["short", &long_key]);
 
-        let (two, nine) = (tag.repeat(2), tag.repeat(9));
+        let two = tag.repeat(2);
+        let nine = tag.repeat(9);
         market.set("two", &two, 1).await;
         assert_eq!(keys(&|| by_tag.find(&two), 9).await, ["two"]);
         assert_eq!(
@@ -298,7 +305,8 @@ fn tokens_and_cursors_travel_through_http() {
 /// Stops the app, and returns the journals of rows and entries without their secondary keys.
 async fn stored(app: &mut TestCluster<Market>) -> String {
     app.stop(0).await;
-    let (store, mut found) = (open_store(app).await, Vec::new());
+    let store = open_store(app).await;
+    let mut found = Vec::new();
     for name in store.journals("$range/") {
         match name.split(['/', '.']).collect::<Vec<_>>()[2..] {
             ["view", _, key] => found.push(format!("row:{key}")),
@@ -354,10 +362,8 @@ async fn index_is_built_again_after_release_0_1_2_has_updated_the_view() {
     let store = open_store(&app).await;
     let checkpoint = store.journal("$range/0/view/offers");
     let saved = checkpoint.snapshot(u64::MAX).await.unwrap().unwrap();
-    let (released, mut bytes) = (
-        cbor::decode::<ReleasedCheckpoint>(&saved.payload),
-        Vec::new(),
-    );
+    let released = cbor::decode::<ReleasedCheckpoint>(&saved.payload);
+    let mut bytes = Vec::new();
     cbor::encode(&released.unwrap(), &mut bytes).unwrap();
     let mut names = store.journals("$range/").into_iter();
     let row = store.journal(names.find(|it| it.ends_with("/offers/1")).unwrap());
@@ -466,10 +472,8 @@ fn rows_of_another_release_are_a_retryable_error_during_a_rollout() {
     fn release<Row: Stored + Default + 'static, const VERSION: u32>(
         app: &mut App,
     ) -> Result<(Entities<Lot>, Count), Failure> {
-        let (lots, options) = (
-            app.entities::<Lot>()?,
-            ReadModelOptions::new("offers").version(VERSION),
-        );
+        let lots = app.entities::<Lot>()?;
+        let options = ReadModelOptions::new("offers").version(VERSION);
         let view = app.view(&lots, options, |row, _, _| *row = Some(Row::default()))?;
         Ok((
             lots,

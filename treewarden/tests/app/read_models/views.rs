@@ -35,8 +35,10 @@ struct Bank {
 
 fn bank(version: u32) -> impl Fn(&mut App) -> Result<Bank, Failure> {
     move |app| {
-        let (accounts, applied) = (app.entities::<Account>()?, Arc::<AtomicUsize>::default());
-        let (options, count) = (ReadModelOptions::new("balances"), applied.clone());
+        let accounts = app.entities::<Account>()?;
+        let applied = Arc::<AtomicUsize>::default();
+        let options = ReadModelOptions::new("balances");
+        let count = applied.clone();
         let balances = app.view(&accounts, options.version(version), move |row, _, event| {
             count.fetch_add(1, Relaxed);
             match *event {
@@ -58,7 +60,8 @@ fn bank(version: u32) -> impl Fn(&mut App) -> Result<Bank, Failure> {
 impl Bank {
     /// Lists all rows in pages of `limit`, without waiting for the latest events.
     async fn rows(&self, limit: usize) -> Vec<(String, i64)> {
-        let (mut rows, mut after) = (Vec::new(), None);
+        let mut rows = Vec::new();
+        let mut after = None;
         loop {
             let page = retry(|| self.balances.list(after.as_deref(), limit)).await;
             assert!(page.rows.len() == limit || page.next.is_none());
@@ -84,7 +87,8 @@ fn each(keys: &[String], cents: i64) -> Vec<(String, i64)> {
 fn view_creates_changes_removes_and_lists_rows() {
     simulate_small(async || {
         let mut app = TestCluster::start(1, bank(1)).await.unwrap();
-        let (bank, keys) = (app.node(0), keys(20));
+        let bank = app.node(0);
+        let keys = keys(20);
         assert_eq!(bank.rows(5).await, []);
         deposit(&bank.accounts, &keys, 2).await;
         assert_eq!(bank.latest_rows(7).await, each(&keys, 2));
@@ -112,7 +116,8 @@ fn view_has_rows_for_the_longest_keys() {
     simulate_small(async || {
         let app = TestCluster::start(1, bank(1)).await.unwrap();
         let long = |end| format!("a{}{end}", "é/".repeat(337));
-        let (bank, keys) = (app.node(0), [long("xxx"), long("yyy")]);
+        let bank = app.node(0);
+        let keys = [long("xxx"), long("yyy")];
         assert_eq!(format!("accounts/{}", keys[0]).len(), 1024);
         deposit(&bank.accounts, &keys[..1], 1).await;
         deposit(&bank.accounts, &keys[1..], 2).await;
@@ -150,7 +155,8 @@ fn view_of_a_state_stored_entity_gets_its_latest_state() {
 fn failing_view_is_reported_skipped_and_rebuilt_by_a_new_version() {
     simulate_small(async || {
         let mut app = TestCluster::start(1, bank(1)).await.unwrap();
-        let (node, keys) = (app.node(0), keys(1));
+        let node = app.node(0);
+        let keys = keys(1);
         deposit(&node.accounts, &keys, 1).await;
         node.balances.caught_up().await.unwrap();
         deposit(&node.accounts, &keys, POISON).await;
@@ -197,7 +203,8 @@ fn failing_view_is_reported_skipped_and_rebuilt_by_a_new_version() {
 #[tokio::test]
 async fn rebuild_deletes_the_row_of_a_deletion_that_the_view_missed() {
     let mut app = TestCluster::start(1, bank(1)).await.unwrap();
-    let (node, keys) = (app.node(0), keys(2));
+    let node = app.node(0);
+    let keys = keys(2);
     deposit(&node.accounts, &keys, 1).await;
     node.balances.caught_up().await.unwrap();
     // The view fails at this event, so it does not reach the deletion.

@@ -40,7 +40,8 @@ async fn start(nodes: usize, storage: Storage) -> Cluster {
         _ => config.database_url("postgres://simulated"),
     });
     let starting = cluster.start(|app| {
-        let (counters, node) = (counter::build(app)?, app.node().unwrap().clone());
+        let counters = counter::build(app)?;
+        let node = app.node().unwrap().clone();
         let volumes = app.volumes().cloned();
         Ok(Handles {
             counters,
@@ -61,9 +62,8 @@ async fn write(through: &Handles) -> Result<Vec<(u64, u64)>, Failure> {
 
 /// Checks that these nodes are ready and serve every range within this many seconds.
 async fn serve_within(cluster: &Cluster, nodes: &[usize], seconds: u32) {
-    let (started, health) = (Instant::now(), |&node: &usize| {
-        cluster.system(node).health()
-    });
+    let started = Instant::now();
+    let health = |&node: &usize| cluster.system(node).health();
     loop {
         let writes = try_join_all(nodes.iter().map(|&node| write(cluster.node(node))));
         let written = timeout(SECOND, writes).await;

@@ -23,7 +23,8 @@ fn leader_with_a_lossy_network_hands_over() {
     simulate_small(async || {
         let starting = TestCluster::start(3, |app| Ok((build(app)?, app.consensus().cloned())));
         let mut cluster = starting.await.unwrap();
-        let (lossy, delay) = (raft_leader(&cluster).unwrap(), Duration::from_millis(190));
+        let lossy = raft_leader(&cluster).unwrap();
+        let delay = Duration::from_millis(190);
         // Late entries still count as contact with the followers, so no election starts.
         let consensus = cluster.node(lossy).1.clone().unwrap();
         cluster.spawn(lossy, async move {

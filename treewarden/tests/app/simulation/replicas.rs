@@ -96,7 +96,8 @@ fn one_survivor_is_enough_and_no_call_through_it_fails() {
     simulate_small(async || {
         let mut cluster = start(1).await;
         let survivor = cluster.add().await.unwrap();
-        let (tallies, is_done) = (cluster.node(survivor).clone(), Cell::new(false));
+        let tallies = cluster.node(survivor).clone();
+        let is_done = Cell::new(false);
         let calls = async {
             for round in (1..).take_while(|_| !is_done.get()) {
                 count_all(&tallies, round).await;
@@ -129,7 +130,8 @@ fn calls_outlive_replicas_that_die_while_ranges_move() {
         for _ in 0..3 {
             cluster.add().await.unwrap();
         }
-        let (tallies, is_done) = (cluster.node(3).clone(), Cell::new(false));
+        let tallies = cluster.node(3).clone();
+        let is_done = Cell::new(false);
         sleep(2 * SECOND).await;
         let calls = async |key: u32| {
             for total in (1..).take_while(|_| !is_done.get()) {
@@ -169,7 +171,8 @@ fn outage_moves_no_range_and_calls_resume_promptly() {
     Simulation::new().ranges(&[16]).run(async || {
         let cluster = start(3).await;
         sleep(10 * SECOND).await;
-        let (before, database) = (owners(&cluster), cluster.database().unwrap());
+        let before = owners(&cluster);
+        let database = cluster.database().unwrap();
         for (round, millis) in (1..).zip([1000, 2000, 2400, 2700, 4000, 40_000]) {
             database.stop();
             sleep(Duration::from_millis(millis)).await;
@@ -195,7 +198,8 @@ fn outage_moves_no_range_and_calls_resume_promptly() {
 fn outages_during_a_delivery_quarantine_nothing() {
     simulate_small(async || {
         let cluster = start(2).await;
-        let (tallies, database) = (cluster.node(0), cluster.database().unwrap());
+        let tallies = cluster.node(0);
+        let database = cluster.database().unwrap();
         tallies.of(0).order(1).await.unwrap();
         for _ in 0..10 {
             sleep(5 * SECOND).await;
@@ -377,7 +381,8 @@ fn idle_replicas_close_their_links_and_still_fail_over_promptly() {
         // Each node has two links to each of six neighbors, and a few for anti-entropy.
         assert!(links() <= replicas * soak(14, 18), "{}", links());
 
-        let (lost, owner) = (Instant::now(), cluster.owner(0).unwrap());
+        let lost = Instant::now();
+        let owner = cluster.owner(0).unwrap();
         let caller = (owner + 1) % replicas;
         cluster.inject(owner, NodeFault::PowerLoss);
         let others = (0..KEYS).filter_map(|key| cluster.owner(key));

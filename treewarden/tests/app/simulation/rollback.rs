@@ -42,7 +42,8 @@ fn moved_activity_runs_again_if_a_failover_has_lost_its_outcome() {
             Ok(app.entities::<Job>()?)
         });
         let mut cluster = starting.await.unwrap();
-        let (jobs, ends) = (cluster.node(0).clone(), Instant::now() + WORK);
+        let jobs = cluster.node(0).clone();
+        let ends = Instant::now() + WORK;
         for key in 0..JOBS {
             jobs.of(key).start().await.unwrap();
         }

@@ -60,7 +60,8 @@ fn slow_subscriber_delays_no_other_and_catches_up_from_the_journal() {
     simulate_small(async || {
         let app = start(1).await;
         let lot = lot(&app, 0);
-        let (mut slow, mut fast) = (lot.subscribe(0), lot.subscribe(0));
+        let mut slow = lot.subscribe(0);
+        let mut fast = lot.subscribe(0);
         assert_quiet([&mut slow, &mut fast]).await;
         for amount in 1..=20 {
             lot.bid(1, 64 << 10).await.unwrap();
@@ -130,7 +131,8 @@ fn limits_and_a_stop_are_typed_errors() {
     simulate_small(async || {
         let app = TestClusterBuilder::new(1).configure(|it| it.subscriptions_max(1));
         let mut app = app.start(market).await.unwrap();
-        let (lot, long) = (lot(&app, 0), app.node(0).auctions.of("k".repeat(1016)));
+        let lot = lot(&app, 0);
+        let long = app.node(0).auctions.of("k".repeat(1016));
         assert_eq!(long.subscribe(0).recv().await, Err(KeyTooLong(1015)));
         assert_eq!(lot.subscribe(u64::MAX).recv().await, Err(HistoryLost));
         let mut bids = lot.subscribe(0);

@@ -12,7 +12,8 @@ use crate::app::simulate_small;
 fn subscription_continues_across_moves_and_failovers() {
     simulate_small(async || {
         let mut app = start(3).await;
-        let (mut position, mut last) = (Position::default(), 0);
+        let mut position = Position::default();
+        let mut last = 0;
         for fault in [None, Some(NodeFault::Kill), Some(NodeFault::PowerLoss)] {
             let owner = app.owner("lot").unwrap();
             let lot = lot(&app, (owner + 1) % 3);
@@ -48,7 +49,8 @@ fn outage_is_reported_until_the_subscription_continues() {
         let mut app = start(3).await;
         let owner = app.owner("lot").unwrap();
         let node = (owner + 1) % 3;
-        let (mut bids, system) = (lot(&app, node).subscribe(0), app.system(node).clone());
+        let mut bids = lot(&app, node).subscribe(0);
+        let system = app.system(node).clone();
         let reported = || {
             let mut problems = system.health().read().into_iter();
             let is_degraded = problems.any(|it| it.component.ends_with("/subscriptions"));
@@ -87,7 +89,8 @@ fn commits_that_the_database_has_lost_are_reported() {
         let app =
             TestClusterBuilder::new(1).configure(|it| it.database_url("postgres://simulated"));
         let app = app.start(market).await.unwrap();
-        let (lot, mut database) = (lot(&app, 0), app.database().unwrap());
+        let lot = lot(&app, 0);
+        let mut database = app.database().unwrap();
         let mut bids = lot.subscribe(0);
         lot.bid(1, 0).await.unwrap();
         let kept = receive(&mut bids, 1..=1).await;

@@ -67,7 +67,8 @@ impl Client {
 fn event_stream_ends_at_a_shutdown_and_resumes_after_its_last_id() {
     simulate_small(async || {
         let app = start(1).await;
-        let (lot, routes) = (lot(&app, 0), routes(&app));
+        let lot = lot(&app, 0);
+        let routes = routes(&app);
         let edge = Edge::new().notice(Duration::ZERO);
         let mut client = Client::open(&routes.clone().layer(edge.layer()), "/", "").await;
         lot.bid(1, 1).await.unwrap();

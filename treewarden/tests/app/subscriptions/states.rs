@@ -30,7 +30,8 @@ fn trimmed_events_are_an_error_and_states_use_the_snapshot() {
     simulate_small(async || {
         let app = start(1).await;
         let lot = lot(&app, 0);
-        let (mut bids, mut states) = (lot.subscribe(0), lot.states());
+        let mut bids = lot.subscribe(0);
+        let mut states = lot.states();
         assert_quiet([&mut bids]).await;
         states.recv().await.unwrap();
         for count in [SNAPSHOT_EVERY, SNAPSHOT_EVERY, 1] {
@@ -49,7 +50,9 @@ async fn unknown_snapshot_is_skipped_and_an_unknown_event_is_an_error() {
     let mut app = start(1).await;
     app.stop(0).await;
     let store = Store::open(Files::at(app.data_dir(0).join("store")));
-    let (store, mut bid, mut state) = (store.await.unwrap(), Vec::new(), Vec::new());
+    let store = store.await.unwrap();
+    let mut bid = Vec::new();
+    let mut state = Vec::new();
     Bid(1, String::new()).encode(&mut bid).unwrap();
     Auction { bids: 1 }.encode(&mut state).unwrap();
     let [known, newer] = ["auctions/lot", "auctions/newer"].map(|name| store.journal(name));

@@ -10,7 +10,8 @@ use crate::app::simulate_small;
 fn transient_state_lasts_for_the_activation_and_writes_nothing() {
     simulate_small(async || {
         let app = start(1).await;
-        let (lot, auctions) = (lot(&app, 0), &app.node(0).auctions);
+        let lot = lot(&app, 0);
+        let auctions = &app.node(0).auctions;
         let appends = || metric(app.system(0), "store_appends_total", "app");
         let holders = || metric(app.system(0), "app_transient_states", "auctions");
         assert_eq!(auctions.of("other").visit().await, Ok(1));

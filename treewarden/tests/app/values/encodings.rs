@@ -137,7 +137,8 @@ async fn lossy_argument_reply_or_effect_is_rejected_with_its_field() {
 
 #[tokio::test]
 async fn lossy_state_or_event_is_refused_and_its_field_is_logged() {
-    let (dir, log) = (temp_dir(), capture());
+    let dir = temp_dir();
+    let log = capture();
     let (_service, (slots, histories)) = start_with(&dir, build).await;
     let refused = Err(AskError::NotEncoded.into());
     for (n, field) in FIELDS.into_iter().enumerate() {
@@ -151,7 +152,8 @@ async fn lossy_state_or_event_is_refused_and_its_field_is_logged() {
 
 #[tokio::test]
 async fn lossy_row_is_not_stored_in_a_view() {
-    let (dir, log) = (temp_dir(), capture());
+    let dir = temp_dir();
+    let log = capture();
     let (_service, (slots, view)) = start_with(&dir, |app| {
         let (slots, _) = build(app);
         let view = app.view(&slots, "rows", |row, _, _| *row = Some(value(0)));

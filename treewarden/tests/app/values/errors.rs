@@ -94,7 +94,8 @@ async fn rollback_on_err_discards_the_state_and_all_effects() {
         app.entities::<Wallet>().unwrap()
     })
     .await;
-    let (wallet, declined) = (wallets.of(1), Outcome::Err("no".into()));
+    let wallet = wallets.of(1);
+    let declined = Outcome::Err("no".into());
     wallet.act("a".into(), Ok(())).await.unwrap().unwrap();
     assert_eq!(wallet.act("b".into(), declined.clone()).await, Ok(declined));
     wallet

@@ -94,7 +94,8 @@ async fn retry_gets_the_first_reply_after_an_upgrade_and_a_rollback() {
 
 #[tokio::test]
 async fn unknown_field_of_a_state_is_logged_and_counted() {
-    let (dir, log) = (temp_dir(), capture());
+    let dir = temp_dir();
+    let log = capture();
     let (service, users) = start::<OldUser>(&dir).await;
     users.of(1).register().await.unwrap();
     service.stop().await;
@@ -190,7 +191,8 @@ fn unknown_field_is_reported_at_any_depth_unless_it_is_declared() {
 
 #[tokio::test]
 async fn stored_type_without_code_is_reported_until_it_is_retired() {
-    let (dir, log) = (temp_dir(), capture());
+    let dir = temp_dir();
+    let log = capture();
     let (service, (users, ledgers)) = start_with(&dir, |app| {
         (
             app.entities::<User>().unwrap(),
@@ -273,11 +275,9 @@ async fn recover(
     let store = Store::open(Files::at(dir.path().join("store")))
         .await
         .unwrap();
-    let (journal, entry, snapshot) = (
-        store.journal("ledgers/1"),
-        encoded(&Entry),
-        encoded(snapshot),
-    );
+    let journal = store.journal("ledgers/1");
+    let entry = encoded(&Entry);
+    let snapshot = encoded(snapshot);
     let events = [NewEvent::new("entry", 1, &entry); 12];
     journal.append(Expected::Any, &events).await.unwrap();
     let snapshot = NewEvent::new("ledger", version, &snapshot);
@@ -295,7 +295,8 @@ async fn recover(
 #[test]
 fn snapshot_that_lacks_a_field_is_replaced_by_a_replay() {
     simulate_small(async || {
-        let (log, snapshot) = (capture(), json!({ "total": 10 }));
+        let log = capture();
+        let snapshot = json!({ "total": 10 });
         assert_eq!(recover(2, &snapshot, true).await, Ok((12, 12)));
         assert_eq!(recover(3, &snapshot, true).await, Ok((12, 12)));
         assert!(warnings(&log, "lacks a field").is_empty());

@@ -123,7 +123,8 @@ impl Reporter {
             (owner, asking.await)
         };
         let mut asks: FuturesUnordered<_> = Range::all().map(ask).collect();
-        let (mut incoming, mut failed) = (Listing::default(), SortedMap::new());
+        let mut incoming = Listing::default();
+        let mut failed = SortedMap::new();
         while let Some((owner, listing)) = asks.next().await {
             match listing {
                 Ok(listing) => incoming.add(listing),

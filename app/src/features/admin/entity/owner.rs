@@ -56,11 +56,10 @@ async fn read(
     store: Store,
     query: Query,
 ) -> Result<Owned, Failure> {
-    let (state, entity) = (
-        shared.get::<Messaging>().range(range, &store),
-        query.entity(),
-    );
-    let (key, has_content) = (&query.key, query.has_content);
+    let state = shared.get::<Messaging>().range(range, &store);
+    let entity = query.entity();
+    let key = &query.key;
+    let has_content = query.has_content;
     let entity_type = shared.get::<Supervision>().types.get(&*query.entity_type);
     let activity = async {
         let entity_type =
@@ -127,7 +126,8 @@ async fn stored(store: &Store, query: &Query) -> Result<History, Failure> {
         content: query.has_content.then(|| content(payload, bytes_max)),
         at: None,
     };
-    let (journal, mut events) = (store.journal(query.entity()), Vec::new());
+    let journal = store.journal(query.entity());
+    let mut events = Vec::new();
     let last = journal.load().await?;
     let first = journal
         .first_sequence()

@@ -24,10 +24,8 @@ pub(super) fn of(
     incoming: &Listing,
     gaps: Vec<String>,
 ) -> Value {
-    let (path, scope) = (
-        format!("{ENTITIES}{}", query.entity_type),
-        format!("{ENTITIES}{}", query.entity()),
-    );
+    let path = format!("{ENTITIES}{}", query.entity_type);
+    let scope = format!("{ENTITIES}{}", query.entity());
     let mut running = json!(owned.running);
     if owned.running.is_some() {
         running["actions"] = json!([action(&path, "cancel", &query.key)]);
@@ -103,7 +101,8 @@ fn problems(app: &str, owned: &Owned, incoming: &Listing) -> Vec<Value> {
         );
     }
     if let Some(running) = owned.running.as_ref().filter(|it| it.elapsed_ms >= SLOW_MS) {
-        let (command, seconds) = (&running.command, running.elapsed_ms / 1000);
+        let command = &running.command;
+        let seconds = running.elapsed_ms / 1000;
         add(
             format!("The {command} has run for {seconds} s, and all other commands wait for it."),
             None,

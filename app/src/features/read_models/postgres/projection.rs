@@ -117,7 +117,8 @@ impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
     }
 
     async fn reset(&mut self, why: FollowError) -> Result<(), Failure> {
-        let (part, database) = (&self.part, &self.part.database);
+        let part = &self.part;
+        let database = &self.part.database;
         *part.saved.locked() = None;
         let is_requested = matches!(why, FollowError::RebuildRequested);
         let requested = is_requested.then(|| part.requested.locked().take());
@@ -184,7 +185,8 @@ fn check(cursors: &Cursors, home: Range, saved: Option<Saved>) -> Result<Saved, 
     let Some(saved) = saved else {
         return outdated("the database has no cursors for it".into());
     };
-    let (found, own) = (saved.version, cursors.version);
+    let found = saved.version;
+    let own = cursors.version;
     if found > own {
         // A reset here would alternate with those of the upgraded nodes.
         return Err(Failure::msg(format!(

@@ -47,7 +47,8 @@ fn add_index(
     indexes: &Indexes,
     definition: Definition,
 ) -> Result<Arc<Untyped>, AppError> {
-    let (name, mut indexes) = (&definition.name, indexes.locked());
+    let name = &definition.name;
+    let mut indexes = indexes.locked();
     check_name("index", name)?;
     let refused = |cause: &str| {
         let text = format!("failed to add the index {name} to {}: {cause}", view.name());
@@ -164,7 +165,8 @@ impl<E, Row, K> Clone for Index<E, Row, K> {
 
 impl<E, Row, K> fmt::Debug for Index<E, Row, K> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (view, index) = (self.untyped.view.name(), &self.untyped.definition.name);
+        let view = self.untyped.view.name();
+        let index = &self.untyped.definition.name;
         write!(f, "Index({view}/{index})")
     }
 }

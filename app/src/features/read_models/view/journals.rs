@@ -43,7 +43,8 @@ impl RowChange {
         before: Option<&RowData>,
         row: Option<RowData>,
     ) -> Result<Self, Failure> {
-        let (old, new) = (entries(indexes, before)?, entries(indexes, row.as_ref())?);
+        let old = entries(indexes, before)?;
+        let new = entries(indexes, row.as_ref())?;
         Ok(Self {
             id,
             row,
@@ -120,7 +121,8 @@ impl Journals {
         for entry in &change.removed {
             transaction = transaction.delete(&self.entry(entry), Expected::Any);
         }
-        let (journal, mut payload) = (self.row(&change.id), Vec::new());
+        let journal = self.row(&change.id);
+        let mut payload = Vec::new();
         let Some(row) = &change.row else {
             return Ok(transaction.delete(&journal, Expected::Any));
         };
@@ -179,7 +181,8 @@ impl Journals {
 
     /// Adds all rows to these indexes, and deletes the journals that have no current row.
     pub(super) async fn fill(&self, generation: u64, new: &[Definition]) -> Result<(), Failure> {
-        let (mut transaction, mut writes) = (self.store.transaction(), 0);
+        let mut transaction = self.store.transaction();
+        let mut writes = 0;
         for range in self.ranges.iter() {
             let mut ids = self.ids_in(range, None, PAGE).await?;
             while let Some(last) = ids.last().map(|id| id.slot.clone()) {

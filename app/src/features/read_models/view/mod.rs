@@ -49,7 +49,8 @@ impl ReadModels {
         options: ReadModelOptions,
         update: Arc<Update<E, Row>>,
     ) -> Result<View<E, Row>, AppError> {
-        let (name, version) = (Arc::<str>::from(&*options.name), options.version);
+        let name = Arc::<str>::from(&*options.name);
+        let version = options.version;
         let indexes = Indexes::default();
         let defined = indexes.clone();
         let target = move |ranges, store| ViewTarget::<E, Row> {
@@ -64,9 +65,11 @@ impl ReadModels {
         };
         let (read_model, parts) = self.add::<E, _>(wiring, &options, target)?;
         // The owner responds with the reason before the caller's own timeout.
-        let (services, wait) = (&mut wiring.services, wiring.shared.call_timeout / 2);
+        let services = &mut wiring.services;
+        let wait = wiring.shared.call_timeout / 2;
         read_model.add_service(services, &parts, "ids", move |part, request| async move {
-            let ((after, limit), table) = (request, &part.target.table);
+            let (after, limit) = request;
+            let table = &part.target.table;
             let generation = table.built(&part.projection, None, wait).await?;
             table.ids(generation, after, limit).await
         });
@@ -76,7 +79,8 @@ impl ReadModels {
             table.rows(generation, ids).await
         });
         read_model.add_service(services, &parts, "entries", move |part, span| async move {
-            let (Span { index, .. }, table) = (&span, &part.target.table);
+            let Span { index, .. } = &span;
+            let table = &part.target.table;
             let generation = table.built(&part.projection, Some(index), wait).await?;
             table.entries(generation, &span).await
         });
@@ -141,7 +145,8 @@ impl<E: DurableEntity, Row: Stored> View<E, Row> {
         &self,
         key: impl IntoKey<E::Key>,
     ) -> impl Future<Output = Result<Option<Row>, ReadModelError>> + Send {
-        let (read_model, id) = (&self.read_model, RowId::of(&key.into_text()));
+        let read_model = &self.read_model;
+        let id = RowId::of(&key.into_text());
         async move {
             let rows = fetch(read_model, id.range, vec![id]).await;
             let rows = rows.map_err(|error| read_model.unavailable("query", &error))?;

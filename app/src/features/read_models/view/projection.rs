@@ -81,7 +81,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         // The entities in the order of their first events, each with the index of that event.
-        let (mut places, mut entities) = (BTreeMap::new(), Vec::new());
+        let mut places = BTreeMap::new();
+        let mut entities = Vec::new();
         for (index, Followed { journal, event, .. }) in events.into_iter().enumerate() {
             let place = *places.entry(journal.clone()).or_insert(entities.len());
             if place == entities.len() {
@@ -94,7 +95,8 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
             .map(|it| RowId::of(key_text::<E>(&it.1)))
             .collect();
         let mut rows = self.0.table.current(ids.clone());
-        let (mut changes, mut bytes) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut bytes = 0;
         for (id, (first, journal, events)) in ids.into_iter().zip(entities) {
             let before = rows.try_next().await?.expect("each ID has a result");
             let after = (self.0).apply(key_text::<E>(&journal), before.as_ref(), &events)?;

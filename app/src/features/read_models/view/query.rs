@@ -191,7 +191,8 @@ impl Plan {
     }
 
     async fn read(&self, span: Span) -> Result<Encoded, ReadModelError> {
-        let (index, view) = (&*self.index, &self.index.view);
+        let index = &*self.index;
+        let view = &self.index.view;
         let failed = |error| view.unavailable("query", &error);
         view.wait_for(&self.request.token).await?;
         let mut merge = Merge::new(view.layout.homes(), None, span.limit);
@@ -206,10 +207,8 @@ impl Plan {
         let found = fetch_all(view, ids).await.map_err(failed)?;
         index.rows.fetch_add(hits.len() as u64, Relaxed);
         // A row may have changed since its entry was read.
-        let (wanted, mut current) = (
-            BTreeSet::from_iter(hits.iter().map(|it| &it.place)),
-            BTreeMap::new(),
-        );
+        let wanted = BTreeSet::from_iter(hits.iter().map(|it| &it.place));
+        let mut current = BTreeMap::new();
         for row in found.values() {
             let places = match index
                 .definition
@@ -220,7 +219,8 @@ impl Plan {
             };
             current.extend(places.iter().filter_map(|it| Some((*wanted.get(it)?, row))));
         }
-        let (mut rows, mut bytes) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         for hit in &hits {
             if let Some(&row) = current.get(&hit.place) {
                 bytes += row.size();

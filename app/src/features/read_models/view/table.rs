@@ -149,7 +149,8 @@ impl Table {
             return Ok(Cursor::start());
         };
         if checkpoint.version != self.version {
-            let (old, new) = (checkpoint.version, self.version);
+            let old = checkpoint.version;
+            let new = self.version;
             let reason = format!("its version has changed from {old} to {new}");
             return Err(FollowError::Outdated(reason).into());
         }
@@ -209,7 +210,8 @@ impl Table {
         cursor: &Cursor,
         is_built: bool,
     ) -> Result<(), Failure> {
-        let (generation, mut transaction) = (self.generation(), self.transaction());
+        let generation = self.generation();
+        let mut transaction = self.transaction();
         let affects_aside = changes.iter().any(RowChange::affects_aside);
         for change in changes {
             transaction = self.journals.write(transaction, generation, &change)?;
@@ -257,7 +259,8 @@ impl Table {
             let error = format!("the owner's version does not have the index {name}");
             return Err(Failure::msg(error));
         }
-        let (started, mut caught_up_in) = (Instant::now(), None);
+        let started = Instant::now();
+        let mut caught_up_in = None;
         loop {
             let generation = {
                 let mut state = self.state.locked();
@@ -285,7 +288,8 @@ impl Table {
         ids: Vec<RowId>,
     ) -> Result<Vec<Option<RowData>>, Failure> {
         let mut reads = std::pin::pin!(self.journals.read_rows(generation, ids));
-        let (mut rows, mut bytes) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         while bytes < RESPONSE_BYTES
             && let Some(row) = reads.try_next().await?
         {
@@ -304,7 +308,8 @@ impl Table {
         limit: usize,
     ) -> Result<Vec<RowId>, Failure> {
         let may_have_empty_rows = self.state.locked().indexes.is_none();
-        let (mut found, mut has_more) = (Vec::new(), true);
+        let mut found = Vec::new();
+        let mut has_more = true;
         while has_more && found.len() < limit {
             let mut ids = self.journals.ids(after.as_deref(), limit).await?;
             (has_more, after) = (ids.len() == limit, ids.last().map(|id| id.slot.clone()));

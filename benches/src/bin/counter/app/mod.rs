@@ -153,7 +153,8 @@ async fn round(plan: &Plan) -> io::Result<Vec<Cost>> {
         .stdout(log.try_clone()?)
         .stderr(log)
         .spawn()?;
-    let (server, started) = (Servers(vec![process]), Instant::now());
+    let server = Servers(vec![process]);
+    let started = Instant::now();
     // This also activates the counters.
     while let Err(error) = apply(Load::Inside("messages"), plan.port, plan.seconds).await {
         if started.elapsed() > START_TIMEOUT {
@@ -166,7 +167,8 @@ async fn round(plan: &Plan) -> io::Result<Vec<Cost>> {
     }
     let mut costs = Vec::new();
     for (_, load) in LOADS {
-        let (cpu, started) = (server.cpu_time()?, Instant::now());
+        let cpu = server.cpu_time()?;
+        let started = Instant::now();
         let count = apply(load, plan.port, plan.seconds).await? as f64;
         costs.push(Cost {
             per_second: count / started.elapsed().as_secs_f64(),
@@ -195,7 +197,8 @@ async fn apply(load: Load, port: u16, seconds: u64) -> io::Result<u64> {
 
 async fn client(number: u64, port: u16, has_keys: bool, end: Instant) -> io::Result<u64> {
     let mut connection = Connection::open(port).await?;
-    let (mut random, mut count) = (Random::new(number), 0);
+    let mut random = Random::new(number);
+    let mut count = 0;
     while Instant::now() < end {
         let path = format!("/counters/{}", random.up_to(KEYS - 1));
         // The key is as long as a UUID.

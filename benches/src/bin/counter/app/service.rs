@@ -85,9 +85,11 @@ async fn commands(
     for caller in 0..callers {
         let counters = counters.clone();
         tasks.spawn(async move {
-            let (mut random, mut count) = (Random::new(caller), 0);
+            let mut random = Random::new(caller);
+            let mut count = 0;
             while Instant::now() < end {
-                let (from, to) = (random.up_to(KEYS - 1), random.up_to(KEYS - 1));
+                let from = random.up_to(KEYS - 1);
+                let to = random.up_to(KEYS - 1);
                 counters.of(from).add_and_send(to, sends.into()).await?;
                 count += 1;
             }

@@ -115,7 +115,8 @@ impl<'a> Deployment<'a> {
 
     /// Applies an operation to each key on the first node, and returns the sum of the results.
     pub(super) async fn apply(&self, operation: &str, keys: Range<u64>) -> io::Result<u64> {
-        let (mut connection, mut sum) = (Connection::open(self.port).await?, 0);
+        let mut connection = Connection::open(self.port).await?;
+        let mut sum = 0;
         for start in keys.clone().step_by(KEYS_MAX as usize) {
             let path = format!("/{operation}/{start}/{}", keys.end.min(start + KEYS_MAX));
             let found = connection

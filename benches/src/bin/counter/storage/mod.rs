@@ -65,7 +65,8 @@ pub(crate) fn main() -> ExitCode {
 }
 
 fn report(url: Option<&str>) -> io::Result<ExitCode> {
-    let (rows, mut code) = (measure(url)?, ExitCode::SUCCESS);
+    let rows = measure(url)?;
+    let mut code = ExitCode::SUCCESS;
     println!("| Measurement | MB | Budget |\n|---|---|---|");
     for (name, value, budget) in rows {
         let shown = budget
@@ -97,7 +98,8 @@ async fn disk_of_a_node() -> io::Result<Row> {
         cluster.apply("replace", 0..PAGES).await?;
     }
     tokio::time::sleep(Duration::from_secs(10)).await;
-    let (live, mut most) = (megabytes(PAGES, STATE_BYTES), 0);
+    let live = megabytes(PAGES, STATE_BYTES);
+    let mut most = 0;
     for node in 0..3 {
         most = most.max(allocated(&cluster.path("data", node))?);
     }
@@ -124,7 +126,8 @@ async fn reads(url: &str) -> io::Result<[Row; 3]> {
     assert_eq!(service.apply("lines", 0..100).await?, 100 * WRITES);
     let activation = row("activating entities with", 100, before)?;
 
-    let (before, dir) = (traffic()?, service.path("backups", 0));
+    let before = traffic()?;
+    let dir = service.path("backups", 0);
     service
         .restart(&[("TREEWARDEN__BACKUP_DIR", &dir.to_string_lossy())])
         .await?;

@@ -73,7 +73,8 @@ async fn appended(appending: treewarden_persistence::Appending) -> Outcome {
 
 async fn read(job: &Job) -> Outcome<Vec<Figure>> {
     let mut check = Check::new(job.bytes);
-    let (begun, before) = (Instant::now(), load::processor_ms("self"));
+    let begun = Instant::now();
+    let before = load::processor_ms("self");
     let store = Store::open(Files::at(&job.directory)).await?;
     let mut replay = store.journal("0").replay(..);
     while let Some(events) = replay.next().await? {
@@ -141,7 +142,8 @@ async fn ask(job: &Job) -> Outcome<Vec<Figure>> {
     let counter = system.spawn(counter);
     let payloads = Arc::new(Payloads::of(job.bytes));
     let ask = move |caller, sequence| {
-        let (counter, payload) = (counter.clone(), payloads.get(caller, sequence).to_vec());
+        let counter = counter.clone();
+        let payload = payloads.get(caller, sequence).to_vec();
         async move {
             counter.ask(|reply| (payload, reply)).await?;
             Ok(())

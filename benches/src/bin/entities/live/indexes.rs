@@ -45,7 +45,8 @@ struct Filled {
 
 impl Filled {
     async fn start(nodes: usize, bidders: u64) -> Result<Self, Failure> {
-        let (data, mut built) = (data_directory()?, Vec::new());
+        let data = data_directory()?;
+        let mut built = Vec::new();
         let nodes = start(nodes, data.path(), |app, auctions| {
             let view = app.view(auctions, "best", |row, _, &Bid { bidder }| {
                 *row = Some(Bid { bidder });
@@ -71,7 +72,8 @@ impl Filled {
 
     /// Returns the time of a query. Successive numbers select bidders that are far apart.
     async fn query(&self, number: u64) -> Result<Duration, Failure> {
-        let (bidder, begun) = (number * 2_654_435_761 % self.bidders, Instant::now());
+        let bidder = number * 2_654_435_761 % self.bidders;
+        let begun = Instant::now();
         let page = self.index.find(&bidder).limit(PAGE as usize).await?;
         let time = begun.elapsed();
         if page.rows.len() as u64 != PAGE || page.rows.iter().any(|it| it.1.bidder != bidder) {

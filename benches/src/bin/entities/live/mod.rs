@@ -56,16 +56,19 @@ async fn start(
     data: &Path,
     mut build: impl FnMut(&mut App, &Entities<Auction>) -> Result<(), Failure>,
 ) -> Result<Vec<Node>, Failure> {
-    let (mut seed, mut nodes) = (None, Vec::new());
+    let mut seed = None;
+    let mut nodes = Vec::new();
     for &name in &NAMES[..count] {
-        let (system, dir) = (System::new(name), data.join(name));
+        let system = System::new(name);
+        let dir = data.join(name);
         let mut config = AppConfig::new("bench").subscriptions_max(usize::MAX);
         if count > 1 {
             config = config.node(node_config(name, seed, &dir)?).session(SESSION);
         }
         let mut app = App::open(&system, config.data_dir(dir)).await?;
         seed = app.node().map(|node| node.local_addr());
-        let (auctions, sharding) = (app.entities()?, app.sharding().cloned());
+        let auctions = app.entities()?;
+        let sharding = app.sharding().cloned();
         build(&mut app, &auctions)?;
         let tree = Supervisor::one_for_one("bench").child(app.child());
         nodes.push(Node {

@@ -35,7 +35,8 @@ impl Audience {
     /// Adds a subscriber, and waits until it is running.
     async fn add(&mut self, auction: AuctionClient) -> Result<(), Failure> {
         let mut bids = auction.subscribe(auction.current_position().await?);
-        let (arrivals, (started, running)) = (self.sender.clone(), oneshot::channel());
+        let arrivals = self.sender.clone();
+        let (started, running) = oneshot::channel();
         self.tasks.spawn(async move {
             let _ = started.send(());
             loop {
@@ -64,7 +65,8 @@ impl Audience {
         bids: usize,
         subscribers: usize,
     ) -> Result<(f64, f64), Failure> {
-        let (mut latencies, mut delays) = (Vec::new(), Vec::new());
+        let mut latencies = Vec::new();
+        let mut delays = Vec::new();
         for _ in 0..bids {
             let begun = Instant::now();
             auction.bid(0).await?;
@@ -110,8 +112,10 @@ pub(super) async fn measure(sizes: Sizes, report: &mut Report) -> Result<(), Fai
     let nodes = start(sizes.nodes, data.path(), |_, _| Ok(())).await?;
     // This opens all stores, whose memory must not count as that of the subscriptions.
     nodes[0].auctions.keys(None, 1).await?;
-    let (key, count) = (key_on(&nodes[0])?, sizes.subscribers);
-    let (auction, (sender, arrivals)) = (nodes[0].auctions.of(key), mpsc::unbounded_channel());
+    let key = key_on(&nodes[0])?;
+    let count = sizes.subscribers;
+    let auction = nodes[0].auctions.of(key);
+    let (sender, arrivals) = mpsc::unbounded_channel();
     let mut audience = Audience {
         tasks: JoinSet::new(),
         sender,

@@ -20,7 +20,8 @@ const LIMIT: Duration = Duration::from_secs(120);
 const LIMIT_OF_MANY: Duration = Duration::from_secs(30);
 
 pub(super) fn run(plan: &mut Plan) {
-    let (nodes, crashes) = (plan.nodes, plan.crashes);
+    let nodes = plan.nodes;
+    let crashes = plan.crashes;
     let limit = if nodes < TOLD_FROM {
         LIMIT
     } else {

@@ -91,7 +91,8 @@ async fn offer(
     let times = (0..).map(|number: u32| (SECOND * number).div_f64(rate));
     for sent in times.take_while(|sent| *sent < duration) {
         sleep_until(start + sent).await;
-        let (client, path) = (client.clone(), path());
+        let client = client.clone();
+        let path = path();
         requests.spawn(async move {
             let status = client.post(&path, has_keys).await;
             Sample {
@@ -133,7 +134,8 @@ fn median<'a>(samples: impl Iterator<Item = &'a Sample>) -> Duration {
 }
 
 pub(super) async fn run(service: &Service, load: Load) -> Result<Row, Failure> {
-    let (client, sessions) = (&service.client, service.sessions()?);
+    let client = &service.client;
+    let sessions = service.sessions()?;
     let capacity = capacity(client, load).await;
     if capacity == 0.0 {
         return Err(Failure::msg("no request has succeeded before the overload"));

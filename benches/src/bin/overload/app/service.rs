@@ -56,7 +56,8 @@ impl Worker {
 
 pub(super) async fn serve() -> ExitCode {
     App::run("overload", async |app| {
-        let (workers, sharding) = (app.entities::<Worker>()?, app.sharding().cloned());
+        let workers = app.entities::<Worker>()?;
+        let sharding = app.sharding().cloned();
         let work = async move |Path((work, key, millis)): Path<(String, u64, u64)>,
                                id: IdempotencyKey| {
             let call = match &*work {
@@ -96,9 +97,8 @@ impl Service {
             processes: Vec::new(),
             dir: tempfile::tempdir()?,
         };
-        let (dir, address) = (service.dir.path(), |offset| {
-            format!("127.0.0.1:{}", port + offset)
-        });
+        let dir = service.dir.path();
+        let address = |offset| format!("127.0.0.1:{}", port + offset);
         // A temporary file is readable only by its owner.
         let mut key = NamedTempFile::new_in(dir)?;
         key.write_all(Key::generate()?.to_hex().as_bytes())?;
@@ -120,7 +120,8 @@ impl Service {
             if nodes > 1 {
                 let seeds = (0..nodes).filter(|other| *other != node);
                 let seeds: Vec<_> = seeds.map(|other| address(20 + other)).collect();
-                let (own, file) = (address(20 + node), dir.join(format!("{node}.toml")));
+                let own = address(20 + node);
+                let file = dir.join(format!("{node}.toml"));
                 let settings = format!(
                     "cluster = 'bench'\nnode = 'n{node}'\nlisten = {own:?}\nseeds = {seeds:?}\n\
                      key_file = 'key'\nplaintext_links_on_loopback = true\n\

@@ -104,7 +104,8 @@ impl Client for Connected {
             let mut stream = self.stream.lock().await;
             let content = SharedBytes::from(vec![7; bytes]);
             let mut batch = Vec::with_capacity(2 * BATCH_BYTES);
-            let (mut left, mut unacknowledged) = (self.part, 0);
+            let mut left = self.part;
+            let mut unacknowledged = 0;
             for _ in 0..count {
                 let message = Msg::Take(content.clone());
                 let begin = batch.len();

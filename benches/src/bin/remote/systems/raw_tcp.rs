@@ -57,7 +57,8 @@ pub(crate) async fn serve() -> Result<(), Box<dyn Error>> {
 
 async fn answer(stream: TcpStream) -> Io<()> {
     let (mut reader, mut writer) = halves(stream)?;
-    let (mut bytes, mut taken) = (Vec::new(), 0_u64);
+    let mut bytes = Vec::new();
+    let mut taken = 0_u64;
     loop {
         match get(&mut reader, &mut bytes).await? {
             TAKE => taken += 1,

@@ -47,7 +47,8 @@ pub(crate) fn measure(
     bytes: usize,
     time: Duration,
 ) -> Result<Vec<Figure>, Box<dyn Error>> {
-    let (bytes, millis) = (bytes.to_string(), time.as_millis().to_string());
+    let bytes = bytes.to_string();
+    let millis = time.as_millis().to_string();
     let program = target_dir().join("release/remote-peers");
     figures_of(Command::new(program).args(["measure", system, workload, &bytes, &millis]))
 }

@@ -111,7 +111,8 @@ async fn links(
         cluster: CLUSTER.into(),
         keys: LinkKeys::derive([[1; 32]]),
     };
-    let (config, directory) = (LinkConfig::default(), Arc::new(there));
+    let config = LinkConfig::default();
+    let directory = Arc::new(there);
     Ok(match authority {
         None => Links::start(Tcp::new(listener), identity, config, directory)?,
         Some(authority) => {
@@ -132,7 +133,8 @@ pub(crate) async fn serve(tls: bool) -> Result<(), Box<dyn Error>> {
     let nobody = There(id("client")?, SocketAddr::from(([127, 0, 0, 1], 1)));
     let links = links("server", nobody, tls.then_some(&authority)).await?;
     let system = System::new("server");
-    let (sink, bulk) = (system.spawn(Sink(0)), system.spawn(Sink(0)));
+    let sink = system.spawn(Sink(0));
+    let bulk = system.spawn(Sink(0));
     links.expose("sink", &sink)?;
     links.expose("bulk", &bulk)?;
     links.expose("slow", &system.spawn(Slow))?;

@@ -205,7 +205,8 @@ impl Client {
             if self.world.is_over() {
                 return;
             }
-            let (name, owner) = (name.to_owned(), format!("{}/{life}", self.number));
+            let name = name.to_owned();
+            let owner = format!("{}/{life}", self.number);
             let request = Request::Acquire {
                 name: name.clone(),
                 owner: owner.clone(),

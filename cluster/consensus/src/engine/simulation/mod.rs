@@ -77,7 +77,9 @@ fn leases_are_exclusive_and_keys_linearizable_under_faults() {
     }
     let range = treewarden_test_support::seeds::seeds(SEEDS);
     let seeds = range.end - range.start;
-    let (mut grants, mut writes, mut replacements) = (0, 0, 0);
+    let mut grants = 0;
+    let mut writes = 0;
+    let mut replacements = 0;
     for seed in range {
         if seeds > SEEDS {
             println!("seed {seed}");

@@ -28,7 +28,8 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
                 let mut inner = world.lock();
                 inner.lost_in = [0, 3, 10][inner.random.below(3)];
                 inner.delay = Duration::from_millis([5, 50, 700][inner.random.below(3)]);
-                let (lost_in, delay) = (inner.lost_in, inner.delay);
+                let lost_in = inner.lost_in;
+                let delay = inner.delay;
                 drop(inner);
                 world.print(format_args!(
                     "messages take up to {delay:?}, one in {lost_in} is lost"

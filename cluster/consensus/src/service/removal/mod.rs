@@ -123,7 +123,8 @@ impl Removing<'_> {
         if has_vote {
             self.consensus.newcomer(self.removal.new.as_deref()).await?;
         }
-        let (old, has_work) = (&self.removal.old, !self.remaining().await?.is_empty());
+        let old = &self.removal.old;
+        let has_work = !self.remaining().await?.is_empty();
         let is_member = *old == self.me() || self.consensus.inner.node.member(old).is_some();
         match has_vote || has_work || is_member {
             true => Ok(()),
@@ -160,7 +161,8 @@ impl Removing<'_> {
         if let Err(why) = self.check_members() {
             return Ok(Progress::Failed(why));
         }
-        let (remaining, voters) = (self.remaining().await, self.voters().await?);
+        let remaining = self.remaining().await;
+        let voters = self.voters().await?;
         // A lost voter is replaced first, because the cluster tolerates fewer failures without it.
         // A running one goes last, so that the operator can cancel the removal until then.
         let is_due = !self.is_leaving() || remaining.as_ref().is_ok_and(Vec::is_empty);

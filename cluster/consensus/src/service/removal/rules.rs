@@ -93,7 +93,8 @@ mod tests {
     }
 
     fn removal(old: &str, new: Option<&str>) -> Removal {
-        let (old, new) = (old.into(), new.map(Into::into));
+        let old = old.into();
+        let new = new.map(Into::into);
         Removal { old, new }
     }
 

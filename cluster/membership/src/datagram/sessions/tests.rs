@@ -30,7 +30,9 @@ fn sessions(boot: u64) -> SecureSessions {
 
 /// Exchanges datagrams until neither side responds, and returns the payloads that `b` received.
 fn converse(a: &mut SecureSessions, b: &mut SecureSessions, first: Vec<u8>) -> Vec<Vec<u8>> {
-    let (mut to_b, mut to_a, mut arrived) = (vec![first], Vec::new(), Vec::new());
+    let mut to_b = vec![first];
+    let mut to_a = Vec::new();
+    let mut arrived = Vec::new();
     while !to_b.is_empty() || !to_a.is_empty() {
         for datagram in std::mem::take(&mut to_b) {
             match b.open(NOW, addr(1), &datagram) {
@@ -51,7 +53,8 @@ fn converse(a: &mut SecureSessions, b: &mut SecureSessions, first: Vec<u8>) -> V
 }
 
 fn acquainted() -> (SecureSessions, SecureSessions) {
-    let (mut a, mut b) = (sessions(10), sessions(20));
+    let mut a = sessions(10);
+    let mut b = sessions(20);
     let hello = a.seal(NOW, addr(2), b"first".to_vec());
     assert_eq!(converse(&mut a, &mut b, hello), [b"first".to_vec()]);
     (a, b)
@@ -170,7 +173,8 @@ fn replay_to_another_node_or_from_another_address_is_rejected() {
 
 #[test]
 fn restarted_sender_is_accepted_and_old_proofs_are_rejected() {
-    let (mut a, mut b) = (sessions(10), sessions(20));
+    let mut a = sessions(10);
+    let mut b = sessions(20);
     let hello = a.seal(NOW, addr(2), b"the first".to_vec());
     let Ok(Opened::Answer(challenge)) = b.open(NOW, addr(1), &hello) else {
         panic!("no challenge")
@@ -219,7 +223,8 @@ fn smaller_boot_can_take_over_its_predecessors_address() {
 
 #[test]
 fn a_host_with_several_addresses_may_answer_from_another_one() {
-    let (mut a, mut b) = (sessions(10), sessions(20));
+    let mut a = sessions(10);
+    let mut b = sessions(20);
     let hello = a.seal(NOW, addr(2), b"first".to_vec());
     let Ok(Opened::Answer(challenge)) = b.open(NOW, addr(1), &hello) else {
         panic!("no challenge")
@@ -271,7 +276,8 @@ fn an_unproven_address_gets_no_more_than_it_sent() {
 
 #[test]
 fn unsolicited_challenge_is_rejected() {
-    let (mut a, mut b) = (sessions(10), sessions(20));
+    let mut a = sessions(10);
+    let mut b = sessions(20);
     let hello = a.seal(NOW, addr(2), b"1".to_vec());
     let Ok(Opened::Answer(challenge)) = b.open(NOW, addr(1), &hello) else {
         panic!("no challenge")

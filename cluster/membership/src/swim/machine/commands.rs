@@ -244,7 +244,8 @@ impl Machine {
         if member.state().is_down() {
             return Err(CommandError::AlreadyDown);
         }
-        let (incarnation, addr) = (member.incarnation, member.record.addr);
+        let incarnation = member.incarnation;
+        let addr = member.record.addr;
         let claim = Claim::Down {
             reason: DownReason::Operator,
             decider: self.id.name.clone(),
@@ -268,7 +269,8 @@ impl Machine {
         if boot <= self.boot_seen() {
             return Err(CommandError::BootNotGreater);
         }
-        let (electorate, through) = (downed.electorate, downed.reached_through());
+        let electorate = downed.electorate;
+        let through = downed.reached_through();
         self.lives.begin(self.now);
         self.begin_boot(boot, electorate, through);
         Ok(())

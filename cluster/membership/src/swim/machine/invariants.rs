@@ -39,7 +39,8 @@ impl Machine {
         let Some(member) = self.table.get(slot) else {
             return;
         };
-        let (id, state) = (&member.id, member.state());
+        let id = &member.id;
+        let state = member.state();
         assert_eq!(
             member.suspicion.is_some(),
             state == State::Suspect,

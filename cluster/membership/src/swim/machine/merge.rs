@@ -374,7 +374,8 @@ impl Machine {
             let Some(member) = self.table.get(slot) else {
                 continue;
             };
-            let (id, incarnation) = (member.id.clone(), member.incarnation);
+            let id = member.id.clone();
+            let incarnation = member.incarnation;
             self.disarm_suspicion(slot);
             self.table
                 .set_claim(slot, incarnation, Claim::Alive, self.now);

@@ -194,7 +194,8 @@ impl Machine {
     /// Records contact with a quorate part of the cluster. Emits `RejoinPossible` once the contact
     /// has lasted long enough, and until then schedules a ping for that time.
     fn note_chance(&mut self, with: SocketAddr) {
-        let (now, interval) = (self.now, self.config.contact_interval);
+        let now = self.now;
+        let interval = self.config.contact_interval;
         let Life::Downed(downed) = &mut self.life else {
             return;
         };

@@ -195,7 +195,9 @@ impl Machine {
         rows.rotate_left(start);
         let header = self.header(self.version_for(to, None), false);
         let new_packet = || PacketWriter::new(&header, &Body::Gossip, self.config.packet_bytes_max);
-        let (mut full, mut packet, mut sent) = (Vec::new(), new_packet(), 0);
+        let mut full = Vec::new();
+        let mut packet = new_packet();
+        let mut sent = 0;
         for row in &rows {
             if !packet.push(row) {
                 full.push(std::mem::replace(&mut packet, new_packet()));

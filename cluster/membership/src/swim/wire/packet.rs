@@ -144,7 +144,8 @@ impl Packet {
         }
         let versions = Versions::from_byte(min_and_max)?;
         let kind_and_flags = from.u8()?;
-        let (kind, flags) = (kind_and_flags >> 4, kind_and_flags & 0x0f);
+        let kind = kind_and_flags >> 4;
+        let flags = kind_and_flags & 0x0f;
         let phase = match flags & FLAGS_PHASE {
             0 => Phase::Up,
             1 => Phase::Leaving,
@@ -156,7 +157,8 @@ impl Packet {
             boot: from.boot()?,
         };
         let digest = from.u32()?;
-        let (introduce, quorate) = (flags & FLAG_INTRODUCE != 0, flags & FLAG_QUORATE != 0);
+        let introduce = flags & FLAG_INTRODUCE != 0;
+        let quorate = flags & FLAG_QUORATE != 0;
         let header = Header {
             version,
             versions,
@@ -167,7 +169,8 @@ impl Packet {
             digest,
         };
         let body = read_body(kind, from.part(BODY_BYTES_MAX)?)?;
-        let (mut updates, mut notices) = (Vec::new(), Vec::new());
+        let mut updates = Vec::new();
+        let mut notices = Vec::new();
         while let Some(item) = next_item(&mut from)? {
             let is_notice = item.rest().first() == Some(&NOTICE) && version >= VERSION_OF_NOTICES;
             match is_notice {

@@ -433,7 +433,8 @@ fn the_largest_notice_fits_in_the_smallest_packet_and_a_larger_one_is_refused() 
         assert!(writer.push_notice(&largest));
         writer.finish()
     };
-    let (name_bytes, bytes) = (NOTICE_NAME_BYTES_MAX, NOTICE_BYTES_MAX);
+    let name_bytes = NOTICE_NAME_BYTES_MAX;
+    let bytes = NOTICE_BYTES_MAX;
     let smallest = crate::swim::PACKET_BYTES_MIN;
     assert!(Packet::decode(&write(name_bytes, bytes, smallest)).is_ok());
     for larger in [

@@ -60,7 +60,8 @@ impl Versions {
     }
 
     pub(super) fn from_byte(byte: u8) -> Result<Self, PacketError> {
-        let (oldest, newest) = (byte >> 4, byte & 0x0f);
+        let oldest = byte >> 4;
+        let newest = byte & 0x0f;
         if oldest == 0 || oldest > newest {
             return Err(PacketError::Value);
         }

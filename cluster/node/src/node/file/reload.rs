@@ -136,7 +136,8 @@ fn differences(old: &Table, new: &Table) -> Vec<String> {
     let or_default =
         |value: Option<&String>| value.cloned().unwrap_or_else(|| "the default".into());
     let line = |name: &String| {
-        let (old, new) = (or_default(old.get(name)), or_default(new.get(name)));
+        let old = or_default(old.get(name));
+        let new = or_default(new.get(name));
         format!("{name}: {old} becomes {new}")
     };
     changed.map(line).collect()
@@ -203,10 +204,8 @@ mod tests {
                 .collect(),
             ..Metadata::default()
         };
-        let (before, after) = (
-            with(&[("version", "1"), ("old", "1")]),
-            with(&[("version", "2")]),
-        );
+        let before = with(&[("version", "1"), ("old", "1")]);
+        let after = with(&[("version", "2")]);
         let mut metadata = with(&[("version", "1"), ("old", "1"), ("cordon", "by eve")]);
         change(&mut metadata, &before, after);
         assert_eq!(metadata, with(&[("version", "2"), ("cordon", "by eve")]));

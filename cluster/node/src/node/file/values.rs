@@ -36,7 +36,8 @@ where
     if !(section.field(name)).is_some_and(|field| matches!(field.value, Value::String(_))) {
         return section.integer(name, bounds);
     }
-    let (min, max) = (bounds.start(), bounds.end());
+    let min = bounds.start();
+    let max = bounds.end();
     let bound = format!("from {min} to {max} bytes, or a whole number with KiB, MiB or GiB");
     section.parsed(name, &bound, |text| {
         let mut units = [("KiB", 10), ("MiB", 20), ("GiB", 30)].into_iter();

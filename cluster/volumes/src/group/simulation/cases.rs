@@ -219,10 +219,12 @@ fn new_replica_that_dies_is_replaced_by_another() {
 fn interrupted_change_is_completed_before_the_next_replica_catches_up() {
     simulate(async {
         let case = Case::with_checkpoint(20_000).await;
-        let (leader, [old, next]) = (case.replica(case.leader), case.followers());
+        let leader = case.replica(case.leader);
+        let [old, next] = case.followers();
         // The test changes the membership itself.
         case.world.lock().is_over = true;
-        let (raft, new) = (&leader.0.group.raft, case.world.add());
+        let raft = &leader.0.group.raft;
+        let new = case.world.add();
         case.world.start(new).await;
         let mut wanted = case.world.lock().wanted.clone();
         let member = crate::group::member(&wanted[&new]);
@@ -336,7 +338,8 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
             changes,
         };
         for folder in ["fenced", "fenced", "invalid"] {
-            let (folder, floor) = (folder.into(), 0);
+            let folder = folder.into();
+            let floor = 0;
             case.world.write(&Command::Claim { folder, floor }).await;
         }
         SimRuntime::sleep(Duration::from_secs(1)).await;
@@ -350,7 +353,8 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
             let replicas = case.world.ids().into_iter().map(|id| case.replica(id));
             replicas.map(|one| one.0.log.last_event()).sum::<u64>()
         };
-        let (before, applied) = (events(&case), case.replica(case.leader).applied());
+        let before = events(&case);
+        let applied = case.replica(case.leader).applied();
         let served = case.replica(case.leader).serve(batch).await;
         let Ok(Served::AllWritten(written)) = served else {
             panic!("{served:?}");

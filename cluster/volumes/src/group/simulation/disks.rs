@@ -41,7 +41,8 @@ fn a_leader_with_a_full_disk_resigns_and_returns_with_the_disk() {
     for disk_of in DISKS {
         simulate(async {
             let mut case = Case::with_checkpoint(LENGTH).await;
-            let (full, disk) = (case.leader, disk_of(&case, case.leader));
+            let full = case.leader;
+            let disk = disk_of(&case, case.leader);
             disk.set_capacity(0);
             let length = case.keep_writing(LENGTH, 6).await;
             assert_ne!(case.leader, full);
@@ -132,7 +133,8 @@ fn a_drained_replica_writes_nothing_when_its_disk_returns() {
     simulate(async {
         let mut case = Case::with_checkpoint(LENGTH).await;
         let [full, _] = case.followers();
-        let (replica, disk) = (case.replica(full), case.log_of(full));
+        let replica = case.replica(full);
+        let disk = case.log_of(full);
         disk.set_capacity(0);
         case.keep_writing(LENGTH, 3).await;
         replica.close_and_drain().await;

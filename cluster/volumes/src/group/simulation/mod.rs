@@ -430,7 +430,8 @@ fn create(file: &str) -> Change {
 }
 
 fn append(file: &str, offset: u64, bytes: Vec<u8>) -> Change {
-    let (file, bytes) = (file.into(), bytes.into());
+    let file = file.into();
+    let bytes = bytes.into();
     Change::Append {
         file,
         offset,
@@ -463,7 +464,8 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
             continue;
         };
         check(&records, &told.locked());
-        let (mut length, mut write) = (records.len() as u64 * RECORD, 0);
+        let mut length = records.len() as u64 * RECORD;
+        let mut write = 0;
         let rounds = world.lock().random.up_to(60);
         for _ in 0..rounds {
             let mut changes = Vec::new();
@@ -572,7 +574,9 @@ fn acknowledged_writes_are_on_every_replica_once_and_in_order() {
     }
     let range = treewarden_test_support::seeds::seeds(SEEDS);
     let seeds = range.end - range.start;
-    let (mut told, mut repaired, mut set_aside) = (0, 0, 0);
+    let mut told = 0;
+    let mut repaired = 0;
+    let mut set_aside = 0;
     // Not every seed damages both a file and a log, so a few more run until both have happened.
     for seed in range.start..range.end + 8 {
         if seed >= range.end && repaired > 0 && set_aside > 0 {
@@ -600,7 +604,9 @@ struct Network {
 impl Peers for Network {
     fn call(&self, to: VoterId, request: Vec<u8>, limit: Duration) -> Call<'_> {
         let (send, answer) = oneshot::channel();
-        let (world, me, is_alive) = (self.world.clone(), self.me, self.is_alive.clone());
+        let world = self.world.clone();
+        let me = self.me;
+        let is_alive = self.is_alive.clone();
         // The receiver keeps handling the request even if the sender times out.
         SimRuntime::spawn(async move {
             let passes = |from, to| {

@@ -72,7 +72,8 @@ impl Accounts {
         assert!(token >= books.opened_by, "a stale owner has opened {range}");
         self.counts.take_overs += u64::from(token > books.opened_by && !books.told.is_empty());
         books.opened_by = token;
-        let (mut replay, mut found) = (store.journal("account").replay(..), BTreeMap::new());
+        let mut replay = store.journal("account").replay(..);
+        let mut found = BTreeMap::new();
         loop {
             let events = match replay.next_blocking() {
                 Ok(Some(events)) => events,

@@ -52,7 +52,8 @@ impl Case {
             let log = self.world.lock().machine(id).log.storage();
             let store = StoreOptions::new().inline().open(log).await.unwrap();
             let journal = store.journal("volume");
-            let (mut replay, mut last) = (journal.replay(journal.first_sequence()..), None);
+            let mut replay = journal.replay(journal.first_sequence()..);
+            let mut last = None;
             while let Some(events) = replay.next().await.unwrap() {
                 let record = events
                     .iter()
@@ -97,7 +98,8 @@ fn the_answer_to_a_claim_contains_no_damaged_file() {
     simulate(async {
         let case = Case::with_checkpoint(20_000).await;
         case.damage(case.leader, Damage::ZeroedSector, 19_999);
-        let (folder, floor) = (FOLDER.into(), 0);
+        let folder = FOLDER.into();
+        let floor = 0;
         let claim = crate::message::Call::Claim { folder, floor };
         let served = case.replica(case.leader).serve(claim).await;
         let Ok(crate::message::Served::Claimed(claimed)) = served else {
@@ -172,7 +174,8 @@ fn a_truncation_inside_a_damaged_block_does_not_hide_the_damage() {
 /// file to `kept` bytes and appends to it in between, and then restarts twice.
 async fn lose_all_but_the_truncated_replica(kept: usize) {
     let mut case = Case::with_checkpoint(20_000).await;
-    let ([late, lost], leader) = (case.followers(), case.leader);
+    let [late, lost] = case.followers();
+    let leader = case.leader;
     case.world.stop(late, false);
     case.write(vec![append(FILE, 20_000, vec![1; LENGTH - 20_000])])
         .await;
@@ -352,7 +355,8 @@ fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
     for damage in Damage::ALL {
         simulate(async move {
             let mut case = Case::with_checkpoint(20_000).await;
-            let ([stale, forgetful], leader) = (case.followers(), case.leader);
+            let [stale, forgetful] = case.followers();
+            let leader = case.leader;
             case.world.stop(stale, false);
             let log = case.world.lock().machine(forgetful).log.clone();
             let before = written(&log).pop().unwrap();

@@ -49,7 +49,8 @@ fn payload(sequence: u64) -> Vec<u8> {
 /// last round runs after all faults have ended. Returns the number of events.
 fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool) -> u64 {
     let mut random = Random::new(seed);
-    let (mut told, mut before) = (0, None::<Store>);
+    let mut told = 0;
+    let mut before = None::<Store>;
     loop {
         let is_last = is_repaired.load(Ordering::Relaxed);
         let store = open(questions, told);
@@ -59,7 +60,8 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
             journal.append(Expected::Any, &event).wait().unwrap_err();
         }
         let journal = store.journal("orders");
-        let (mut replay, mut found) = (journal.replay(..), 0);
+        let mut replay = journal.replay(..);
+        let mut found = 0;
         while let Some(events) = replay.next_blocking().unwrap() {
             for event in events.iter() {
                 assert_eq!(event.payload, payload(found));
@@ -85,7 +87,8 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
 
 /// Serves calls until the thread has exited. Returns the number of truncations, and the last step.
 async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
-    let (mut cuts, mut last) = (0, 0);
+    let mut cuts = 0;
+    let mut last = 0;
     while let Ok((call, answer)) = questions.recv() {
         if let Call::Write(Command::Write { changes, .. }) = &call {
             let is_cut = |change: &&Change| matches!(change, Change::Cut { .. });
@@ -165,7 +168,8 @@ fn each_new_writer_finds_all_acknowledged_events_under_faults() {
     }
     let range = treewarden_test_support::seeds::seeds(SEEDS);
     let seeds = range.end - range.start;
-    let (mut events, mut cuts) = (0, 0);
+    let mut events = 0;
+    let mut cuts = 0;
     for seed in range {
         println!("seed {seed}");
         let counted = run(seed, false);

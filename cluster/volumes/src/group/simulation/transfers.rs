@@ -20,7 +20,8 @@ fn writes_continue_without_an_election_timeout_while_leadership_moves() {
         let mut case = Case::with_checkpoint(LENGTH).await;
         let mut length = LENGTH;
         for _ in 0..4 {
-            let (leader, [next, _]) = (case.replica(case.leader), case.followers());
+            let leader = case.replica(case.leader);
+            let [next, _] = case.followers();
             let transfer = SimRuntime::spawn(async move {
                 SimRuntime::sleep(Duration::from_millis(30)).await;
                 leader.transfer_leadership(next).await
@@ -41,7 +42,8 @@ fn writes_continue_without_an_election_timeout_while_leadership_moves() {
 fn leadership_is_not_transferred_to_a_replica_that_is_silent_or_behind() {
     simulate(async {
         let mut case = Case::with_checkpoint(LENGTH).await;
-        let (leader, [lost, other]) = (case.replica(case.leader), case.followers());
+        let leader = case.replica(case.leader);
+        let [lost, other] = case.followers();
         case.world.stop(lost, false);
         SimRuntime::sleep(Duration::from_secs(1)).await;
         assert!(!leader.transfer_leadership(lost).await, "it is silent");
@@ -58,7 +60,8 @@ fn leadership_is_not_transferred_to_a_replica_that_is_silent_or_behind() {
 fn writes_resume_if_the_next_leader_dies_during_the_transfer() {
     simulate(async {
         let mut case = Case::with_checkpoint(LENGTH).await;
-        let (leader, [next, _]) = (case.replica(case.leader), case.followers());
+        let leader = case.replica(case.leader);
+        let [next, _] = case.followers();
         case.world.stop(next, false);
         assert!(leader.transfer_leadership(next).await);
         let took = case.timed_append(LENGTH).await;

@@ -278,7 +278,8 @@ impl Shared {
         let mut state = self.state.locked();
         loop {
             let now = Instant::now();
-            let (waiting, hurry) = (state.queue.len(), state.hurries > 0 || state.is_over);
+            let waiting = state.queue.len();
+            let hurry = state.hurries > 0 || state.is_over;
             let wait = match state.batches.next(now, waiting, hurry) {
                 Next::Send => {
                     let batch = state.queue.drain(..waiting.min(BATCH_MAX)).collect();

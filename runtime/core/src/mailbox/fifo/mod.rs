@@ -187,7 +187,8 @@ impl<T> Fifo<T> {
     /// the message is unlikely to be cached.
     #[inline(always)]
     pub(super) fn prefetch_next(&self) {
-        let (head, block) = (self.head.load(Relaxed), self.head_block.load(Relaxed));
+        let head = self.head.load(Relaxed);
+        let block = self.head_block.load(Relaxed);
         Block::prefetch(block, position::offset(head));
     }
 

@@ -331,8 +331,10 @@ fn every_message_leaves_once_and_the_bounds_hold() {
             let queue = queue(mailbox);
             let mut random = Random::new(seed);
             let mut fates = vec![0u8; messages as usize];
-            let (mut ms, mut queued) = (0, 0usize);
-            let (mut refused, mut shed) = (0, 0);
+            let mut ms = 0;
+            let mut queued = 0usize;
+            let mut refused = 0;
+            let mut shed = 0;
             for number in 0..messages {
                 let at = format!("seed {seed}, message {number}, {mailbox:?}");
                 // Alternate slow and fast phases, so that queues become congested and recover.

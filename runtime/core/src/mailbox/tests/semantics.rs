@@ -74,7 +74,8 @@ fn peeked_message_stays_queued_unless_the_closure_panics() {
         fill(&queue, 0..100);
         let mut consumer = queue.consume().expect("no other consumer");
         for round in 0..50 {
-            let (first, second) = (2 * round, 2 * round + 1);
+            let first = 2 * round;
+            let second = 2 * round + 1;
             assert_eq!(consumer.look(|value| *value), Some(first));
             assert_eq!(consumer.look(|value| *value), Some(first), "it stays");
             assert_eq!(consumer.pop(), Some(first));

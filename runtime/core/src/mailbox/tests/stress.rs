@@ -100,7 +100,9 @@ fn stress(mailbox: &Mailbox, senders: u64, for_each: u64) {
     let mut count = 0;
     thread::scope(|scope| {
         for sender in 0..senders {
-            let (queue, alive, done) = (&queue, &alive, &done);
+            let queue = &queue;
+            let alive = &alive;
+            let done = &done;
             scope.spawn(move || {
                 let mut random = Random::new(seed + sender);
                 for sequence in 0..for_each {
@@ -116,7 +118,8 @@ fn stress(mailbox: &Mailbox, senders: u64, for_each: u64) {
         }
         let capacity = mailbox.capacity().unwrap_or(usize::MAX);
         let each = |message: Counted| {
-            let (sender, sequence) = ((message.value >> 32) as usize, message.value & 0xFFFF_FFFF);
+            let sender = (message.value >> 32) as usize;
+            let sequence = message.value & 0xFFFF_FFFF;
             assert_eq!(
                 sequence,
                 last[sender].map_or(0, |last: u64| last + 1),
@@ -162,14 +165,19 @@ fn closing_and_reopening_under_load_accounts_for_every_message() {
     println!("seed {seed}");
     for mailbox in [Mailbox::bounded(2), Mailbox::bounded(100)] {
         for mailbox in [mailbox.clone(), mailbox.weigh(usize::MAX, |_: &Counted| 1)] {
-            let (senders, for_each) = (3, scaled(20_000));
+            let senders = 3;
+            let for_each = scaled(20_000);
             let alive = Arc::new(AtomicI64::new(0));
             let queue = Arc::new(queue_of::<Counted>(&mailbox));
-            let (done, sent) = (AtomicU64::new(0), AtomicU64::new(0));
+            let done = AtomicU64::new(0);
+            let sent = AtomicU64::new(0);
             let mut taken = 0;
             thread::scope(|scope| {
                 for sender in 0..senders {
-                    let (queue, alive, done, sent) = (&queue, &alive, &done, &sent);
+                    let queue = &queue;
+                    let alive = &alive;
+                    let done = &done;
+                    let sent = &sent;
                     scope.spawn(move || {
                         let mut random = Random::new(seed + sender);
                         for value in 0..for_each {
@@ -180,7 +188,8 @@ fn closing_and_reopening_under_load_accounts_for_every_message() {
                         queue.signal().wake();
                     });
                 }
-                let (queue_, done) = (&queue, &done);
+                let queue_ = &queue;
+                let done = &done;
                 scope.spawn(move || {
                     while done.load(Ordering::SeqCst) < senders {
                         queue_.close();
@@ -206,7 +215,8 @@ fn closing_and_reopening_under_load_accounts_for_every_message() {
 fn idle_queues_are_trimmed_by_others_while_senders_send() {
     let alive = Arc::new(AtomicI64::new(0));
     let queue = Arc::new(queue_of::<Counted>(&Mailbox::unbounded()));
-    let (done, taken) = (AtomicU64::new(0), AtomicU64::new(0));
+    let done = AtomicU64::new(0);
+    let taken = AtomicU64::new(0);
     let for_each = scaled(50_000);
     thread::scope(|scope| {
         for _ in 0..2 {
@@ -242,8 +252,10 @@ fn drop_oldest_under_load_hands_back_every_displaced_message() {
     let queue = Arc::new(queue_of::<Counted>(
         &Mailbox::bounded(8).overflow(Overflow::DropOldest),
     ));
-    let (done, displaced) = (AtomicU64::new(0), AtomicU64::new(0));
-    let (senders, for_each) = (3, scaled(20_000));
+    let done = AtomicU64::new(0);
+    let displaced = AtomicU64::new(0);
+    let senders = 3;
+    let for_each = scaled(20_000);
     let mut taken = 0;
     thread::scope(|scope| {
         for _ in 0..senders {

@@ -60,7 +60,8 @@ fn check(config: &BreakerConfig, script: &str, expected: State) {
 /// Returns a breaker that has just opened, and the time at which it did.
 #[cfg_attr(treewarden_loom, allow(dead_code))]
 fn opened(config: BreakerConfig) -> (Breaker, Instant) {
-    let (breaker, now) = (config.build().unwrap(), Instant::now());
+    let breaker = config.build().unwrap();
+    let now = Instant::now();
     calls(&breaker, "xxxx", now);
     assert_eq!(breaker.state(), State::Open);
     (breaker, now)

@@ -81,10 +81,8 @@ impl Model {
                 if self.window.len() > self.length {
                     self.window.pop_front();
                 }
-                let (calls, bad) = (
-                    self.window.len(),
-                    self.window.iter().filter(|bad| **bad).count(),
-                );
+                let calls = self.window.len();
+                let bad = self.window.iter().filter(|bad| **bad).count();
                 if failed && calls >= self.min_calls && bad as f64 >= self.ratio * calls as f64 {
                     self.open(now_ms);
                 }
@@ -155,7 +153,8 @@ fn breaker_matches_the_reference_model() {
     for_seeds(400, |random| {
         let (breaker, mut model) = pair(random);
         let mut held: Vec<(Permit<'_>, u64)> = Vec::new();
-        let (epoch, mut now_ms) = (Instant::now(), 0);
+        let epoch = Instant::now();
+        let mut now_ms = 0;
         let mut failing = 0.5;
         for step in 0..600 {
             let now = epoch + ms(now_ms);

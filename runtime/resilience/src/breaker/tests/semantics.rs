@@ -171,7 +171,8 @@ fn outcome_from_an_earlier_generation_is_ignored() {
 
 #[test]
 fn an_operator_can_force_it_open_or_closed_until_it_is_released() {
-    let (breaker, now) = (config().build().unwrap(), Instant::now());
+    let breaker = config().build().unwrap();
+    let now = Instant::now();
     breaker.force_open(now);
     calls(&breaker, "!", now);
     calls(&breaker, "!", now + secs(3600));

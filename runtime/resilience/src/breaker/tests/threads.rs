@@ -19,7 +19,8 @@ type Windowed = fn(BreakerConfig) -> BreakerConfig;
 fn racing_threads_get_exactly_the_configured_probes() {
     for _ in 0..200 {
         let (breaker, now) = opened(config().probes(7));
-        let (admitted, barrier) = (AtomicUsize::new(0), Barrier::new(THREADS));
+        let admitted = AtomicUsize::new(0);
+        let barrier = Barrier::new(THREADS);
         thread::scope(|scope| {
             for _ in 0..THREADS {
                 scope.spawn(|| {
@@ -49,7 +50,8 @@ fn concurrent_failures_open_the_breaker_with_either_window() {
             let failures = (THREADS * 4) as u32;
             let breaker = window(config()).min_calls(failures).failure_ratio(1.0);
             let breaker = breaker.build().unwrap();
-            let (now, barrier) = (Instant::now(), Barrier::new(THREADS));
+            let now = Instant::now();
+            let barrier = Barrier::new(THREADS);
             thread::scope(|scope| {
                 for _ in 0..THREADS {
                     scope.spawn(|| {
@@ -75,10 +77,12 @@ fn the_sums_equal_the_calls_after_any_interleaving() {
             .failure_ratio(1.0)
             .build()
             .unwrap();
-        let (now, failed) = (Instant::now(), AtomicU64::new(0));
+        let now = Instant::now();
+        let failed = AtomicU64::new(0);
         thread::scope(|scope| {
             for seed in 1..=THREADS as u64 {
-                let (breaker, failed) = (&breaker, &failed);
+                let breaker = &breaker;
+                let failed = &failed;
                 scope.spawn(move || {
                     let mut random = Xorshift::new(seed);
                     for _ in 0..10_000 {
@@ -121,14 +125,17 @@ fn probes_in_flight_never_exceed_the_limit() {
             .open_for(ms(3))
             .open_for_max(ms(6));
         let breaker = breaker.build().unwrap();
-        let (epoch, clock_ms) = (Instant::now(), AtomicU64::new(0));
+        let epoch = Instant::now();
+        let clock_ms = AtomicU64::new(0);
         // One count for each generation that the word can hold.
         let under_way: Vec<_> = (0..8192).map(|_| AtomicUsize::new(0)).collect();
         let probes = AtomicUsize::new(0);
         thread::scope(|scope| {
             for thread in 0..THREADS as u64 {
-                let (breaker, clock_ms) = (&breaker, &clock_ms);
-                let (under_way, probes) = (&under_way, &probes);
+                let breaker = &breaker;
+                let clock_ms = &clock_ms;
+                let under_way = &under_way;
+                let probes = &probes;
                 scope.spawn(move || {
                     let mut random = Xorshift::new(seed * 100 + thread);
                     while probes.load(Ordering::Relaxed) < 300 {

@@ -28,7 +28,8 @@ fn the_count_window_holds_exactly_the_last_calls() {
             .failure_ratio(1.0)
             .build()
             .unwrap();
-        let (now, mut list) = (Instant::now(), VecDeque::new());
+        let now = Instant::now();
+        let mut list = VecDeque::new();
         // One success that stays in the window keeps the breaker closed.
         for turn in 0..500 {
             let healthy = length == 1 || turn % (length as u64 - 1) == 0;
@@ -55,17 +56,21 @@ fn time_window_expires_calls_in_its_last_tenth() {
         let never = config().last_time(ms(1000)).min_calls(u32::MAX);
         let breaker = never.slow_calls(ms(1), 1.0).build().unwrap();
         let epoch = Instant::now();
-        let (mut now_ms, mut list) = (0, Vec::new());
+        let mut now_ms = 0;
+        let mut list = Vec::new();
         for _ in 0..300 {
             let most_ms = if random.chance(0.05) { 4000 } else { 60 };
             now_ms += random.below(most_ms);
             let now = epoch + ms(now_ms);
-            let (failed, slow) = (random.chance(0.3), random.chance(0.3));
+            let failed = random.chance(0.3);
+            let slow = random.chance(0.3);
             let started = if slow { now - ms(1) } else { now };
             breaker.try_acquire(started).unwrap().finish(failed, || now);
             list.push((now_ms, failed, slow));
             let younger = |age_ms| count(list.iter().filter(move |call| now_ms - call.0 < age_ms));
-            let (least, most, got) = (younger(900), younger(1000), breaker.counts(now));
+            let least = younger(900);
+            let most = younger(1000);
+            let got = breaker.counts(now);
             assert!(
                 (least.calls..=most.calls).contains(&got.calls),
                 "{got:?} at {now_ms}"

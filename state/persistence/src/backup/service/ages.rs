@@ -65,13 +65,11 @@ mod tests {
 
     #[test]
     fn damaged_file_adds_no_age() {
-        let (id, start) = (
-            Id {
-                number: 1,
-                at_ms: 5,
-            },
-            Instant::now(),
-        );
+        let id = Id {
+            number: 1,
+            at_ms: 5,
+        };
+        let start = Instant::now();
         let after_merging = |file: &[u8]| {
             let mut ages = Ages::default();
             ages.observe(&[id].into(), start);

@@ -86,7 +86,8 @@ impl Archive {
     }
 
     pub(super) async fn open_chain(&self, newest: Name) -> Result<ServiceBackup> {
-        let (mut links, mut next) = (Vec::<(Name, Manifest)>::new(), Some(newest));
+        let mut links = Vec::<(Name, Manifest)>::new();
+        let mut next = Some(newest);
         while let Some(name) = next {
             let manifest = self.manifest(name).await?;
             let parent = manifest.parent.as_deref().map(Id::parse);

@@ -97,7 +97,8 @@ impl Source for OneStore {
     fn cut(&self) -> BoxFuture<'_, Result<Box<dyn Cut>, String>> {
         Box::pin(async move {
             let store = (self.store)().ok_or("the store is not open")?;
-            let (frozen, placement) = (store.clone(), self.placement);
+            let frozen = store.clone();
+            let placement = self.placement;
             let freeze = move || Arc::new(Frozen::new(&frozen, None, placement));
             let frozen = store::blocking(&store, freeze).await;
             let part = |range| {

@@ -101,7 +101,9 @@ async fn digest(journal: &Journal) -> Result<(u64, u32, Vec<(u64, u32)>)> {
         version,
         payload: payload.to_vec().into(),
     };
-    let (mut count, mut checksum, mut snapshots) = (0, 0, Vec::new());
+    let mut count = 0;
+    let mut checksum = 0;
+    let mut snapshots = Vec::new();
     let mut replay = journal.replay(journal.first_sequence()..);
     while let Some(events) = replay
         .next()

@@ -135,10 +135,8 @@ impl Frozen {
     }
 
     fn continues(&self, earlier: Mark) -> bool {
-        let (histories, id) = (
-            &self.store.inner.shared.histories,
-            earlier.history ^ VERIFIED,
-        );
+        let histories = &self.store.inner.shared.histories;
+        let id = earlier.history ^ VERIFIED;
         let proves = |id| history::proves(histories, id, earlier.position);
         // The log may have been converted to rows since.
         earlier.store == self.mark.store
@@ -234,8 +232,11 @@ pub(super) async fn read_piece(
     contents: &mut impl Contents,
     wants: &[Want],
 ) -> Result<Piece, String> {
-    let (mut changes, mut bodies) = (Vec::new(), Vec::new());
-    let (mut served, mut partial, mut spent) = (0, None, 0);
+    let mut changes = Vec::new();
+    let mut bodies = Vec::new();
+    let mut served = 0;
+    let mut partial = None;
+    let mut spent = 0;
     for want in wants {
         let failed = |error: ReadError| {
             let text = format!("failed to read {:?}: {error}", want.journal);
@@ -290,7 +291,8 @@ async fn copy(
     let mut kept = want.known.clone().filter(overlaps);
     if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
         let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
-        let (mut span, mut checksum) = (Span::events(number, deleted + 1, known.last), 0);
+        let mut span = Span::events(number, deleted + 1, known.last);
+        let mut checksum = 0;
         while is_comparable && span.first <= span.last {
             let events = events(contents, span, spent)
                 .await?
@@ -337,7 +339,8 @@ async fn copy(
             body.events.push(event);
         }
     }
-    let (is_complete, mut has_snapshots) = (summary.last == last, false);
+    let is_complete = summary.last == last;
+    let mut has_snapshots = false;
     if is_complete {
         let values = contents.snapshots(&want.journal, *spent).await?;
         *spent += values.iter().map(|(_, it)| it.size()).sum::<usize>();
@@ -446,7 +449,8 @@ impl Contents for Excerpt {
     async fn events(&mut self, span: Span, _: usize) -> Result<Vec<Value>, ReadError> {
         self.cursor.take_if(|cursor| cursor.next() != span.first);
         let begin = || Cursor::new(span.journal, span.first).with(&self.prefetched);
-        let (cursor, mut batch) = (self.cursor.get_or_insert_with(begin), Batch::default());
+        let cursor = self.cursor.get_or_insert_with(begin);
+        let mut batch = Batch::default();
         let left = (span.last + 1 - span.first).min(8192) as usize;
         cursor
             .read(&self.shared, &mut batch, BLOCK_BYTES / 4, left)

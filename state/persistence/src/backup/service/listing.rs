@@ -120,7 +120,9 @@ impl Listings {
         ranges: RangeInclusive<u16>,
     ) -> Result<BTreeMap<u16, Listing>, StorageError> {
         let mut listed = BTreeMap::from_iter(ranges.map(|range| (range, Listing::default())));
-        let (own, placement, mut next) = (self.range, self.placement, Some(0));
+        let own = self.range;
+        let placement = self.placement;
+        let mut next = Some(0);
         // Each page is a separate read, so that the reads of callers do not wait for a whole pass.
         while let Some(first) = next {
             let pinned = self.pinned.clone();

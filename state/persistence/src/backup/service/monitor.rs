@@ -107,7 +107,8 @@ fn setup(inner: &Inner) -> Setup {
 }
 
 fn actions(inner: Arc<Inner>) -> Vec<Action> {
-    let (path, started) = (path(&inner), inner.clone());
+    let path = path(&inner);
+    let started = inner.clone();
     let starts = "Starts a backup of the whole service into its configured directory, and then \
                   removes expired backups. In a cluster, writes pause briefly. The command \
                   `treewarden backup` also waits for the result.";
@@ -146,7 +147,8 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     }
     runs.push_back(run.clone());
     drop(runs);
-    let (reply, is_full) = (format!("started the run {}", run.number), kind == "full");
+    let reply = format!("started the run {}", run.number);
+    let is_full = kind == "full";
     task::spawn(async move {
         let taken = inner.take(is_full, &run.progress).await;
         run.outcome
@@ -178,7 +180,8 @@ fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
             } else {
                 "incremental"
             };
-            let (id, dir) = (&backup.id, inner.config()?.archive.dir.display());
+            let id = &backup.id;
+            let dir = inner.config()?.archive.dir.display();
             Ok(format!(
                 "done {id} {kind} {} {} {dir}",
                 backup.journals, backup.bytes

@@ -134,7 +134,8 @@ impl RestoreSource {
                 data_dir.display()
             )));
         }
-        let (path, text) = (data_dir.join(REQUEST_FILE), self.encode()?);
+        let path = data_dir.join(REQUEST_FILE);
+        let text = self.encode()?;
         let mut options = fs::OpenOptions::new();
         options.write(true);
         fs::create_dir_all(data_dir).map_err(failed)?;
@@ -295,7 +296,8 @@ impl ServiceBackup {
     async fn restore_part(&self, store: &Store, part: usize) -> Result<()> {
         let journals = self.fold(part).await?;
         for (number, (pack, block)) in self.blocks(part).into_iter().enumerate() {
-            let (mut writes, mut handles) = (Vec::new(), Vec::new());
+            let mut writes = Vec::new();
+            let mut handles = Vec::new();
             for (change, mut body) in self.read_block(pack, block).await? {
                 let folded = journals.get(&change.journal);
                 if let Some(folded) = folded.filter(|folded| folded.since <= number) {

@@ -66,7 +66,8 @@ impl FrozenRows {
         let (mut first, mut weight) = start
             .or((offset == 0).then_some((0, 0)))
             .ok_or("a page of journals was skipped")?;
-        let (mut page, mut weights) = (Vec::new(), Vec::new());
+        let mut page = Vec::new();
+        let mut weights = Vec::new();
         while page.len() < PAGE {
             let limit = (PAGE - page.len()).max(PAGE / 4);
             let select = match self.is_divided {
@@ -101,7 +102,8 @@ impl FrozenRows {
             return Err("the store has changed too much since the backup began".into());
         }
         if let Some((row, _)) = page.iter().find(|(_, head)| !head.has_entries) {
-            let (integrity, backend) = (&self.table.integrity, &*self.table.backend);
+            let integrity = &self.table.integrity;
+            let backend = &*self.table.backend;
             drop(
                 integrity
                     .confirm(backend, Span::events(row.number, 1, 1))

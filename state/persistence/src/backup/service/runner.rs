@@ -174,7 +174,8 @@ impl Inner {
         is_full: bool,
         progress: &Progress,
     ) -> Result<ServiceBackupInfo> {
-        let (config, service) = (self.config()?, &*self.service);
+        let config = self.config()?;
+        let service = &*self.service;
         let _one_at_a_time = self.taking.lock().await;
         let taking = Taking {
             archive: &config.archive,
@@ -267,7 +268,8 @@ impl Inner {
             .every
             .map_or(POLL.1, |every| (every / 8).clamp(POLL.0, POLL.1));
         let started = Instant::now();
-        let (mut retry_at, mut measure_at) = (started, started);
+        let mut retry_at = started;
+        let mut measure_at = started;
         loop {
             // In this order, a backup that has just finished elsewhere is seen.
             let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();

@@ -59,7 +59,8 @@ impl Taking<'_> {
     }
 
     async fn take(&self, is_full: bool) -> Result<ServiceBackupInfo> {
-        let (at_ms, manifests) = (now_ms(), self.archive.manifests().await?);
+        let at_ms = now_ms();
+        let manifests = self.archive.manifests().await?;
         let mut links = match manifests.last().filter(|_| !is_full) {
             Some(newest) => self.archive.open_chain(*newest).await?.links,
             None => Vec::new(),
@@ -193,7 +194,8 @@ impl Taking<'_> {
 
     /// Brings the parts of the draft up to the cut. A part that fails stays as it was.
     async fn copy(&self, backup: &mut ServiceBackup, cut: &dyn Cut) -> Result<()> {
-        let (marks, (name, draft)) = (cut.marks(), backup.newest());
+        let marks = cut.marks();
+        let (name, draft) = backup.newest();
         self.progress.parts.store(marks.len() as u64, Relaxed);
         self.progress.parts_done.store(0, Relaxed);
         let copying = Copying {
@@ -302,7 +304,8 @@ impl Copying<'_> {
         loop {
             let request = Request::List(part.journals as usize);
             let page: Vec<Listed> = self.call(&part.id, &request).await?;
-            let (is_last, mut wants) = (page.len() < PAGE, VecDeque::new());
+            let is_last = page.len() < PAGE;
+            let mut wants = VecDeque::new();
             for listed in page {
                 if is_upgraded_journal(&listed.journal) {
                     self.is_upgraded.store(true, Relaxed);

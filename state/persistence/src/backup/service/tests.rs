@@ -91,7 +91,8 @@ impl Service {
         let name = random.below(8);
         let journal = self.store().journal(format!("j{name}"));
         let payload = vec![random.below(2) as u8; 200];
-        let (value, last) = (NewEvent::new("value", 2, &payload), journal.last_sequence());
+        let value = NewEvent::new("value", 2, &payload);
+        let last = journal.last_sequence();
         let written = match random.below(8) {
             0 => journal.delete(Expected::Any),
             // One journal is migrated from events to a state.
@@ -113,7 +114,9 @@ async fn dump(store: &Store) -> Dump {
         .into_iter()
         .filter(|name| !name.starts_with('$'))
     {
-        let (journal, mut events, mut snapshots) = (store.journal(name.clone()), vec![], vec![]);
+        let journal = store.journal(name.clone());
+        let mut events = vec![];
+        let mut snapshots = vec![];
         let mut replay = journal.replay(journal.first_sequence()..);
         while let Some(batch) = replay.next().await.unwrap() {
             let batch = batch.iter();
@@ -142,10 +145,8 @@ async fn dump(store: &Store) -> Dump {
 
 /// Restores a backup, and reads the store after opening it again.
 async fn restored(archive: &Archive, id: Option<&str>) -> Result<Dump, ServiceBackupError> {
-    let (backup, disk) = (
-        archive.open(id).await?,
-        SimulatedDisk::seeded(2).file_length(64 << 10),
-    );
+    let backup = archive.open(id).await?;
+    let disk = SimulatedDisk::seeded(2).file_length(64 << 10);
     let store = Store::open(disk.storage()).await.unwrap();
     backup.restore_into(&store, |_, _| true).await?;
     store.close().await.unwrap();
@@ -169,7 +170,9 @@ fn metric(system: &System, name: &str) -> Option<f64> {
 async fn every_backup_of_a_random_history_restores_exactly() {
     for seed in seeds(2) {
         let service = Service::start(if seed % 2 == 0 { 8 << 10 } else { 256 << 10 }).await;
-        let (backups, mut random, mut taken) = (service.backups(), Random::new(seed), Vec::new());
+        let backups = service.backups();
+        let mut random = Random::new(seed);
+        let mut taken = Vec::new();
         for _ in 0..12 {
             for _ in 0..random.below(60) {
                 service.change(&mut random).await;
@@ -232,15 +235,15 @@ async fn incremental_backup_copies_only_changes_also_of_long_journals() {
 #[tokio::test]
 async fn damage_in_any_file_is_found_and_never_restored() {
     let service = Service::start(1 << 20).await;
-    let (backups, archive, scratch) = (service.backups(), service.archive(), temp_dir());
+    let backups = service.backups();
+    let archive = service.archive();
+    let scratch = temp_dir();
     for payload in [b"first", b"other"] {
         service.append("a", &[payload]).await;
         backups.take().await.unwrap();
     }
-    let (id, scratch) = (
-        archive.list().await.unwrap().pop(),
-        scratch.path().join("drill"),
-    );
+    let id = archive.list().await.unwrap().pop();
+    let scratch = scratch.path().join("drill");
     let verify = async || archive.open(id.as_deref()).await?.verify(|_| {}).await;
     let drill = async || archive.open(None).await?.drill(&scratch, |_, _| {}).await;
     assert_eq!(files(service.dir.path()).len(), 4);
@@ -332,7 +335,8 @@ async fn object_storage_gets_a_few_requests_for_each_pack() {
     let mut archive = service.archive();
     let remote = Arc::new(Remote(archive.location.clone().unwrap(), 0.into()));
     archive.location = Ok(remote.clone());
-    let (expected, manifests) = (dump(&service.store()).await, 3);
+    let expected = dump(&service.store()).await;
+    let manifests = 3;
     assert!(restored(&archive, None).await.unwrap() == expected);
     // A slow machine may see the windows expire.
     let requests = remote.1.swap(0, Relaxed);
@@ -343,10 +347,8 @@ async fn object_storage_gets_a_few_requests_for_each_pack() {
 
     // Damaged bytes do not stay in the cache.
     let pack = archive.path(backup.blocks(0)[0].0);
-    let (intact, copy) = (
-        fs::read(&pack).unwrap(),
-        Service::start(1 << 20).await.store(),
-    );
+    let intact = fs::read(&pack).unwrap();
+    let copy = Service::start(1 << 20).await.store();
     fs::write(&pack, vec![0; intact.len()]).unwrap();
     backup.restore_into(&copy, |_, _| true).await.unwrap_err();
     fs::write(&pack, intact).unwrap();
@@ -413,7 +415,8 @@ async fn interrupted_backup_continues_with_a_new_cut_or_leaves_nothing() {
 
 #[tokio::test]
 async fn interrupted_restore_is_marked_as_unfinished_and_continues() {
-    let (service, mut random) = (Service::start(8 << 10).await, Random::new(1));
+    let service = Service::start(8 << 10).await;
+    let mut random = Random::new(1);
     for _ in 0..3 {
         for _ in 0..40 {
             service.change(&mut random).await;
@@ -421,7 +424,8 @@ async fn interrupted_restore_is_marked_as_unfinished_and_continues() {
         service.backups().take().await.unwrap();
     }
     let backup = service.archive().open(None).await.unwrap();
-    let (expected, mut unfinished) = (dump(&service.store()).await, 0);
+    let expected = dump(&service.store()).await;
+    let mut unfinished = 0;
     for changes in 0.. {
         let disk = SimulatedDisk::seeded(changes).file_length(16 << 10);
         let store = Store::open(disk.storage()).await.unwrap();
@@ -444,13 +448,17 @@ async fn interrupted_restore_is_marked_as_unfinished_and_continues() {
 
 #[tokio::test]
 async fn nothing_is_overwritten_and_services_are_never_mixed() {
-    let (service, copy) = (Service::start(1 << 20).await, Service::start(1 << 20).await);
+    let service = Service::start(1 << 20).await;
+    let copy = Service::start(1 << 20).await;
     service.append("a", &[b"first"]).await;
     let older = service.backups().take().await.unwrap().id;
     service.backups().take().await.unwrap();
-    let (archive, before) = (service.archive(), files(service.dir.path()));
-    let (older, newest) = (archive.open(Some(&older)).await, archive.open(None).await);
-    let (older, newest) = (older.unwrap(), newest.unwrap());
+    let archive = service.archive();
+    let before = files(service.dir.path());
+    let older = archive.open(Some(&older)).await;
+    let newest = archive.open(None).await;
+    let older = older.unwrap();
+    let newest = newest.unwrap();
     newest
         .restore_into(&copy.store(), |_, _| true)
         .await
@@ -476,7 +484,8 @@ async fn nothing_is_overwritten_and_services_are_never_mixed() {
 #[tokio::test]
 async fn schedule_takes_backups_removes_old_ones_and_survives_a_restart() {
     let service = Service::start(1 << 20).await;
-    let (archive, notes) = (service.archive(), service.dir.path().join("notes.txt"));
+    let archive = service.archive();
+    let notes = service.dir.path().join("notes.txt");
     fs::write(&notes, "not a backup").unwrap();
     let start = async |config: BackupConfig| {
         let system = System::new("test");
@@ -558,7 +567,8 @@ async fn failure_to_remove_expired_backups_degrades_health() {
 #[tokio::test]
 async fn largest_values_are_compacted_backed_up_and_restored() {
     let service = Service::start(64 << 20).await;
-    let (store, small) = (service.store(), vec![1; 150_000]);
+    let store = service.store();
+    let small = vec![1; 150_000];
     let large = vec![2; crate::log::TRANSACTION_MAX - 64];
     for (name, payload) in [("small", &small), ("large", &large)] {
         let state = NewEvent::new("state", 1, payload);
@@ -595,7 +605,8 @@ fn chains_expire_as_a_whole_but_never_the_newest() {
     let finished =
         |chain, number| [Kind::Pack(0), Kind::Manifest].map(|kind| file(chain, number, kind));
     let mut files = [finished(1, 1), finished(1, 2), finished(4, 4)].concat();
-    let (abandoned, running) = (file(1, 3, Kind::Pack(0)), file(4, 5, Kind::Temporary(7)));
+    let abandoned = file(1, 3, Kind::Pack(0));
+    let running = file(4, 5, Kind::Temporary(7));
     files.extend([abandoned, running]);
     let ms = Duration::from_millis;
     let expired_at = |now_ms| expired(&files, |id| ms(now_ms - id.at_ms), ms(350));
@@ -626,10 +637,8 @@ async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
     for (journal, is_newer) in [("$range/1/timers", false), ("$range/1/timers@2", true)] {
         service.append(journal, &[b"x"]).await;
         service.backups().take().await.unwrap();
-        let (backup, store) = (
-            service.archive().open(None).await,
-            open(&SimulatedDisk::seeded(2)).await,
-        );
+        let backup = service.archive().open(None).await;
+        let store = open(&SimulatedDisk::seeded(2)).await;
         backup
             .unwrap()
             .restore_into(&store, |_, _| true)
@@ -692,7 +701,8 @@ async fn chain_with_marks_of_an_earlier_release_is_not_extended() {
     service.append("a", &[b"one"]).await;
     let source = ReleasedSource(service.source());
     let released = Backups::new(&service.system, "shop", Some(service.config()), source);
-    let (current, mut are_full) = (service.backups(), Vec::new());
+    let current = service.backups();
+    let mut are_full = Vec::new();
     for backups in [&released, &released, &current, &current] {
         are_full.push(backups.take().await.unwrap().is_full);
     }

@@ -237,7 +237,8 @@ impl ProjectionOptions {
         P: Projection,
         F: FnMut() -> P + Send + 'static,
     {
-        let (id, store) = (id.into(), store.clone());
+        let id = id.into();
+        let store = store.clone();
         let name = follow.name.clone().unwrap_or_else(|| id.clone());
         let follow = follow.named(name.clone());
         let factory = Arc::new(Mutex::new(factory));

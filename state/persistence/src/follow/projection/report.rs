@@ -26,7 +26,8 @@ impl Member for Status {
 /// projections of the same name.
 pub(super) fn register(system: &System, name: Arc<str>, status: Arc<Status>) -> Membership<Status> {
     Group::join(system, name, status, |system, group| {
-        let (health, actions) = (group.clone(), group.clone());
+        let health = group.clone();
+        let actions = group.clone();
         system.protections().add(move || snapshot(&group));
         system.health().add(move || {
             let (members, _) = health.read()?;
@@ -53,7 +54,9 @@ pub(super) fn register(system: &System, name: Arc<str>, status: Arc<Status>) -> 
 
 fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
     let (members, skipped) = group.read()?;
-    let (mut lag, mut failing, mut stalled) = (Lag::default(), 0, 0);
+    let mut lag = Lag::default();
+    let mut failing = 0;
+    let mut stalled = 0;
     for status in members {
         if let Some(store) = status.store.upgrade() {
             let own = status.progress.lag(&store);

@@ -186,7 +186,8 @@ impl Runner {
             }
             opened => opened?,
         };
-        let (mut has_read, mut has_caught_up) = (false, false);
+        let mut has_read = false;
+        let mut has_caught_up = false;
         let mut next_wake = Instant::now();
         self.is_reading = true;
         loop {
@@ -284,7 +285,8 @@ impl Runner {
         projection: &mut P,
         batch: Arc<Batch>,
     ) -> Result<(), Interruption> {
-        let (mut start, mut events_max) = (0, usize::MAX);
+        let mut start = 0;
+        let mut events_max = usize::MAX;
         loop {
             let (end, cursor) = self.suspects.locked().split(&batch, start);
             let limit = events_max.min(projection.batch_events_max());

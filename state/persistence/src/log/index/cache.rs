@@ -78,7 +78,8 @@ impl IndexCache {
     }
 
     pub(super) fn insert(&self, place: Place, block: Block) {
-        let (mut blocks, bytes) = (self.0.blocks.locked(), block.size() + BLOCK_OVERHEAD);
+        let mut blocks = self.0.blocks.locked();
+        let bytes = block.size() + BLOCK_OVERHEAD;
         if blocks.young.insert(place, block).is_none() {
             blocks.young_bytes += bytes;
         }

@@ -101,9 +101,11 @@ impl Disk {
         offset: u64,
         length: u64,
     ) -> Result<Vec<Block>, StorageError> {
-        let (file, length) = (tree::file_of(tree.id), length.min(tree.length() - offset));
+        let file = tree::file_of(tree.id);
+        let length = length.min(tree.length() - offset);
         let bytes = self.read(&file, offset, length).await?;
-        let (mut blocks, mut at) = (Vec::new(), 0);
+        let mut blocks = Vec::new();
+        let mut at = 0;
         while let Some(block) = Block::check(tree.id, offset + at as u64, &bytes[at..]) {
             at += block.size();
             blocks.push(block);
@@ -252,7 +254,8 @@ impl Files {
     /// Returns the last entry below `key`.
     async fn below(&self, tree: &Tree, key: &[u8]) -> Result<Option<Found>, StorageError> {
         // `left` is the nearest subtree that is entirely below the key.
-        let (mut next, mut left) = (Some(tree.root), None);
+        let mut next = Some(tree.root);
+        let mut left = None;
         while let Some(pointer) = next.take().or_else(|| left.take()) {
             let block = self.block(tree, pointer).await?;
             let at = block.rank(key);
@@ -302,7 +305,8 @@ impl Walk {
         let Some(next) = next.map(|next| Found(next.0.clone(), next.1)) else {
             return Ok(None);
         };
-        let (files, key) = (&self.files, next.key());
+        let files = &self.files;
+        let key = next.key();
         for (head, tree) in self.heads.iter_mut().zip(&*files.trees) {
             let Some(Found(block, at)) = head.as_mut().filter(|head| head.key() == key) else {
                 continue;

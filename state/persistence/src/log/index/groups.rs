@@ -57,7 +57,8 @@ pub(super) fn form(runs: &mut Vec<Run>, deleted: u64, mut formed: impl FnMut(&Ru
     let mut level = 0;
     while runs.len() >= FAN_OUT && runs.iter().any(|run| run.level() >= level) {
         // Lower runs between those of this level are left over from opened groups, and join them.
-        let (mut start, mut count) = (0, 0);
+        let mut start = 0;
+        let mut count = 0;
         for run in std::mem::take(runs) {
             let fits = run.level() <= level && deleted < run.first && run.first < run.end;
             count += usize::from(run.level() == level);

@@ -89,7 +89,8 @@ impl Shared {
             match (index.journal(number), &index.paging.files) {
                 (Some(journal), Some(files)) if journal.runs.iter().any(is_grouped) => {
                     let runs = journal.runs.iter().filter(|run| wanted(run));
-                    let (name, runs) = (journal.name.clone(), runs.cloned().collect());
+                    let name = journal.name.clone();
+                    let runs = runs.cloned().collect();
                     (
                         files.clone(),
                         Some(Journal {
@@ -204,7 +205,8 @@ impl Shared {
         mut scan: Scan,
         on_miss: OnMiss,
     ) -> Result<Vec<Arc<str>>, StorageError> {
-        let (limit, mut names) = (scan.limit, Vec::new());
+        let limit = scan.limit;
+        let mut names = Vec::new();
         while names.len() < limit {
             let (files, version) = self.index().current_files();
             let mut page = match files {
@@ -243,7 +245,9 @@ impl Shared {
     /// Returns the approximate usage of all journals. The index is unlocked now and then, so that
     /// appends can continue.
     pub(crate) fn usage(&self) -> Usage {
-        let (mut usage, mut first, mut version) = (Usage::default(), 0, None);
+        let mut usage = Usage::default();
+        let mut first = 0;
+        let mut version = None;
         loop {
             let index = self.index();
             if version.replace(index.paging.version) != Some(index.paging.version) {
@@ -321,7 +325,8 @@ pub(super) struct Page<'j> {
 
 impl<'j> Page<'j> {
     pub(super) fn new(limit: usize) -> Self {
-        let (journals, end) = (Vec::new(), u64::MAX);
+        let journals = Vec::new();
+        let end = u64::MAX;
         Self {
             journals,
             limit,

@@ -66,10 +66,12 @@ impl Merge {
     pub(super) async fn next(&mut self) -> Result<Option<Step>, StorageError> {
         let builder = &mut self.builder;
         let Some(walk) = &mut self.walk else {
-            let (inputs, tree) = (std::mem::take(&mut self.inputs), builder.tree.clone());
+            let inputs = std::mem::take(&mut self.inputs);
+            let tree = builder.tree.clone();
             return Ok((!inputs.is_empty()).then_some(Step::Replace { inputs, tree }));
         };
-        let (id, offset) = (builder.tree.id, builder.tree.length());
+        let id = builder.tree.id;
+        let offset = builder.tree.length();
         let mut left = STEP_BLOCKS * walk.files.disk.cache.block_bytes();
         while left > 0 {
             let Some(found) = walk.next().await? else {
@@ -77,7 +79,8 @@ impl Merge {
                 self.walk = None;
                 break;
             };
-            let (key, value) = (found.key(), found.value());
+            let key = found.key();
+            let value = found.value();
             if self.keeps_tombstones || !value.is_empty() {
                 builder.add(key, value);
             }

@@ -71,7 +71,9 @@ impl Pinned {
     pub(crate) fn new(live: &Arc<Shared>) -> Self {
         let mut index = live.index();
         let id = index.pins.0.keys().next_back().map_or(0, |last| last + 1);
-        let (end, journals, erased) = (index.next_number, BTreeMap::new(), None);
+        let end = index.next_number;
+        let journals = BTreeMap::new();
+        let erased = None;
         index.pins.0.insert(
             id,
             Originals {
@@ -101,7 +103,8 @@ impl Pinned {
         visit: &mut (dyn FnMut(u64, &Journal) + Send),
     ) -> Result<Option<u64>, StorageError> {
         let filed = self.live.filed_page(self.files.clone(), first).await?;
-        let (index, mut page) = (self.live.index(), Page::new(self.live.page_size()));
+        let index = self.live.index();
+        let mut page = Page::new(self.live.page_size());
         let pin = &index.pins.0[&self.id];
         page.end = pin.end;
         page.add(
@@ -218,13 +221,15 @@ mod tests {
     async fn pin_equals_a_copy_of_the_index_but_saves_only_changed_journals() {
         let storage = SimulatedDisk::seeded(1).storage();
         let store = StoreOptions::new().inline().open(storage).await.unwrap();
-        let (event, mut transaction) = (NewEvent::new("added", 1, b"x"), store.transaction());
+        let event = NewEvent::new("added", 1, b"x");
+        let mut transaction = store.transaction();
         for key in 0..3 * PAGE {
             let journal = store.journal(key.to_string());
             transaction = transaction.append(&journal, Expected::Any, &[event]);
         }
         transaction.commit().await.unwrap();
-        let (live, mut random) = (&store.inner.shared, Random::new(1));
+        let live = &store.inner.shared;
+        let mut random = Random::new(1);
         let mut change = || {
             let journal = store.journal(random.below(4 * PAGE as u64).to_string());
             let written = match random.below(3) {
@@ -236,13 +241,15 @@ mod tests {
         };
         let mut pins = Vec::new();
         for _ in 0..2 {
-            let (pinned, copy) = (Pinned::new(live), live.index().clone());
+            let pinned = Pinned::new(live);
+            let copy = live.index().clone();
             (0..100).for_each(|_| change());
             assert!(live.index().pins.0[&pinned.id].journals.len() <= 100);
             pins.push((pinned, copy));
         }
         for (pinned, copy) in pins {
-            let (mut journals, mut next) = (Vec::new(), Some(0));
+            let mut journals = Vec::new();
+            let mut next = Some(0);
             while let Some(first) = next {
                 let mut add = |number, it: &Journal| journals.push((number, it.clone()));
                 next = pinned.page(first, &mut add).await.unwrap();

@@ -52,7 +52,8 @@ pub(super) fn put_name(into: &mut Vec<u8>, number: u64, filed: Filed) {
 
 /// Returns the name, the number, and whether the journal has been written to.
 fn take_name(found: &Found) -> Option<(&str, u64, bool)> {
-    let (name, value) = (str::from_utf8(&found.key()[1..]).ok()?, &mut found.value());
+    let name = str::from_utf8(&found.key()[1..]).ok()?;
+    let value = &mut found.value();
     Some((name, take(value)?, take(value)? == Filed::Written as u64))
 }
 
@@ -126,7 +127,8 @@ fn take_runs(mut bytes: &[u8]) -> Option<Vec<Run>> {
     let count = take(bytes)? as usize;
     let mut runs = Vec::with_capacity(count.min(bytes.len()));
     for _ in 0..count {
-        let (flags, first) = (take(bytes)?, take(bytes)?);
+        let flags = take(bytes)?;
+        let first = take(bytes)?;
         runs.push(Run {
             first,
             end: first.checked_add(take(bytes)?)?,
@@ -180,7 +182,8 @@ impl Files {
     }
 
     pub(super) async fn resident(self) -> Result<Vec<(u64, Journal)>, StorageError> {
-        let (mut walk, mut journals) = (self.seek(&[RESIDENT], false).await?, Vec::new());
+        let mut walk = self.seek(&[RESIDENT], false).await?;
+        let mut journals = Vec::new();
         while let Some(found) = walk.next().await?.filter(|it| it.key()[0] == RESIDENT) {
             if !found.value().is_empty() {
                 journals.push(walk.files.journal_of(&found).await?);
@@ -196,7 +199,8 @@ impl Files {
         limit: usize,
     ) -> Result<Vec<(u64, Journal)>, StorageError> {
         let files = self.on_miss(OnMiss::ReadAhead);
-        let (mut walk, mut journals) = (files.seek(&journal_key(first), false).await?, Vec::new());
+        let mut walk = files.seek(&journal_key(first), false).await?;
+        let mut journals = Vec::new();
         while journals.len() < limit
             && let Some(found) = walk.next().await?.filter(|it| it.key()[0] == JOURNAL)
         {
@@ -212,12 +216,11 @@ impl Files {
     /// Returns a page of the journals that have been written to and are not resident.
     pub(super) async fn names(self, scan: &Scan) -> Result<Vec<Arc<str>>, StorageError> {
         let key = |name: &String| [&[NAME], name.as_bytes()].concat();
-        let (start, end) = (
-            key(&scan.start),
-            scan.end.as_ref().map_or(vec![NAME + 1], key),
-        );
+        let start = key(&scan.start);
+        let end = scan.end.as_ref().map_or(vec![NAME + 1], key);
         let from = if scan.is_backward { &end } else { &start };
-        let (mut walk, mut names) = (self.seek(from, scan.is_backward).await?, Vec::new());
+        let mut walk = self.seek(from, scan.is_backward).await?;
+        let mut names = Vec::new();
         while names.len() < scan.limit
             && let Some(found) = walk.next().await?
             && (&start[..]..&end[..]).contains(&found.key())

@@ -65,10 +65,12 @@ impl Survey {
         cache: IndexCache,
         may_resume: bool,
     ) -> Result<(Segments, IndexWriter), OpenError> {
-        let (mut files, mut problem) = (files.to_vec(), None);
+        let mut files = files.to_vec();
+        let mut problem = None;
         if may_resume && files.iter().any(|file| file.name.is_index()) {
             let disk = Disk::new(self.reader.clone(), cache.clone(), false);
-            let (mut writer, unused) = (IndexWriter::new(disk, &files), self.unused());
+            let mut writer = IndexWriter::new(disk, &files);
+            let unused = self.unused();
             let spill = Spill {
                 storage,
                 writer: &mut writer,
@@ -89,7 +91,8 @@ impl Survey {
         }
         let disk = Disk::new(self.reader.clone(), cache, problem.is_some());
         let mut writer = IndexWriter::new(disk, &files);
-        let (unused, members) = (self.unused(), self.members(&files).await?);
+        let unused = self.unused();
+        let members = self.members(&files).await?;
         let spill = Spill {
             storage,
             writer: &mut writer,
@@ -111,7 +114,8 @@ impl Survey {
         later.retain(|file| segment_of(&file.name) >= Some(last));
         let mut members = self.members(&later).await?;
 
-        let (headers, position) = (&members.headers, checkpoint.position);
+        let headers = &members.headers;
+        let position = checkpoint.position;
         let is_same_log = headers.last().is_some_and(|newest| {
             newest.store == checkpoint.store
                 && history_before(&newest.histories, position) == Some(checkpoint.history)
@@ -163,7 +167,9 @@ impl Survey {
         files: &[FileInfo],
         strays: &mut Vec<u64>,
     ) -> Result<(), Unusable> {
-        let (mut lengths, oldest, mut last) = (lengths(files), self.index.oldest, 0);
+        let mut lengths = lengths(files);
+        let oldest = self.index.oldest;
+        let mut last = 0;
         for covered in &checkpoint.segments {
             last = covered.segment.into();
             let length = lengths.remove(&last);
@@ -198,7 +204,8 @@ impl Survey {
     }
 
     pub(in crate::log) async fn prepare_table(&mut self, table: &[u8]) -> Result<(), StorageError> {
-        let (mut changes, end) = (Vec::new(), self.index.paging.end);
+        let mut changes = Vec::new();
+        let end = self.index.paging.end;
         if self.index.has_files() {
             table::mentions(0, table, &mut |it| {
                 changes.extend((it.journal < end).then_some((it.journal, it.events)));

@@ -42,7 +42,8 @@ impl Shared {
     pub(crate) async fn table_damage(&self, segment: u32) -> Option<StorageError> {
         let (disk, position, bound) = {
             let index = self.index();
-            let (disk, begun) = (&index.paging.files.as_ref()?.disk, &index.begun);
+            let disk = &index.paging.files.as_ref()?.disk;
+            let begun = &index.begun;
             (
                 disk.clone(),
                 *begun.get(&segment)?,

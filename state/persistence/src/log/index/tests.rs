@@ -77,7 +77,8 @@ struct Content {
 }
 
 async fn content(store: &Store, name: &str) -> Result<Content, ReadError> {
-    let (journal, mut events) = (store.journal(name), Vec::new());
+    let journal = store.journal(name);
+    let mut events = Vec::new();
     let last = journal.load().await?;
     let mut replay = journal.replay(journal.first_sequence()..);
     while let Some(batch) = replay.next().await? {
@@ -114,10 +115,12 @@ impl Model {
                 random.below(12)
             ),
         };
-        let (journal, byte) = (store.journal(&*name), random.below(256) as u8);
+        let journal = store.journal(&*name);
+        let byte = random.below(256) as u8;
         let payload = vec![byte; 1 + random.below(if is_long { 9 } else { 900 }) as usize];
         let mut new = self.journals.entry(name.clone()).or_default().clone();
-        let (expected, value) = (Expected::At(new.last), event(&payload));
+        let expected = Expected::At(new.last);
+        let value = event(&payload);
         let written = match random.below(if is_long { 80 } else { 7 }) {
             0 => {
                 new = Content::default();
@@ -180,7 +183,8 @@ impl Model {
             let state = state.map(|it| (it.sequence, it.payload[0]));
             assert_eq!(state, expected.snapshot, "{name}");
         }
-        let (mut scan, mut names) = (Scan::prefix("", 1 + random.below(9) as usize), Vec::new());
+        let mut scan = Scan::prefix("", 1 + random.below(9) as usize);
+        let mut names = Vec::new();
         scan.is_backward = random.one_in(2);
         loop {
             let page = store.scan(scan.clone()).await.unwrap();
@@ -208,11 +212,10 @@ impl Model {
 
 /// Compares the index with one that is built from the log alone.
 fn compare_with_log(store: &Store, disk: &SimulatedDisk) {
-    let (shared, view) = (
-        &store.inner.shared,
-        View::new(&mut disk.storage()).unwrap().unwrap(),
-    );
-    let (expected, mut usage) = (view.shared.index().clone(), super::usage::Usage::default());
+    let shared = &store.inner.shared;
+    let view = View::new(&mut disk.storage()).unwrap().unwrap();
+    let expected = view.shared.index().clone();
+    let mut usage = super::usage::Usage::default();
     assert_eq!(store.stats().journals, expected.len());
     assert!(
         store
@@ -237,11 +240,10 @@ fn compare_with_log(store: &Store, disk: &SimulatedDisk) {
 #[test]
 fn index_matches_the_log_after_crashes_full_disks_and_older_releases() {
     for_seeds(12, |seed| {
-        let (random, disk) = (
-            &mut Random::new(seed),
-            SimulatedDisk::seeded(seed).file_length(12 << 10),
-        );
-        let (mut model, cache) = (Model::default(), [1, 3000, 20_000][seed as usize % 3]);
+        let random = &mut Random::new(seed);
+        let disk = SimulatedDisk::seeded(seed).file_length(12 << 10);
+        let mut model = Model::default();
+        let cache = [1, 3000, 20_000][seed as usize % 3];
         for _ in 0..8 {
             if random.one_in(3) {
                 disk.cut_power_after(random.below(40));
@@ -262,7 +264,8 @@ fn index_matches_the_log_after_crashes_full_disks_and_older_releases() {
                 Operation::Sync,
                 Operation::Remove,
             ];
-            let (fault, operation) = (random.below(8), operation[random.below(4) as usize]);
+            let fault = random.below(8);
+            let operation = operation[random.below(4) as usize];
             match fault {
                 0 | 1 => disk.cut_power_after(random.below(400)),
                 2 => disk.set_capacity(disk.used() + random.below(30_000)),
@@ -301,7 +304,8 @@ async fn readers_are_right_during_checkpoints_merges_and_compaction() {
     let tasks = (0..4).map(|task| {
         let store = store.clone();
         tokio::spawn(async move {
-            let (mut model, random) = (Model::default(), &mut Random::new(task));
+            let mut model = Model::default();
+            let random = &mut Random::new(task);
             for step in 1..=200 {
                 model.change(&store, random, &task.to_string()).await;
                 if step % 40 == 0 {
@@ -334,10 +338,8 @@ fn open_reads_about_the_same_for_ten_times_the_keys() {
     let [few, many] = [500, 5000].map(|keys| {
         let mut storage = filled(keys, 80_000).storage();
         let reader = Arc::new(Counting(storage.reader(), 0.into()));
-        let (mut survey, files) = (
-            Survey::new(reader.clone(), OnDamage::Refuse),
-            storage.list().unwrap(),
-        );
+        let mut survey = Survey::new(reader.clone(), OnDamage::Refuse);
+        let files = storage.list().unwrap();
         block_on(survey.run_indexed(&mut storage, &files, IndexCache::new(80_000), true)).unwrap();
         assert_eq!(
             (survey.index.len() as u64, survey.index.loaded()),
@@ -358,7 +360,8 @@ fn small_store_has_no_index_files() {
 fn long_history_keeps_few_runs_in_memory() {
     let disk = SimulatedDisk::seeded(1).file_length(8 << 10);
     let store = open(&disk, 100_000);
-    let (journal, hold) = (store.journal("long"), store.hold(u64::MAX));
+    let journal = store.journal("long");
+    let hold = store.hold(u64::MAX);
     for byte in 0..200 {
         journal
             .append(Expected::Any, &[event(&[byte])])
@@ -402,7 +405,8 @@ fn offsets_of_a_crashed_segment_do_not_stay_in_the_index() {
 #[test]
 fn damaged_index_is_reported_and_rebuilt_and_hides_no_journal() {
     for_seeds(30, |seed| {
-        let (mut random, disk) = (Random::new(seed), filled(40, 8000));
+        let mut random = Random::new(seed);
+        let disk = filled(40, 8000);
         let files = index_files(&disk);
         let (file, bytes) = &files[random.below(files.len() as u64) as usize];
         let offset = random.below(bytes.len() as u64);
@@ -455,7 +459,8 @@ async fn scrubber_finds_damage_in_an_index_file() {
 
 #[test]
 fn damaged_table_is_repaired_like_a_damaged_index() {
-    let (disk, file) = (filled(40, 8000), crate::log::file_of(1));
+    let disk = filled(40, 8000);
+    let file = crate::log::file_of(1);
     let store = open(&disk, 8000);
     let (_, frame_bytes) = store.inner.shared.index().finished().next().unwrap();
     disk.zero(
@@ -581,14 +586,16 @@ fn purge_removes_a_name_from_the_index_files() {
 #[test]
 fn pin_keeps_its_moment_across_checkpoints() {
     for_seeds(6, |seed| {
-        let (random, mut model) = (&mut Random::new(seed), Model::default());
+        let random = &mut Random::new(seed);
+        let mut model = Model::default();
         let store = open(&SimulatedDisk::seeded(seed), 5000);
         for _ in 0..8 {
             (0..15).for_each(|_| block_on(model.change(&store, random, "")));
             let expected = model.journals.iter().filter(|(_, it)| it.last > 0);
             let expected = Vec::from_iter(expected.map(|(name, it)| (name.clone(), it.last)));
-            let (pinned, mut found, mut next) =
-                (Pinned::new(&store.inner.shared), Vec::new(), Some(0));
+            let pinned = Pinned::new(&store.inner.shared);
+            let mut found = Vec::new();
+            let mut next = Some(0);
             while let Some(first) = next {
                 (0..4).for_each(|_| block_on(model.change(&store, random, "")));
                 let mut add = |_, it: &Journal| found.push((it.name.to_string(), it.last));
@@ -603,7 +610,8 @@ fn pin_keeps_its_moment_across_checkpoints() {
 #[tokio::test]
 async fn new_follower_gets_each_event_once_while_journals_change() {
     const KEYS: u64 = 30;
-    let (store, mut random) = (open(&filled(KEYS, 4000), 4000), Random::new(1));
+    let store = open(&filled(KEYS, 4000), 4000);
+    let mut random = Random::new(1);
     // A batch then has only a few journals.
     let payload = vec![0; 100 << 10];
     for key in 0..KEYS {
@@ -617,7 +625,8 @@ async fn new_follower_gets_each_event_once_while_journals_change() {
         .with_deletions()
         .open(&store, Cursor::default())
         .unwrap();
-    let (mut seen, mut rounds) = (BTreeMap::<Arc<str>, u64>::new(), 0);
+    let mut seen = BTreeMap::<Arc<str>, u64>::new();
+    let mut rounds = 0;
     loop {
         let batch = follower.page().await.unwrap();
         for (name, event) in batch.iter() {

@@ -100,7 +100,8 @@ impl Block {
 
     /// Returns the number of entries below `key`.
     pub(super) fn rank(&self, key: &[u8]) -> usize {
-        let (mut low, mut high) = (0, self.count());
+        let mut low = 0;
+        let mut high = self.count();
         while low < high {
             let middle = low.midpoint(high);
             match self.entry(middle).0 < key {
@@ -201,11 +202,13 @@ impl Builder {
         let Some(&last) = self.levels[level].starts.last() else {
             return;
         };
-        let (entries, mut value) = (self.write(level), Vec::new());
+        let entries = self.write(level);
+        let mut value = Vec::new();
         put(&mut value, self.tree.root.offset);
         put(&mut value, self.tree.root.length);
         // Above the leaves there are no hashes, because a leaf has just taken them.
-        let (start, length) = (value.len(), (self.hashes.len() * FILTER_BITS).div_ceil(8));
+        let start = value.len();
+        let length = (self.hashes.len() * FILTER_BITS).div_ceil(8);
         value.resize(start + length, 0);
         for (at, mask) in self.hashes.drain(..).flat_map(|hash| probes(hash, length)) {
             value[start + at] |= mask;
@@ -217,11 +220,10 @@ impl Builder {
     /// Writes a block, which is the root for now. Returns its entries.
     fn write(&mut self, level: usize) -> Vec<u8> {
         let Unfinished { starts, entries } = std::mem::take(&mut self.levels[level]);
-        let (output, offset) = (&mut self.output, self.tree.length());
-        let (at, length) = (
-            output.len(),
-            (HEAD + 2 * starts.len() + entries.len()) as u64,
-        );
+        let output = &mut self.output;
+        let offset = self.tree.length();
+        let at = output.len();
+        let length = (HEAD + 2 * starts.len() + entries.len()) as u64;
         output.extend([0; 4]);
         output.extend((length as u32).to_le_bytes());
         output.push(level as u8);

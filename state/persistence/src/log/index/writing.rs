@@ -126,7 +126,8 @@ impl IndexWriter {
     ) -> Result<(), StorageError> {
         let (changes, mut builder) = (index.locked().changes(), new_builder(&self.disk)?);
         changes.build(&mut builder);
-        let (file, mut trees) = (tree::file_of(builder.tree.id), trees_of(index));
+        let file = tree::file_of(builder.tree.id);
+        let mut trees = trees_of(index);
         let mut written = Ok(());
         if builder.tree.entries > 0 {
             trees.push(Arc::new(builder.tree));

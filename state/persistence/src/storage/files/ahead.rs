@@ -209,7 +209,8 @@ impl Work {
         let mut begun = self.begun.locked();
         let written = begun.as_ref().map_or(0, |(_, written)| *written);
         let mut order = self.order.locked();
-        let (length, piece) = (order.length, order.allowed.min(written + PIECE));
+        let length = order.length;
+        let piece = order.allowed.min(written + PIECE);
         if length == 0 || piece <= written {
             order.has_task = false;
             return false;

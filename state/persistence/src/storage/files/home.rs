@@ -144,7 +144,8 @@ fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
 }
 
 fn write(directory: &Path, mode: Mode) -> io::Result<()> {
-    let (new, place) = (directory.join(HOME_NEW), fs::canonicalize(directory)?);
+    let new = directory.join(HOME_NEW);
+    let place = fs::canonicalize(directory)?;
     let mut file = mode.writing().create(true).truncate(true).open(&new)?;
     let Some(Identity { inode, created }) = identity_of(&file.metadata()?) else {
         return fs::remove_file(&new);

@@ -187,7 +187,8 @@ async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrenc
         let slot = slots.clone().acquire_owned().await;
         // Requests that have reached this runtime join the queue first.
         tokio::task::yield_now().await;
-        let (mut bytes, mut schemas) = (first.call.bytes, vec![first.call.schema.clone()]);
+        let mut bytes = first.call.bytes;
+        let mut schemas = vec![first.call.schema.clone()];
         let mut batch = vec![first];
         while batch.len() < CALLS_MAX
             && schemas.len() < SCHEMAS_MAX
@@ -272,9 +273,12 @@ async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
 
 /// Sends one statement with a function call for each schema.
 pub(super) async fn send(client: &Client, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
-    let (mut statement, mut arrays, mut first) = (String::new(), Vec::new(), 0);
+    let mut statement = String::new();
+    let mut arrays = Vec::new();
+    let mut first = 0;
     for calls in calls.chunk_by(|a, b| a.schema == b.schema && a.guard == b.guard) {
-        let (schema, function) = (&calls[0].schema, calls[0].function.name());
+        let schema = &calls[0].schema;
+        let function = calls[0].function.name();
         let union = if first == 0 { "" } else { " UNION ALL " };
         let columns = calls[0].function.columns(first, arrays.len());
         let _ = write!(

@@ -161,7 +161,8 @@ mod tests {
     #[tokio::test]
     async fn stores_share_the_capacity_and_keep_recent_blocks() {
         let blocks = Arc::new(Blocks::default());
-        let (a, b) = (Cache::new(blocks.clone()), Cache::new(blocks.clone()));
+        let a = Cache::new(blocks.clone());
+        let b = Cache::new(blocks.clone());
         let block: Block = vec![0; CAPACITY / 4 - OVERHEAD].into();
         for start in 0..4 {
             a.set_block(1, start, block.clone());

@@ -86,11 +86,13 @@ pub(super) async fn claim(
     floor: i64,
     stamp: i64,
 ) -> Result<(Right, Home), Failure> {
-    let (link, none) = (&attempt.link, Right::default());
+    let link = &attempt.link;
+    let none = Right::default();
     let claim = |action| Action::new(action, "", floor).call(link, none, stamp);
     let rows = match (link.reclaiming_member(), attempt.locked_since) {
         (Some(member), _) => {
-            let (call, client) = (link.guarded(claim("claim"))?, link.server.pool.get().await?);
+            let call = link.guarded(claim("claim"))?;
+            let client = link.server.pool.get().await?;
             let row = format!("{}.log WHERE name = ''", link.schema);
             let claiming = transaction(&client, async {
                 member.check_not_replaced(&client, &row, stamp).await?;
@@ -166,7 +168,9 @@ pub(super) async fn append_outcome(
     result: Result<Vec<Row>, Failure>,
 ) -> Result<(), Failure> {
     let link = &attempt.link;
-    let (id, offset, bytes) = (append.id, append.offset, &append.bytes);
+    let id = append.id;
+    let offset = append.offset;
+    let bytes = &append.bytes;
     match result {
         Ok(accepted) if !accepted.is_empty() => return Ok(()),
         Ok(_) => {}

@@ -83,7 +83,8 @@ impl Link {
 
     /// Returns the server, the schema and the store, for messages.
     pub(super) fn place(&self) -> String {
-        let (server, schema) = (self.server.pool.place(), self.schema.name());
+        let server = self.server.pool.place();
+        let schema = self.schema.name();
         match &*self.store {
             "" => format!("{server}, schema {schema}"),
             store => format!("{server}, schema {schema}, name {store}"),
@@ -121,8 +122,11 @@ impl Link {
 
     async fn repeat(self: Arc<Self>, mut request: Request) -> Result<Reply, Failure> {
         let pool = &self.server.pool;
-        let (mut is_again, mut failing_since, mut locked_since) = (false, None, None);
-        let (mut pause, mut outdated) = (PAUSE, 0);
+        let mut is_again = false;
+        let mut failing_since = None;
+        let mut locked_since = None;
+        let mut pause = PAUSE;
+        let mut outdated = 0;
         loop {
             let attempt = async {
                 let guard = match &self.member {
@@ -181,7 +185,8 @@ impl Link {
 
     /// Makes a call in a batch, unless this store would probably fail the batch.
     pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
-        let (batches, call) = (&self.server.batches, self.guarded(call)?);
+        let batches = &self.server.batches;
+        let call = self.guarded(call)?;
         let result = match self.is_failing.load(Relaxed) {
             true => batches.call_isolated(call).await,
             false => batches.call(call).await,

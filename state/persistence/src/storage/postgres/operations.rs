@@ -92,7 +92,8 @@ impl Chunks {
 impl Link {
     /// Fences the previous writer. Creates the store, and its tables, if they do not exist.
     pub(super) async fn claim(self: &Arc<Self>, floor: Epoch) -> Result<Claim, Failure> {
-        let (floor, stamp) = (i64::try_from(floor.0).unwrap_or(i64::MAX), new_stamp()?);
+        let floor = i64::try_from(floor.0).unwrap_or(i64::MAX);
+        let stamp = new_stamp()?;
         // The request holds this lock even if its caller is cancelled. An abandoned claim therefore
         // completes before the next one of this process starts, and cannot fence it.
         let key = (self.schema.clone(), self.store.clone());
@@ -141,7 +142,8 @@ impl Link {
         }
         let change = change.clone();
         let changing = self.request(move |attempt| {
-            let (change, result) = (change.clone(), first_result.take());
+            let change = change.clone();
+            let result = first_result.take();
             async move {
                 if let (Change::Append(append), Some(result)) = (&change, result) {
                     return format2::append_outcome(&attempt, right, append, result).await;

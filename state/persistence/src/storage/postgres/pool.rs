@@ -161,7 +161,8 @@ impl Pool {
     /// Logs the start of an outage once for all stores.
     pub(super) fn report_unavailable(&self, failure: &Failure, retry_timeout: Duration) {
         if !self.is_unavailable.swap(true, Relaxed) {
-            let (server, error) = (self.place(), failure.text());
+            let server = self.place();
+            let error = failure.text();
             let timeout_seconds = retry_timeout.as_secs();
             tracing::warn!(server, %error, timeout_seconds, "PostgreSQL is unavailable; retrying");
         }
@@ -173,7 +174,8 @@ impl Pool {
         if last.is_none_or(|last| last.elapsed() >= SLOW) {
             *last = Some(Instant::now());
             drop(last);
-            let (server, seconds) = (self.place(), waited.as_secs());
+            let server = self.place();
+            let seconds = waited.as_secs();
             tracing::warn!(server, seconds, cause, "still waiting for PostgreSQL");
         }
     }
@@ -185,9 +187,11 @@ impl Connection<'_> {
         &self,
         work: impl Future<Output = Result<T, Failure>>,
     ) -> Result<T, Failure> {
-        let (pool, begun) = (self.pool, Instant::now());
+        let pool = self.pool;
+        let begun = Instant::now();
         let mut work = Box::pin(work);
-        let (connector, mut next_warning) = (pool.connections.manager(), SLOW);
+        let connector = pool.connections.manager();
+        let mut next_warning = SLOW;
         let result = loop {
             if let Ok(result) = timeout(PROBE_EVERY, &mut work).await {
                 break result;

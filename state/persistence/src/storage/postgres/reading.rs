@@ -63,7 +63,8 @@ impl RangeReader for PostgresReader {
             for ranges in ranges.chunks(CALLS_MAX) {
                 let read = async { read_batch(&self.0.clone()?, ranges).await }.await;
                 all.extend(read.map_err(|failure| {
-                    let (FileRange { file, offset, .. }, count) = (&ranges[0], ranges.len());
+                    let FileRange { file, offset, .. } = &ranges[0];
+                    let count = ranges.len();
                     let attempt = format!("read {count} ranges from {file} at offset {offset} on");
                     storage_error(&self.0, failure, &attempt)
                 })?);
@@ -76,9 +77,12 @@ impl RangeReader for PostgresReader {
 async fn read_batch(link: &Arc<Link>, ranges: &[FileRange]) -> Result<Vec<Vec<u8>>, Failure> {
     let overhead = STATEMENT_OVERHEAD / ranges.len() + RANGE_OVERHEAD;
     let mut all = vec![Vec::new(); ranges.len()];
-    let (mut reads, mut targets) = (Vec::new(), Vec::new());
+    let mut reads = Vec::new();
+    let mut targets = Vec::new();
     for (range, bytes) in ranges.iter().zip(&mut all) {
-        let (name, offset, length) = (&range.file, range.offset, range.length);
+        let name = &range.file;
+        let offset = range.offset;
+        let length = range.length;
         bytes.resize(length, 0);
         match link.cache.id(name).map(|id| File { link, name, id }) {
             Some(file) if length <= RESPONSE_MAX && !file.uses_cache(offset, length, overhead) => {

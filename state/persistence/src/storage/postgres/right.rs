@@ -51,7 +51,8 @@ pub(super) async fn terminate_stuck_writer(
     if since.is_none_or(|since| since.elapsed() < OTHERS_MAX) {
         return Ok(());
     }
-    let (link, schema) = (&attempt.link, &attempt.link.schema);
+    let link = &attempt.link;
+    let schema = &attempt.link.schema;
     let (table, row) = match format {
         Format::One => ("store", "$1 = ''"),
         Format::Two => ("log", "s.name = $1"),

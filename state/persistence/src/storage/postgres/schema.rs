@@ -46,7 +46,8 @@ impl Layout {
 
     /// Like [`current`](Self::current), but also remembers format 1.
     pub(super) async fn last_seen(&self, link: &Link) -> Result<Option<Format>, Failure> {
-        let (arrived, all) = (Instant::now(), [Format::One, Format::Two]);
+        let arrived = Instant::now();
+        let all = [Format::One, Format::Two];
         Self::refresh(&mut *self.0.lock().await, link, arrived, &all).await
     }
 
@@ -63,7 +64,8 @@ impl Layout {
             client.watch(link.schema.create(&client, is_named)).await
         };
         let created = created.await;
-        let (format, at) = (created.clone().map(Some), Instant::now());
+        let format = created.clone().map(Some);
+        let at = Instant::now();
         *seen = Some(Seen { format, at });
         created
     }

@@ -300,7 +300,8 @@ impl Storage for Postgres {
     }
 
     fn row_backend(&self) -> Option<std::sync::Arc<dyn crate::rows::RowBackend>> {
-        let (options, link) = (self.rows?, self.link().ok()?.clone());
+        let options = self.rows?;
+        let link = self.link().ok()?.clone();
         Some(std::sync::Arc::new(super::rows::PostgresRows {
             link,
             options,

@@ -150,7 +150,8 @@ impl Storage for SimulatedStorage {
         let Some(found) = state.files.get(file) else {
             return Err(not_found(Operation::Append, file));
         };
-        let (offset, end_of_file) = (offset as usize, found.cache.len());
+        let offset = offset as usize;
+        let end_of_file = found.cache.len();
         let grows_by = (offset + bytes.len()).saturating_sub(end_of_file) as u64;
         let room = state.capacity.saturating_sub(state.used());
         let fate = match fate {

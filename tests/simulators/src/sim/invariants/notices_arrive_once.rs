@@ -22,7 +22,8 @@ impl Invariant for NoticesArriveOnce {
     fn check(&mut self, step: &Step<'_>) -> Result<(), String> {
         let me = step.machine.id();
         for notice in step.notices {
-            let (origin, number) = (&notice.origin, notice.number);
+            let origin = &notice.origin;
+            let number = notice.number;
             if origin.name == me.name {
                 return Err(format!("its own notice {number}"));
             }

@@ -154,7 +154,8 @@ impl Service {
         timeout: Duration,
     ) -> Result<Outcome, CallError> {
         let name = key.to_string();
-        let (list, register) = (self.lists.of(&name), self.registers.of(&name));
+        let list = self.lists.of(&name);
+        let register = self.registers.of(&name);
         let once = |value: u64| has_idempotency_key(value).then(|| value.to_string());
         match (key, call) {
             (Key::List(_), Call::Read) => {

@@ -83,12 +83,14 @@ impl Clients {
     }
 
     async fn client(&self, client: u32) {
-        let (mut tally, mut repeatable) = (0, Vec::new());
+        let mut tally = 0;
+        let mut repeatable = Vec::new();
         while !self.is_done.get() {
             sleep(Duration::from_millis(Simulation::random(0..self.pause_ms))).await;
             let _turn = self.turn.read().await;
             let transfer = self.next_transfer();
-            let (from, key) = (transfer.from, &*transfer.amount.to_string());
+            let from = transfer.from;
+            let key = &*transfer.amount.to_string();
             let seen = self.history.borrow().seen[from];
             let account = |bank: Bank| bank.accounts.of(from as u32);
             match below(12) {
@@ -142,7 +144,9 @@ impl Clients {
 
     fn next_transfer(&self) -> Transfer {
         self.numbered.update(|number| number + 1);
-        let (amount, from, to) = (self.numbered.get(), below(ACCOUNTS), below(ACCOUNTS));
+        let amount = self.numbered.get();
+        let from = below(ACCOUNTS);
+        let to = below(ACCOUNTS);
         Transfer { amount, from, to }
     }
 

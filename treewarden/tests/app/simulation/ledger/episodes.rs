@@ -109,7 +109,8 @@ pub(super) async fn overload(cluster: &mut TestCluster<Bank>) {
     };
     let results = join_all((0..CALLS).map(call)).await;
     let later = &results[results.len() / 2..];
-    let (served, capacity) = (later.iter().flatten().count(), later.len() / 3);
+    let served = later.iter().flatten().count();
+    let capacity = later.len() / 3;
     assert!(
         2 * served >= capacity,
         "an overloaded entity has served {served} calls, and has the capacity for {capacity}"

@@ -93,7 +93,8 @@ async fn start(
     deliveries: &Deliveries,
     backups: &Path,
 ) -> TestCluster<Bank> {
-    let (dir, every) = (backups.to_owned(), Duration::from_secs(60));
+    let dir = backups.to_owned();
+    let every = Duration::from_secs(60);
     let level = Simulation::random(1..3) as u32;
     let cluster = TestClusterBuilder::new(nodes).configure(move |config| {
         let config = config
@@ -126,7 +127,8 @@ pub(super) async fn run_briefly(nodes: usize, storage: Storage) {
 }
 
 pub(super) async fn run(nodes: usize, storage: Storage) {
-    let (deliveries, backups) = (Deliveries::default(), temp_dir());
+    let deliveries = Deliveries::default();
+    let backups = temp_dir();
     // With a tiny cache, nearly all journals are in index files, which are merged all the time.
     let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
     let mut cluster = start(nodes, storage, cache, &deliveries, backups.path()).await;
@@ -146,10 +148,8 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
         }
     };
     let listening = follow_broadcasts(cluster.client(), &clients.is_done);
-    let (nodes, start) = (
-        cluster.client(),
-        faults() * Simulation::random(0..200) as u32 / 100,
-    );
+    let nodes = cluster.client();
+    let start = faults() * Simulation::random(0..200) as u32 / 100;
     let pausing =
         OptionFuture::from((start < faults()).then(|| episodes::pause_some_work(nodes, start)));
     let faults = async {
@@ -275,7 +275,8 @@ async fn settled(bank: &Bank) -> Vec<Account> {
                         amounts(sender.sent.iter().filter(|it| it.to == to)),
                     )?;
                 }
-                let (mut cleared, mut sent) = (sender.cleared.clone(), amounts(&sender.sent));
+                let mut cleared = sender.cleared.clone();
+                let mut sent = amounts(&sender.sent);
                 cleared.sort();
                 sent.sort();
                 same(screened(sender), sent.clone())?;
@@ -402,7 +403,8 @@ fn check_replies(accounts: &[Account], history: &History) {
 /// A command that runs again after a lost commit must therefore repeat its key.
 async fn check_deliveries(accounts: &[Account], deliveries: &Deliveries, lost: &[Transfer]) {
     eventually("the outbox delivers each transfer in order", async || {
-        let (mut first, mut keys) = (deliveries.lock().unwrap().clone(), BTreeSet::new());
+        let mut first = deliveries.lock().unwrap().clone();
+        let mut keys = BTreeSet::new();
         first.retain(|(key, transfer)| keys.insert(key.clone()) && !lost.contains(transfer));
         accounts.iter().enumerate().try_for_each(|(from, account)| {
             let delivered = first.iter().map(|it| &it.1).filter(|it| it.from == from);

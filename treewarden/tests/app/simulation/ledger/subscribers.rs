@@ -67,7 +67,8 @@ impl Subscriber {
     }
 
     pub(super) async fn check(mut self, accounts: &[Account]) {
-        let (account, started) = (&accounts[self.key as usize], Instant::now());
+        let account = &accounts[self.key as usize];
+        let started = Instant::now();
         while self.copy != *account {
             let copy = &self.copy;
             assert!(

@@ -37,7 +37,8 @@ impl Location for Directory {
 
     fn read<'a>(&'a self, file: &'a Path, range: Range<u64>) -> Pending<'a, Vec<u8>> {
         blocking(self.0.join(file), move |path| {
-            let (mut file, mut bytes) = (File::open(path)?, Vec::new());
+            let mut file = File::open(path)?;
+            let mut bytes = Vec::new();
             file.seek_to(range.start)?;
             file.take(range.end - range.start).read_to_end(&mut bytes)?;
             Ok(bytes)

@@ -65,7 +65,8 @@ impl Location for Bucket {
 
     fn list(&self) -> Pending<'_, Vec<Name>> {
         Box::pin(async {
-            let (mut objects, mut names) = (self.client.list(Some(&self.prefix)), Vec::new());
+            let mut objects = self.client.list(Some(&self.prefix));
+            let mut names = Vec::new();
             while let Some(object) = objects.try_next().await.map_err(to_io)? {
                 names.extend(self.name(&object.location));
             }

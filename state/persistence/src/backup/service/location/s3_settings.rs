@@ -164,7 +164,8 @@ impl Settings {
 /// Works like [`AmazonS3Builder::from_env`], but sends checksums unless they are turned off.
 /// Buckets with Object Lock require them.
 fn builder(bucket: &str, variables: &[Variable]) -> AmazonS3Builder {
-    let (mut builder, mut checksum) = (AmazonS3Builder::new(), "sha256".to_owned());
+    let mut builder = AmazonS3Builder::new();
+    let mut checksum = "sha256".to_owned();
     for Variable { key, value, .. } in variables {
         match key {
             Key::Checksum => checksum = value.to_ascii_lowercase(),

@@ -25,7 +25,8 @@ pub(super) struct Writer<'a> {
 
 impl Writer<'_> {
     pub(super) async fn change(&self, change: &Change, next: i64) -> Result<(), Failure> {
-        let (client, schema) = (self.client, self.schema);
+        let client = self.client;
+        let schema = self.schema;
         match change {
             Change::Append(Append { id, offset, bytes }) => self.append(*id, *offset, bytes).await,
             Change::Create(file) => self.restructure(next, create(client, schema, file)).await,
@@ -48,7 +49,8 @@ impl Writer<'_> {
     /// Appends to a file that ends at `offset`, in one statement.
     async fn append(&self, file: i64, offset: i64, bytes: &[u8]) -> Result<(), Failure> {
         let rows: Vec<&[u8]> = bytes.chunks(ROW).collect();
-        let (schema, table) = (self.schema, table(self.schema, file));
+        let schema = self.schema;
+        let table = table(self.schema, file);
         // The row of the store stays locked until the commit, so a claimant waits for it.
         let insert = format!(
             "INSERT INTO {table} (at, bytes) \
@@ -85,7 +87,8 @@ impl Writer<'_> {
         next: i64,
         work: impl Future<Output = Result<(), Failure>>,
     ) -> Result<(), Failure> {
-        let (client, schema) = (self.client, self.schema);
+        let client = self.client;
+        let schema = self.schema;
         let stamp = format!("UPDATE {schema}.store SET stamp = $2 WHERE stamp = $1 AND {DURABLY}");
         let changed = transaction(client, async {
             let parameters = [

@@ -40,7 +40,8 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
          FROM {schema}.store s JOIN pg_catalog.pg_class c ON c.oid = s.tableoid WHERE {DURABLY}"
     );
     let store = client.query_typed_one(&store, &[]).await?;
-    let (epoch, home): (i64, &str) = (store.try_get(0)?, store.try_get(1)?);
+    let epoch: i64 = store.try_get(0)?;
+    let home: &str = store.try_get(1)?;
     let mark = end::read(client, schema).await?;
     let mark = mark.as_ref().map(DurableEnd::encode).map(Vec::from);
     let files = format!("SELECT name, number FROM {schema}.file");
@@ -59,7 +60,8 @@ async fn convert(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     ];
     client.execute_typed(insert, &parameters).await?;
     for file in &files {
-        let (name, id): (&str, i64) = (file.try_get(0)?, file.try_get(1)?);
+        let name: &str = file.try_get(0)?;
+        let id: i64 = file.try_get(1)?;
         let copy = format!(
             "WITH listed AS (INSERT INTO file (log, name, id) VALUES ('', $1, $2)) \
              INSERT INTO chunk (file, at, bytes) SELECT $2, at, bytes FROM {} ORDER BY at",

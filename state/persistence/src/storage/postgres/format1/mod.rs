@@ -82,7 +82,8 @@ async fn table_ids(client: &Client, schema: &Schema, condition: &str) -> Result<
 }
 
 pub(super) async fn claim(link: &Link, floor: i64, stamp: i64) -> Result<(Right, Home), Failure> {
-    let (client, schema) = (link.server.pool.get().await?, &link.schema);
+    let client = link.server.pool.get().await?;
+    let schema = &link.schema;
     let raise = format!(
         "UPDATE {schema}.store SET epoch = greatest(epoch, $1) + 1, stamp = $2 WHERE {DURABLY} \
          RETURNING epoch, home"
@@ -136,7 +137,8 @@ pub(super) async fn change(
 }
 
 pub(super) async fn list(link: &Link) -> Result<Listing, Failure> {
-    let (client, schema) = (link.server.pool.get().await?, &link.schema);
+    let client = link.server.pool.get().await?;
+    let schema = &link.schema;
     let list = async {
         let select = format!("SELECT name, number FROM {schema}.file");
         let mut files = Listing::new();
@@ -165,10 +167,8 @@ pub(super) async fn recorded_end(link: &Link) -> Result<Option<DurableEnd>, Fail
 
 /// Reads ranges of one file.
 pub(super) async fn read(link: &Link, reads: &[Read]) -> Result<Vec<Chunks>, Failure> {
-    let (client, table) = (
-        link.server.pool.get().await?,
-        table(&link.schema, reads[0].id),
-    );
+    let client = link.server.pool.get().await?;
+    let table = table(&link.schema, reads[0].id);
     let chunk = Chunks::trimmed(("at", "bytes"), ("r.start", "r.stop"));
     // The first row may begin before the range. The offset keeps the planner from a join that
     // scans the whole table.

@@ -110,7 +110,8 @@ pub(super) fn read(
     (right, commits): (Right, i64),
     request: Request,
 ) -> (Vec<Argument>, usize) {
-    let (mut names, mut spans) = (Vec::<Arc<[u8]>>::new(), Vec::new());
+    let mut names = Vec::<Arc<[u8]>>::new();
+    let mut spans = Vec::new();
     let (action, numbers, rows) = match request {
         Request::Header => ("header", vec![], 1),
         Request::Heads(Select::Resident, before) => ("resident", vec![before], 1),
@@ -200,7 +201,8 @@ pub(super) fn read(
 
 /// Also returns the number of commits of the store if the rows have it, or 0.
 pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure> {
-    let (mut found, mut commits) = (Found::default(), 0);
+    let mut found = Found::default();
+    let mut commits = 0;
     for row in rows {
         let long = |column: usize| {
             row.try_get(column)
@@ -211,8 +213,9 @@ pub(super) fn found(rows: &[Row], right: Right) -> Result<(Found, u64), Failure>
                 .map(|it: Option<i32>| it.unwrap_or(0).cast_unsigned())
         };
         let bytes = |column: usize| row.try_get(column).map(Option::<&[u8]>::unwrap_or_default);
-        let (journal, sequence, position) =
-            (long(2)?.unwrap_or(0), long(3)?, long(4)?.unwrap_or(0));
+        let journal = long(2)?.unwrap_or(0);
+        let sequence = long(3)?;
+        let position = long(4)?.unwrap_or(0);
         let name = str::from_utf8(bytes(5)?)
             .map_err(|_| unexpected("a name that is not UTF-8"))?
             .into();

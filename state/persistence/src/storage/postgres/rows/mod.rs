@@ -66,7 +66,8 @@ impl PostgresRows {
             None => None,
         };
         let repeating = self.link.request(move |Attempt { link, .. }| {
-            let (call, first) = (call.clone(), first.take());
+            let call = call.clone();
+            let first = first.take();
             async move {
                 match first {
                     Some(failure) => Err(failure),

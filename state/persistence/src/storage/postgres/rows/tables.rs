@@ -90,7 +90,8 @@ pub(super) async fn size(
 }
 
 pub(super) async fn create(link: Arc<Link>) -> Result<Result<(), String>, Failure> {
-    let (schema, name) = (&link.schema, link.schema.name());
+    let schema = &link.schema;
+    let name = link.schema.name();
     if link.layout.current(&link).await? == Some(Format::One) {
         return Ok(Err(format!(
             "the schema has tables of format 1; run `treewarden store migrate --schema {name}`"

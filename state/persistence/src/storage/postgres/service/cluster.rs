@@ -67,7 +67,8 @@ impl PostgresService {
         if trusted.is_none() {
             self.check().await?;
         }
-        let (service, own) = (self.0.clone(), server.clone());
+        let service = self.0.clone();
+        let own = server.clone();
         let running = task::spawn_on(&server.runtime, async move {
             service.exchange(&own, &requests, highest).await
         });
@@ -158,7 +159,8 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
 }
 
 async fn create(link: &Link) -> Result<(), Failure> {
-    let (schema, client) = (&link.schema, link.server.pool.get().await?);
+    let schema = &link.schema;
+    let client = link.server.pool.get().await?;
     let creating = transaction(&client, async {
         let lock = format!(
             "SELECT pg_advisory_xact_lock(hashtextextended('{schema}.cluster_entry', 0)), {DURABLY}"

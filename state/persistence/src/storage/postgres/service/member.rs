@@ -93,7 +93,8 @@ impl Member {
     ) -> Result<(), Failure> {
         let select = format!("SELECT epoch, stamp FROM {row} FOR UPDATE");
         for found in client.query_typed(&select, &[]).await? {
-            let (epoch, found_stamp): (i64, i64) = (found.try_get(0)?, found.try_get(1)?);
+            let epoch: i64 = found.try_get(0)?;
+            let found_stamp: i64 = found.try_get(1)?;
             if let Some(own) = &mut self.service.0.state.locked().own_claim {
                 if epoch > own.epoch && found_stamp != own.stamp {
                     return Err(own.superseded(epoch));

@@ -51,7 +51,8 @@ impl Place {
 
     /// Returns whether this server is a promoted standby of `earlier`.
     pub(super) fn succeeds(&self, earlier: &Self) -> bool {
-        let (mut own, mut other) = (self.location.split('/'), earlier.location.split('/'));
+        let mut own = self.location.split('/');
+        let mut other = earlier.location.split('/');
         // WAL timelines are hexadecimal numbers of a fixed width.
         own.next() == other.next() && own.next() > other.next() && own.eq(other)
     }
@@ -216,7 +217,8 @@ impl<'a> Tables<'a> {
         let Some(row) = self.client.query_typed_opt(&select, &[]).await? else {
             return Ok(None);
         };
-        let (home, mark): (&str, Option<&[u8]>) = (row.try_get(1)?, row.try_get(2)?);
+        let home: &str = row.try_get(1)?;
+        let mark: Option<&[u8]> = row.try_get(2)?;
         let Some((owner, (location, instance))) =
             mark.and_then(Owner::decode).zip(home.split_once(' '))
         else {
@@ -237,7 +239,8 @@ impl<'a> Tables<'a> {
 
     /// Creates the record unless it exists.
     pub(super) async fn create_record(&self, owner: &Owner, place: &Place) -> Result<(), Failure> {
-        let (schema, timeline) = (self.schema, new_stamp()?);
+        let schema = self.schema;
+        let timeline = new_stamp()?;
         let insert = format!(
             "INSERT INTO {schema}.log (name, epoch, stamp, home, mark) \
              VALUES ('{RECORD}', 0, {timeline}, $1, $2) ON CONFLICT DO NOTHING"
@@ -275,7 +278,9 @@ impl<'a> Tables<'a> {
         let row = self.client.query_typed_one(&select, &[]).await?;
         let mark = String::from_utf8_lossy(row.try_get(0)?);
         let recorded: BTreeSet<_> = mark.lines().collect();
-        let (mut added, mut given, mut missing) = (String::new(), 0, 0);
+        let mut added = String::new();
+        let mut given = 0;
+        let mut missing = 0;
         for name in row.try_get::<_, Vec<&str>>(1)? {
             let line = format!("{} {name}", place.instance);
             if recorded.contains(&*line) {
@@ -318,7 +323,9 @@ impl<'a> Tables<'a> {
 
     /// Waits for claims in progress, revokes all claims, and returns the new timeline.
     pub(super) async fn start_timeline(&self, cause: Cause) -> Result<i64, Failure> {
-        let (schema, timeline, home) = (self.schema, new_stamp()?, cause.home());
+        let schema = self.schema;
+        let timeline = new_stamp()?;
+        let home = cause.home();
         let start = format!(
             "SELECT FROM {schema}.log WHERE name = '{RECORD}' FOR UPDATE;
              UPDATE {schema}.log SET stamp = {timeline} WHERE name = '{RECORD}';
@@ -331,7 +338,8 @@ impl<'a> Tables<'a> {
     /// Removes the fencing tokens of revoked stores. A sharding accepts such a store like one that
     /// was restored from a backup, and its catalog still refuses former owners.
     pub(super) async fn forget_tokens(&self, only: Option<Cause>) -> Result<(), Failure> {
-        let (schema, home) = (self.schema, only.map_or("%", Cause::home));
+        let schema = self.schema;
+        let home = only.map_or("%", Cause::home);
         let delete = format!(
             "DELETE FROM {schema}.file WHERE name LIKE 'token-%' AND log IN (
                  SELECT name FROM {schema}.log WHERE stamp = {REVOKED} AND home LIKE '{home}'
@@ -349,7 +357,8 @@ impl<'a> Tables<'a> {
         );
         let mut rights = Vec::new();
         for row in self.client.query_typed(&select, &[]).await? {
-            let (epoch, stamp) = (row.try_get(1)?, row.try_get(2)?);
+            let epoch = row.try_get(1)?;
+            let stamp = row.try_get(2)?;
             rights.push((row.try_get(0)?, Right { epoch, stamp }));
         }
         Ok(rights)
@@ -377,7 +386,9 @@ impl<'a> Tables<'a> {
         ];
         let mut found = Vec::new();
         for row in self.client.query_typed(&select, &values).await? {
-            let (epoch, stamp, length) = (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?);
+            let epoch = row.try_get(0)?;
+            let stamp = row.try_get(1)?;
+            let length = row.try_get(2)?;
             found.push(Found {
                 right: Right { epoch, stamp },
                 length,

@@ -242,7 +242,8 @@ impl Service {
             .iter()
             .map(|(name, claim)| (&**name, *claim.acknowledged.locked()))
             .collect();
-        let (found, mut lost) = (tables.find(&stores).await?, 0);
+        let found = tables.find(&stores).await?;
+        let mut lost = 0;
         let commits = match stores.iter().any(|(_, it)| it.commits > 0) {
             true => tables.commits().await?,
             false => Default::default(),
